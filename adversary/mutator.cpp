@@ -203,6 +203,12 @@ MessagePtr Mutator::mutated(const MessagePtr& message, Scope scope) {
       return std::make_shared<pbft::BatchBody>(body.from, other_batch(body.batch, scope));
     }
     case MessageKind::decided_slot: return mutated_slot(static_cast<const pbft::DecidedSlot&>(*m), random_);
+    case MessageKind::stable_checkpoint: {
+      auto changed = std::make_shared<pbft::StableCheckpoint>(static_cast<const pbft::StableCheckpoint&>(*m));
+      if (random_.percent(50)) changed->votes.entries.resize(changed->votes.entries.size() / 2);
+      else changed->votes.statement = moved(changed->votes.statement, scope);
+      return changed;
+    }
     case MessageKind::proof: return mutated_proof(static_cast<const pbft::Proof&>(*m), scope);
     case MessageKind::view_change_header: {
       const SignedStatement& header = static_cast<const pbft::ViewChangeHeader&>(*m).header;

@@ -60,10 +60,11 @@ class HeavyRequests final : public LiveAttack {
   Pace pace_{kPerS};
 };
 
-// One request, executed once, whose cached answer of 4 MiB is asked for again and again.
-class UnreadAnswers final : public LiveAttack {
+// One request, executed once, whose cached answer of 520 KB is asked for again and again.
+class RepeatedRequest final : public LiveAttack {
  public:
-  UnreadAnswers(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), desk_(deaf(harbor), desk) {
+  RepeatedRequest(const Harbor& harbor, const std::string& desk, bool reads)
+      : LiveAttack(harbor), desk_(reads ? harbor : deaf(harbor), desk), reads_(reads), pace_(reads ? 1000 : 100) {
     open_large_voyage(harbor);
     Ed25519Signer signer = signer_of(harbor, desk);
     request_ = encode_frame(signed_request(identity_of(harbor, desk), signer, RequestNumber(2), many_lists()));
@@ -75,14 +76,14 @@ class UnreadAnswers final : public LiveAttack {
       send_to_all(desk_, request_);
     }
     flush(desk_);
+    if (reads_) desk_.transport().poll(std::chrono::milliseconds(0), [](ReplicaId, ByteView) {});
   }
 
  private:
-  static constexpr double kPerS = 100;
-
   HarborClient desk_;
+  const bool reads_;  // its answers
   Bytes request_;
-  Pace pace_{kPerS};
+  Pace pace_;
 };
 
 }  // namespace
@@ -96,8 +97,8 @@ std::unique_ptr<LiveAttack> make_heavy_requests(const Harbor& harbor, const Desk
   return std::make_unique<HeavyRequests>(harbor, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_unread_answers(const Harbor& harbor, const DeskNames& desks) {
-  return std::make_unique<UnreadAnswers>(harbor, desks.front());
+std::unique_ptr<LiveAttack> make_repeated_request(const Harbor& harbor, const DeskNames& desks, bool reads) {
+  return std::make_unique<RepeatedRequest>(harbor, desks.front(), reads);
 }
 
 }  // namespace breakwater::cli

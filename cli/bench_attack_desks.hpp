@@ -82,7 +82,7 @@ std::unique_ptr<LiveAttack> make_full_windows(const Harbor&, const DeskNames&, c
 std::unique_ptr<LiveAttack> make_heavy_requests(const Harbor&, const DeskNames&);
 // Reads its answers, and always asks for a few more.
 std::unique_ptr<LiveAttack> make_listings(const Harbor&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_unread_answers(const Harbor&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_repeated_request(const Harbor&, const DeskNames&, bool reads);
 std::unique_ptr<LiveAttack> make_connections(const Harbor&, const DeskNames&);
 std::unique_ptr<LiveAttack> make_handshakes(const Harbor&);
 // In place of the last replica, which does not run.

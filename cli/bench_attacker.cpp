@@ -107,7 +107,8 @@ std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attac
   }
   if (attack.name == "favour") return make_listings(harbor, names);
   if (attack.name == "heavy-requests") return make_heavy_requests(harbor, names);
-  if (attack.name == "unread-answers") return make_unread_answers(harbor, names);
+  if (attack.name == "unread-answers") return make_repeated_request(harbor, names, false);
+  if (attack.name == "long-answers") return make_repeated_request(harbor, names, true);
   if (attack.name == "connections") return make_connections(harbor, names);
   if (attack.name == "handshakes") return make_handshakes(harbor);
   if (attack.name == "far-behind") return make_far_behind(harbor, names);

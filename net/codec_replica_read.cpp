@@ -131,6 +131,14 @@ Decoded read(const wire::replica::DecidedSlot& in) {
   return std::make_shared<pbft::DecidedSlot>(ReplicaId(in.from()), std::move(slot->commits), std::move(slot->batch));
 }
 
+Decoded read(const wire::replica::StableCheckpoint& in) {
+  Reader bytes(wire::view_of(in.certificate()));
+  Certificate votes = decode_certificate(bytes);
+  if (!bytes.finished()) return refused(RejectReason::malformed);
+  if (votes.statement.kind != StatementKind::checkpoint) return refused(RejectReason::wrong_kind);
+  return std::make_shared<pbft::StableCheckpoint>(ReplicaId(in.from()), std::move(votes));
+}
+
 Decoded read(const wire::replica::Proof& in, const pbft::BodyLimits& limits) {
   const auto first = wire::from_wire(*in.first());
   const auto second = wire::from_wire(*in.second());
@@ -162,6 +170,7 @@ Decoded decode_pbft_frame(ByteView frame, const pbft::BodyLimits& limits) {
     case Kind::RelayedRequest: return read(*in.message_as_RelayedRequest());
     case Kind::BatchBody: return read(*in.message_as_BatchBody());
     case Kind::DecidedSlot: return read(*in.message_as_DecidedSlot());
+    case Kind::StableCheckpoint: return read(*in.message_as_StableCheckpoint());
     case Kind::Proof: return read(*in.message_as_Proof(), limits);
     case Kind::ViewChangeHeader:
       return read_vote<pbft::ViewChangeHeader>(*in.message_as_ViewChangeHeader()->header(), StatementKind::view_change);

@@ -109,6 +109,14 @@ Bytes write(const pbft::DecidedSlot& m) {
   return seal(builder, Kind::DecidedSlot, wire::replica::CreateDecidedSlot(builder, m.from.value, bytes));
 }
 
+Bytes write(const pbft::StableCheckpoint& m) {
+  Writer certificate;
+  encode(certificate, m.votes);
+  FlatBufferBuilder builder(kRoomForTables);
+  const auto bytes = put_bytes(builder, certificate.take());
+  return seal(builder, Kind::StableCheckpoint, wire::replica::CreateStableCheckpoint(builder, m.from.value, bytes));
+}
+
 Bytes write(const pbft::Proof& m) {
   FlatBufferBuilder builder(kRoomForTables + m.body.size());
   const auto body = put_bytes(builder, m.body);
@@ -132,6 +140,7 @@ Bytes encode_frame(const pbft::PbftMessage& message) {
     case MessageKind::relayed_request: return write(static_cast<const pbft::RelayedRequest&>(message));
     case MessageKind::batch_body: return write(static_cast<const pbft::BatchBody&>(message));
     case MessageKind::decided_slot: return write(static_cast<const pbft::DecidedSlot&>(message));
+    case MessageKind::stable_checkpoint: return write(static_cast<const pbft::StableCheckpoint&>(message));
     case MessageKind::proof: return write(static_cast<const pbft::Proof&>(message));
     case MessageKind::view_change_header: return write(static_cast<const pbft::ViewChangeHeader&>(message));
   }

@@ -198,6 +198,12 @@ std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) cons
       if (!is_commit_certificate(decided.commits, config_)) return RejectReason::bad_certificate;
       return std::nullopt;
     }
+    case MessageKind::stable_checkpoint: {
+      const Certificate& votes = static_cast<const StableCheckpoint&>(m).votes;
+      if (votes.statement.sequence <= stable_) return RejectReason::outside_watermarks;
+      if (!is_stable_certificate(votes, config_)) return RejectReason::bad_certificate;
+      return std::nullopt;
+    }
     case MessageKind::proof: {
       const auto& proof = static_cast<const Proof&>(m);
       const std::optional<Evidence> evidence = contradiction(proof.first, proof.second, proof.body);

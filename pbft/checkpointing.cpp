@@ -36,10 +36,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
   // A checkpoint is signed once; after a restart the journal's own is sent again.
   if (!own_checkpoints_.contains(sequence)) {
-    // Of a slot on which this replica does not speak, the root alone is kept: to compare with the certified one.
-    own_checkpoints_[sequence] = speaks_on(sequence)
-                                     ? sign(StatementKind::checkpoint, ViewNumber(0), sequence, *state)
-                                     : SignedStatement{unsigned_checkpoint(sequence, *state), Signature{}};
+    own_checkpoints_[sequence] = own_vote_on(sequence, *state);
     journal_own_checkpoint(own_checkpoints_[sequence]);
     forget_old_checkpoints();
   }
@@ -47,8 +44,20 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   if (vote.statement.digest != *state) {
     return quarantine("executing slot " + std::to_string(sequence.value) + " again gave another state", sequence);
   }
+  count_own_vote(vote);
+}
+
+// Where this replica does not speak, it keeps the root without a signature: to compare it with the certified one.
+SignedStatement PbftEngine::own_vote_on(SequenceNumber n, const Digest& root) {
+  if (!speaks_on(n)) return {unsigned_checkpoint(n, root), Signature{}};
+  return sign(StatementKind::checkpoint, ViewNumber(0), n, root);
+}
+
+// The caller guarantees that the vote is in the journal, or among the records of this round.
+void PbftEngine::count_own_vote(const SignedStatement& vote) {
+  const SequenceNumber sequence = vote.statement.sequence;
   if (quarantined_ || !is_mine(vote)) return compare_with_certified(sequence);
-  if (!ready_.persist.empty()) send_after_persist(std::make_shared<Checkpoint>(vote));
+  send_now(std::make_shared<Checkpoint>(vote));
   if (sequence > stable_) {
     checkpoint_votes_[sequence][config_.self] = vote;
     check_stable(sequence);
@@ -87,6 +96,16 @@ void PbftEngine::on_checkpoint(const Checkpoint& m) {
     votes[m.sender()] = m.header;
   }
   if (n > stable_) check_stable(n);
+}
+
+void PbftEngine::on_stable_checkpoint(const StableCheckpoint& m) {
+  Certificate certificate = m.votes;
+  certificate.entries.resize(config_.quorums.quorum);  // a view-change has no room for more
+  make_stable(certificate);
+  const Slot::Votes held = checkpoint_votes_[stable_];
+  for (const Certificate::Entry& entry : certificate.entries) {
+    if (held.contains(entry.signer)) look_for_contradiction(held.at(entry.signer), certificate.signed_by(entry));
+  }
 }
 
 // Stable: a quorum of distinct replicas signed one root for one sequence number.

@@ -36,6 +36,7 @@ void PbftEngine::step(Verified<MessagePtr> verified) {
     case MessageKind::prepare: return on_prepare(static_cast<const Prepare&>(*m));
     case MessageKind::commit: return on_commit(static_cast<const Commit&>(*m));
     case MessageKind::checkpoint: return on_checkpoint(static_cast<const Checkpoint&>(*m));
+    case MessageKind::stable_checkpoint: return on_stable_checkpoint(static_cast<const StableCheckpoint&>(*m));
     case MessageKind::view_change: return on_view_change(std::static_pointer_cast<const ViewChange>(m));
     case MessageKind::view_change_header: return on_view_change_header(static_cast<const ViewChangeHeader&>(*m));
     case MessageKind::new_view: return on_new_view(std::static_pointer_cast<const NewView>(m));
@@ -209,10 +210,12 @@ void PbftEngine::send_after_persist(MessagePtr message, std::optional<ReplicaId>
 }
 
 // What promises nothing, or was promised before. A statement of this replica's own waits all the same for the last
-// transaction: the one that holds it may still be under way when a retransmission is asked for.
+// transaction: the one that holds it may still be under way when a retransmission is asked for. So does the stable
+// certificate, which may hold such a statement.
 void PbftEngine::send_now(MessagePtr message, std::optional<ReplicaId> to) {
   const auto* statement = dynamic_cast<const StatementMessage*>(message.get());
-  const bool own = statement != nullptr && statement->sender() == config_.self;
+  const bool own = statement != nullptr ? statement->sender() == config_.self
+                                        : dynamic_cast<const StableCheckpoint*>(message.get()) != nullptr;
   const std::uint64_t last = ready_.persist.empty() ? next_token_ - 1 : next_token_;
   ready_.send.push_back({to, std::move(message), own ? std::optional(PersistToken(last)) : std::nullopt});
 }

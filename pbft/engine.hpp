@@ -92,6 +92,9 @@ class PbftEngine final : public Engine {
 
   // --- checkpointing.cpp (section 4.3)
   void on_checkpoint(const Checkpoint& m);
+  void on_stable_checkpoint(const StableCheckpoint& m);
+  SignedStatement own_vote_on(SequenceNumber n, const Digest& root);
+  void count_own_vote(const SignedStatement& vote);
   void check_stable(SequenceNumber sequence);
   void make_stable(const Certificate& certificate);
   void compare_with_certified(SequenceNumber sequence);
@@ -100,6 +103,7 @@ class PbftEngine final : public Engine {
 
   // --- transfer.cpp
   void consider_fetch();
+  Statement checkpoint_to_fetch() const;
   void resume_slots();
 
   // --- view_change.cpp (section 4.4)
@@ -203,6 +207,7 @@ class PbftEngine final : public Engine {
   void journal_own_checkpoint(const SignedStatement& vote);
   void journal_stable();
   void forget_journal(SequenceNumber up_to);
+  static Record checkpoint_record(const SignedStatement& vote);
   static Record forgotten_checkpoint(SequenceNumber n);
   void forget_own_checkpoint(SequenceNumber n);
 
@@ -275,8 +280,13 @@ class PbftEngine final : public Engine {
   std::optional<SequenceNumber> wrong_at_;  // while quarantined: the first checkpoint whose state mends it
 
   // State transfer.
-  std::optional<Statement> fetching_;  // the certified checkpoint
-  std::optional<SequenceNumber> installing_;
+  std::optional<Statement> fetching_;  // the checkpoint
+  SequenceNumber without_donor_;       // the checkpoint of the last fetch that failed
+  struct Installation {
+    SequenceNumber sequence;
+    std::optional<SignedStatement> own_vote;  // if the checkpoint is not stable yet
+  };
+  std::optional<Installation> installing_;
   std::uint64_t next_fetch_tick_ = 0;
   bool old_copy_ = false;
   bool recollects_ = false;          // after a restart, until the peers had their chance to say what they hold of it

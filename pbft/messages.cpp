@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::string_view kKindNames[] = {
     "",       "pre-prepare",     "prepare",    "commit",       "checkpoint", "view-change",       "new-view",
-    "status", "relayed-request", "batch-body", "decided-slot", "proof",      "view-change-header"};
+    "status", "relayed-request", "batch-body", "decided-slot", "proof",      "view-change-header", "stable-checkpoint"};
 
 void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage) {
   if (batch == nullptr) return;
@@ -168,6 +168,10 @@ void DecidedSlot::list_carried(std::vector<Carried>& out, const Digest&) const {
 
 bool DecidedSlot::digests_match() const {
   return commits.statement.digest == (batch == nullptr ? kNullDigest : batch->digest);
+}
+
+void StableCheckpoint::list_carried(std::vector<Carried>& out, const Digest&) const {
+  breakwater::list_carried(out, votes, Carriage::beside);
 }
 
 Bytes encode_archived(const Certificate& commits, const BatchPtr& batch) {

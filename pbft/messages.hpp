@@ -24,6 +24,7 @@ enum class MessageKind : std::uint8_t {
   decided_slot = 10,
   proof = 11,
   view_change_header = 12,
+  stable_checkpoint = 13,
 };
 
 inline constexpr std::size_t kMaxSlotsInStatus = 1024;  // at least the log window
@@ -223,6 +224,16 @@ struct ArchivedSlot {
   BatchPtr batch;
 };
 std::optional<ArchivedSlot> decode_archived(ByteView bytes);
+
+// The certificate of the sender's stable checkpoint. It is judged as a whole: single votes could be shut out by other
+// votes of the same signers.
+class StableCheckpoint final : public ChannelMessage {
+ public:
+  StableCheckpoint(ReplicaId f, Certificate c) : ChannelMessage(f), votes(std::move(c)) {}
+  Certificate votes;
+  MessageKind kind() const override { return MessageKind::stable_checkpoint; }
+  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // beside
+};
 
 // Two signed statements that no correct replica signs both, passed on to whoever has not seen them.
 // `body` is the second one's body where the contradiction needs it (a view-change).

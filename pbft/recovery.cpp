@@ -109,11 +109,13 @@ void PbftEngine::journal_prepared(Slot& slot) {
   put(Table::journal, slot_key(slot.prepared->sequence(), 'c'), out.take());
 }
 
-void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) {
+Record PbftEngine::checkpoint_record(const SignedStatement& vote) {
   Writer out;
   encode(out, vote);
-  put(Table::journal, checkpoint_key(vote.statement.sequence), out.take());
+  return {Table::journal, checkpoint_key(vote.statement.sequence), out.take()};
 }
+
+void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) { ready_.persist.push_back(checkpoint_record(vote)); }
 
 void PbftEngine::journal_stable() {
   Writer out;

@@ -143,9 +143,7 @@ void PbftEngine::retransmit_checkpoints(const Status& m) {
   // of those who voted may be a liar who tells it nothing.
   const bool needs_no_slots = m.decided >= stable_ || m.decided.next() < archived_from_ || m.fetching;
   if (stable_certificate_ && m.stable_checkpoint < stable_ && needs_no_slots) {
-    for (const Certificate::Entry& entry : stable_certificate_->entries) {
-      pass_on(std::make_shared<Checkpoint>(stable_certificate_->signed_by(entry)), m.sender());
-    }
+    send_now(std::make_shared<StableCheckpoint>(config_.self, *stable_certificate_), m.sender());
   }
   for (const auto& [n, vote] : own_checkpoints_) {
     if (n > m.stable_checkpoint && !quarantined_ && is_mine(vote))

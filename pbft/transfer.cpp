@@ -18,8 +18,24 @@ void PbftEngine::consider_fetch() {
   const bool is_behind = stable_.value >= delivered_.value + config_.log_window;
   const bool is_wrong = quarantined_ && wrong_at_ && stable_ >= *wrong_at_;
   if (!is_behind && !is_wrong) return;
-  fetching_ = stable_certificate_->statement;
-  ready_.fetch = Fetch{stable_, fetching_->digest};
+  fetching_ = checkpoint_to_fetch();
+  ready_.fetch = Fetch{fetching_->sequence, fetching_->digest};
+}
+
+// The stable one, unless no donor had it. Peers keep their latest states, and a liar can keep those from becoming stable
+// until this replica votes on one. So a later checkpoint serves as well if f+1 replicas signed its root: one of them is
+// correct (the weak certificate of TOCS 2002, section 5.3).
+Statement PbftEngine::checkpoint_to_fetch() const {
+  Statement latest = stable_certificate_->statement;
+  if (without_donor_ != stable_ || quarantined_) return latest;
+  for (const auto& [signer, vote] : far_checkpoints_) {
+    const Statement said = without_signer(vote.statement);
+    const auto agrees = [&](const auto& other) { return without_signer(other.second.statement) == said; };
+    const auto signers = static_cast<std::size_t>(std::ranges::count_if(far_checkpoints_, agrees));
+    const bool is_later = said.sequence > latest.sequence && said.sequence <= high_watermark();
+    if (is_later && signers >= config_.quorums.weak) latest = said;
+  }
+  return latest;
 }
 
 void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
@@ -27,10 +43,12 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
   const Statement checkpoint = *fetching_;
   fetching_.reset();
   if (!whole) {
+    without_donor_ = sequence;
     next_fetch_tick_ = ticks_ + kRetryTicks;
     return;
   }
   if (sequence <= delivered_ && !quarantined_) return;  // executed meanwhile
+  if (sequence > stable_ && quarantined_) return;       // only a stable checkpoint ends a quarantine
   // With more than f liars, what was decided here may contradict the state that is taken over. Then these certificates
   // are the proof, so they must outlive the installation; those of the last slots may still have to be written.
   persist_deferred();
@@ -40,13 +58,17 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
   for (const auto& [n, vote] : own_checkpoints_) {
     if (n <= sequence) install.records.push_back(forgotten_checkpoint(n));
   }
-  installing_ = sequence;
+  installing_ = Installation{sequence, std::nullopt};
+  if (sequence > stable_) {  // In the same transaction: this slot is never executed here, and the group needs the vote.
+    installing_->own_vote = own_vote_on(sequence, checkpoint.digest);
+    install.records.push_back(checkpoint_record(*installing_->own_vote));
+  }
   ready_.install = std::move(install);
 }
 
 void PbftEngine::installed(bool ok) {
   BW_ASSERT(installing_);
-  const SequenceNumber n = *installing_;
+  const auto [n, own_vote] = *installing_;
   installing_.reset();
   BW_ASSERT(ready_.execute.empty());
   if (!ok) {
@@ -70,6 +92,8 @@ void PbftEngine::installed(bool ok) {
     quarantine_reason_.clear();
     if (!view_changing_) resume_slots();
   }
+  if (own_vote) count_own_vote(own_checkpoints_[n] = *own_vote);
+  adopt_late_proposals();
   deliver();
   send_status(std::nullopt);
 }

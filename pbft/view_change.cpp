@@ -210,9 +210,15 @@ void PbftEngine::join_if_weak_quorum_left() {
 // With a quorum asking for view_ or beyond: the timer runs, and the view's primary proposes the new view.
 void PbftEngine::consider_view_changes() {
   if (!view_changing_ || quarantined_) return;
-  const auto asking =
-      std::ranges::count_if(asked_, [&](const auto& asked) { return asked.second.statement.view >= view_; });
-  if (static_cast<std::size_t>(asking) >= config_.quorums.quorum && !new_view_deadline_) {
+  // A peer that has entered the view counts too: it may never have asked for it.
+  std::set<ReplicaId> there;
+  for (const auto& [id, asked] : asked_) {
+    if (asked.statement.view >= view_) there.insert(id);
+  }
+  for (const auto& [id, peer] : peers_) {
+    if (peer.entered >= view_) there.insert(id);
+  }
+  if (there.size() >= config_.quorums.quorum && !new_view_deadline_) {
     new_view_deadline_ = ticks_ + timeout_ticks();
   }
   if (!is_primary()) return;

@@ -44,6 +44,7 @@ Replica::Replica(const ReplicaParts& parts)
 std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   if (is_paused()) return RejectReason::no_room;
   if (parts_.roster.client(request.client) == nullptr) return RejectReason::unknown_client;
+  if (repeated_.holds(request)) return RejectReason::already_pending;
   const std::optional<RejectReason> refusal = engine_->admit(request);
   // A client has no more in flight than its window, unless it floods: then a check would be wasted as well. Whatever
   // else the engine refuses is checked, since its client is told so, or had it executed before.
@@ -93,18 +94,16 @@ void Replica::tick(AgreedTime wall_clock) {
   wall_clock_ = wall_clock;
   transfer_.tick();
   service_.tick();
+  repeated_.tick();
   if (!is_paused()) engine_->tick(wall_clock);
 }
 
 void Replica::request(Verified<RequestPtr> request) {
   if (is_paused()) return count_rejected(RejectReason::no_room);
   if (const std::optional<std::size_t> bytes = application_.knows_answer(**request)) {
-    const EngineStatus status = engine_->status();
-    if (status.quarantined) return count_rejected(RejectReason::quarantined);
-    if (status.silent) return count_rejected(RejectReason::wrong_incarnation);
-    // A long answer takes a while to copy: not for who does not read it, and asks for it again and again.
-    if (!parts_.outlet.reaches((*request)->client, (*request)->number, *bytes)) return;
-    return answer(*application_.answered(*request), status.view);
+    if (*bytes <= kShortAnswerBytes) return answer_again(*request);
+    if (!repeated_.add(*request, *bytes)) count_rejected(RejectReason::throttled);
+    return;
   }
   const std::optional<RejectReason> refusal = engine_->admit(**request);
   if (!refusal && engine_->serves_reads() && may_be_read(**request) && engine_->read(request)) return;
@@ -112,6 +111,16 @@ void Replica::request(Verified<RequestPtr> request) {
   count_rejected(*refusal);
   if (*refusal == RejectReason::already_pending) return;
   turn_away(**request, *refusal == RejectReason::not_leader ? ReplyStatus::redirected : ReplyStatus::overloaded);
+}
+
+void Replica::answer_again(const RequestPtr& request) {
+  const EngineStatus status = engine_->status();
+  if (status.quarantined) return count_rejected(RejectReason::quarantined);
+  if (status.silent) return count_rejected(RejectReason::wrong_incarnation);
+  // A long answer takes a while to copy. Skip that for a client that does not read its answers.
+  const std::optional<std::size_t> bytes = application_.knows_answer(*request);
+  if (!bytes || !parts_.outlet.reaches(request->client, request->number, *bytes)) return;
+  answer(*application_.answered(request), status.view);
 }
 
 // Without a slot, and so at the time of the last one: of what has ended since, only a slot of its own tells. Long lists
@@ -147,6 +156,8 @@ std::expected<void, StoreError> Replica::run() {
   if (!failure_ && !transfer_is_short_) perform();
   serve_peers();
   if (failure_) return std::unexpected(*failure_);
+  if (is_paused()) return {};
+  while (const RequestPtr request = repeated_.next()) answer_again(request);
   return {};
 }
 

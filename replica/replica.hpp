@@ -12,6 +12,7 @@
 #include "replica/application.hpp"
 #include "replica/archive_room.hpp"
 #include "replica/peer_service.hpp"
+#include "replica/repeated_requests.hpp"
 #include "replica/state_transfer.hpp"
 #include "replication/engine.hpp"
 #include "replication/loop.hpp"
@@ -143,6 +144,7 @@ class Replica final : private World {
   void found(const EvidenceFound& evidence) override;
   void rejected(const Rejected& rejected) override;
   void answer(const Application::Answer& answer, ViewNumber view);
+  void answer_again(const RequestPtr& request);
   Reply reply_for(const Request& request, ReplyStatus status, ViewNumber view) const;
   bool may_be_read(const Request& request) const;
   void turn_away(const Request& request, ReplyStatus status);
@@ -167,6 +169,7 @@ class Replica final : private World {
   SequenceNumber executed_;
   StateTransfer transfer_;
   PeerService service_;
+  RepeatedRequests repeated_;
   // Sealed, of a checkpoint that the next transaction saves: its leaves and root; and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {

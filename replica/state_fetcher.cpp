@@ -155,6 +155,12 @@ bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& ask
 
 void StateFetcher::tick() {
   ++ticks_;
+  // Try silent donors again: the only one that answers may be a liar that gives one leaf a second.
+  if (ticks_ % kNewerTicks == 0) {
+    for (auto& [id, donor] : donors_) {
+      if (donor.under_way == 0) donor.strikes = 0;
+    }
+  }
   for (auto it = asked_.begin(); it != asked_.end();) {
     if (ticks_ < it->second.deadline) {
       ++it;

@@ -63,6 +63,16 @@ inline constexpr std::size_t kAnswerCost = 2 * 1024;
 // An honest peer has a handful of questions waiting, of 40 KB at most.
 inline constexpr std::size_t kMaxWaitingQuestions = 256;
 
+// --- answers that clients ask for again (replica/repeated_requests.hpp)
+
+// An answer up to this size is sent again at once: that costs no more than to check its request.
+inline constexpr std::size_t kShortAnswerBytes = 4 * 1024;
+// Bytes of longer answers, for all clients together in a tick of 10 ms. An honest client repeats a request only when the
+// answer is late or lost, and then gets the list of the largest voyage within 40 ms.
+inline constexpr std::size_t kRepeatedAnswersPerTick = 64 * 1024;
+// The full windows of four clients. When more wait, the client with most loses one, and asks again.
+inline constexpr std::size_t kMaxRepeatedRequests = 1024;
+
 // --- what was sent and is not read (net/)
 
 // Bytes that wait in this process for all clients together: an answer has up to 4 MiB, and one client may have many

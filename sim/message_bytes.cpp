@@ -26,6 +26,8 @@ std::size_t variable_bytes(const pbft::PbftMessage& message) {
       const auto& decided = static_cast<const pbft::DecidedSlot&>(message);
       return bytes_of(decided.batch) + decided.commits.entries.size() * Signature::kSize;
     }
+    case MessageKind::stable_checkpoint:
+      return static_cast<const pbft::StableCheckpoint&>(message).votes.entries.size() * Signature::kSize;
     case MessageKind::status: {
       const auto& status = static_cast<const pbft::Status&>(message);
       return status.slots.size() * 16 + status.wanted_batches.size() * 32;

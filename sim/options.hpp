@@ -22,6 +22,7 @@ struct ClusterOptions {
   std::uint64_t tail_ms = 0;
   std::uint32_t drop_percent = 0, duplicate_percent = 0;
   std::uint64_t checkpoint_interval = 8, log_window = 32;
+  std::optional<std::uint64_t> archive_retention;  // in slots; without it no world is long enough to lose one
   std::uint32_t max_batch_requests = 16;
   // A replica takes all that arrives in one millisecond before it performs any effect, as the production loop does
   // under load; else it performs them message by message.

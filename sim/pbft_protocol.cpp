@@ -21,6 +21,7 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, R
   config.incarnations = roster.incarnations();
   config.checkpoint_interval = options.checkpoint_interval;
   config.log_window = options.log_window;
+  config.archive_retention = options.archive_retention.value_or(config.archive_retention);
   config.max_batch_requests = options.max_batch_requests;
   config.view_change_timeout_ticks = options.view_change_timeout_ticks;
   config.view_change_timeout_cap_ticks = options.view_change_timeout_cap_ticks;

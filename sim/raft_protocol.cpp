@@ -14,6 +14,7 @@ raft::Config make_config(const ClusterOptions& options, ReplicaId self) {
   config.checkpoint_interval = options.checkpoint_interval;
   config.log_window = options.log_window;
   config.snapshot_lag = options.snapshot_lag;
+  config.archive_retention = options.archive_retention.value_or(config.archive_retention);
   config.max_batch_requests = options.max_batch_requests;
   config.election_timeout_ticks = options.election_timeout_ticks;
   config.heartbeat_ticks = 5;

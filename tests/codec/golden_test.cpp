@@ -81,6 +81,9 @@ void check_same_content(const pbft::DecidedSlot& a, const pbft::DecidedSlot& b) 
   BOOST_TEST((a.commits == b.commits));
   check_same_batch(a.batch, b.batch);
 }
+void check_same_content(const pbft::StableCheckpoint& a, const pbft::StableCheckpoint& b) {
+  BOOST_TEST((a.votes == b.votes));
+}
 void check_same_content(const pbft::Proof& a, const pbft::Proof& b) {
   check_same(a.first, b.first);
   check_same(a.second, b.second);
@@ -101,7 +104,7 @@ void check_same(const pbft::PbftMessage& a, const pbft::PbftMessage& b) {
   const auto* statement = dynamic_cast<const pbft::StatementMessage*>(&a);
   if (statement != nullptr) check_same(statement->header, dynamic_cast<const pbft::StatementMessage&>(b).header);
   check_same_of<pbft::PrePrepare, pbft::Prepare, pbft::ViewChange, pbft::NewView, pbft::Status, pbft::RelayedRequest,
-                pbft::BatchBody, pbft::DecidedSlot, pbft::Proof>(a, b);
+                pbft::BatchBody, pbft::DecidedSlot, pbft::StableCheckpoint, pbft::Proof>(a, b);
 }
 
 struct CryptoStarted {
@@ -129,7 +132,7 @@ BOOST_AUTO_TEST_CASE(bytes_are_as_committed) {
 BOOST_AUTO_TEST_CASE(there_is_a_sample_of_every_kind) {
   std::set<pbft::MessageKind> kinds;
   for (const auto& sample : replica_samples()) kinds.insert(sample.message->kind());
-  BOOST_TEST(kinds.size() == static_cast<std::size_t>(pbft::MessageKind::view_change_header));
+  BOOST_TEST(kinds.size() == static_cast<std::size_t>(pbft::MessageKind::stable_checkpoint));
 }
 
 BOOST_AUTO_TEST_CASE(replica_messages_round_trip) {

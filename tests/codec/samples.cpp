@@ -135,6 +135,7 @@ const std::vector<ReplicaSample>& replica_samples() {
       {"decided_null", std::make_shared<DecidedSlot>(
                            ReplicaId(0), certificate(StatementKind::commit, 4, 130, kNullDigest, {1, 2, 3}), nullptr)},
       {"proof", proof()},
+      {"stable_checkpoint", std::make_shared<StableCheckpoint>(ReplicaId(2), *view_change(2)->body.stable_checkpoint)},
   };
   return kSamples;
 }

@@ -76,7 +76,8 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   executed->decided = last;
   rig.clear();
   rig.step(executed);
-  BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == Ids{1, 2, 3}));
+  BOOST_REQUIRE(rig.sent_of<StableCheckpoint>().size() == 1u);
+  BOOST_TEST(is_stable_certificate(rig.sent_of<StableCheckpoint>().front()->votes, rig.config));
   // Who still needs slots gets them, unless they are gone from the archive.
   const auto behind = status_of(0);
   behind->decided = SequenceNumber(2);
@@ -84,13 +85,14 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
     rig.engine->archive_begins(SequenceNumber(first));
     rig.clear();
     rig.step(behind);
-    BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == (first == 3 ? Ids{1} : Ids{1, 2, 3})));
+    BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == Ids{1}));
+    BOOST_TEST(rig.sent_of<StableCheckpoint>().size() == (first == 3 ? 0u : 1u));
   }
   behind->decided = SequenceNumber(6);
   behind->fetching = true;  // of an older checkpoint, perhaps
   rig.clear();
   rig.step(behind);
-  BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == Ids{1, 2, 3}));
+  BOOST_TEST(rig.sent_of<StableCheckpoint>().size() == 1u);
 
   // The view-changes of others only when the new primary did without them for long.
   rig.step_all({rig.view_change(0, 2), rig.view_change(3, 2)});
@@ -213,6 +215,69 @@ BOOST_AUTO_TEST_CASE(decided_slots_hold_the_timers_for_a_while_only) {
   }
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
   BOOST_TEST(waited > rig.config.view_change_timeout_ticks + step);  // and they do hold them
+}
+
+// Nobody sends a null request again: it stands in the new-view alone.
+BOOST_AUTO_TEST_CASE(a_new_view_is_voted_on_after_its_state_was_fetched) {
+  EngineRig rig(3);
+  const SequenceNumber stable(64);
+  ViewChange::Body body;
+  body.stable_checkpoint = rig.certificate(StatementKind::checkpoint, {0, 1, 2}, 0, 64, rig.root_of(stable));
+  body.prepared.push_back(rig.prepared(0, 66, rig.batch(1)->digest, {1, 2}));
+  std::vector<ViewChangePtr> view_changes;
+  for (const std::uint32_t id : {0, 1, 2}) view_changes.push_back(rig.view_change(id, 1, 64, body));
+  rig.step(rig.honest_new_view(1, view_changes));
+  BOOST_TEST(rig.sent_of<Prepare>().empty());
+  rig.engine->fetched(stable, true);
+  rig.perform();
+  rig.engine->installed(true);
+  rig.perform();
+  BOOST_REQUIRE(rig.sent_of<Prepare>().size() == 1u);
+  BOOST_TEST(rig.sent_of<Prepare>().front()->sequence().value == 65u);
+}
+
+BOOST_AUTO_TEST_CASE(a_stable_certificate_counts_whatever_else_its_signers_said) {
+  EngineRig rig(1);
+  const Digest root = rig.root_of(SequenceNumber(64));
+  const auto stable_after = [&](const std::vector<std::uint32_t>& signers) {
+    const Certificate votes = rig.certificate(StatementKind::checkpoint, signers, 0, 64, root);
+    rig.step(std::make_shared<StableCheckpoint>(ReplicaId(0), votes));
+    return rig.engine->status().stable_checkpoint.value;
+  };
+  rig.step(rig.checkpoint(3, 8'000'000, root));
+  BOOST_TEST(stable_after({0, 3}) == 0u);
+  BOOST_TEST(stable_after({0, 3, 3}) == 0u);
+  BOOST_TEST(stable_after({0, 2, 3}) == 64u);
+}
+
+BOOST_AUTO_TEST_CASE(a_checkpoint_that_is_not_stable_is_fetched_on_the_word_of_a_weak_quorum) {
+  for (const bool second_agrees : {false, true}) {
+    EngineRig rig(1);
+    const SequenceNumber stable(64), later(72);
+    for (const std::uint32_t id : {0, 2, 3}) rig.step(rig.checkpoint(id, 64, rig.root_of(stable)));
+    rig.step(rig.checkpoint(3, 72, rig.root_of(later)));
+    rig.step(rig.checkpoint(2, 72, rig.root_of(second_agrees ? later : stable)));
+    rig.engine->fetched(stable, false);
+    rig.tick(50);
+    rig.engine->fetched(later, true);
+    BOOST_REQUIRE(rig.engine->take_ready().install.has_value() == second_agrees);
+    if (!second_agrees) continue;
+    rig.engine->installed(true);
+    BOOST_TEST(rig.engine->status().stable_checkpoint.value == 72u);
+  }
+}
+
+// A lying primary gave its new-view to one replica alone, which had not asked for that view.
+BOOST_AUTO_TEST_CASE(a_peer_that_entered_the_view_counts_for_its_timer) {
+  EngineRig rig(2);
+  rig.step(rig.pre_prepare(0, 1, rig.batch(1)));
+  rig.step(rig.pre_prepare(0, 1, rig.batch(2)));
+  rig.step(rig.view_change(3, 1));
+  rig.tick(4 * rig.config.view_change_timeout_ticks);
+  BOOST_REQUIRE(rig.engine->status().view.value == 1u);
+  rig.step(status_of(0, 1));
+  rig.tick(4 * rig.config.view_change_timeout_ticks);
+  BOOST_TEST(rig.engine->status().view.value == 2u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -424,6 +424,20 @@ BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
   BOOST_TEST(dynamic_cast<const StateAnswer&>(*answer->message).given.size() < kMaxStateWants / 2);
 }
 
+BOOST_AUTO_TEST_CASE(donors_that_were_silent_are_asked_again_beside_a_slow_one) {
+  Group group;
+  group.donors_hold(128, some_state(20'000));
+  group.fetcher.start(group.homes[1].checkpoint());
+  int round = 0;
+  const auto tamper = [&](ReplicaId from, std::shared_ptr<StateAnswer> answer) {
+    if (from != ReplicaId(3)) return round < 900 ? nullptr : answer;
+    answer->given.resize(1);
+    return answer;
+  };
+  while (round < 1500 && group.round(tamper)) ++round;
+  BOOST_TEST((group.last == StateFetcher::State::complete));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

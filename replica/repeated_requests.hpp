@@ -1,0 +1,49 @@
+// Requests that have executed and come again, until their long answer may be sent again.
+#pragma once
+
+#include <set>
+
+#include "replication/fair_queue.hpp"
+#include "replication/request.hpp"
+#include "replication/shares.hpp"
+
+namespace breakwater {
+
+// A new request waits for its client's turn at the primary. A repeated one needs no slot, so a hundred bytes would buy
+// megabytes as often as the client likes. Here clients share a budget per tick, and the client that had least goes
+// next. No I/O, no clock; one thread.
+class RepeatedRequests {
+ public:
+  bool holds(const RequestHead& request) const { return waiting_.contains({request.client, request.number}); }
+
+  // False when a request was dropped: this one because it waits already, or one of the client that has most waiting.
+  bool add(const RequestPtr& request, std::size_t answer_bytes) {
+    if (!waiting_.emplace(request->client, request->number).second) return false;
+    const auto dropped = queue_.push(request->client, {request, answer_bytes}, request->body.size());
+    if (dropped) waiting_.erase({dropped->key, dropped->item.request->number});
+    return !dropped;
+  }
+  void tick() { spent_ -= std::min(spent_, kRepeatedAnswersPerTick); }
+
+  // The request to answer now. Null when none waits, or the budget is spent.
+  RequestPtr next() {
+    if (spent_ >= kRepeatedAnswersPerTick) return nullptr;
+    const auto entry = queue_.take();
+    if (!entry) return nullptr;
+    waiting_.erase({entry->key, entry->item.request->number});
+    spent_ += entry->item.answer_bytes;
+    queue_.charge(entry->key, entry->item.answer_bytes);
+    return entry->item.request;
+  }
+
+ private:
+  struct Item {
+    RequestPtr request;
+    std::size_t answer_bytes;
+  };
+  FairQueue<ClientId, Item> queue_{{kMaxRepeatedRequests, kMaxWaitingBytesOfClient}};
+  std::set<std::pair<ClientId, RequestNumber>> waiting_;
+  std::size_t spent_ = 0;  // bytes in this tick, and what earlier ticks took too much
+};
+
+}  // namespace breakwater

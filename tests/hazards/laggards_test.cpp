@@ -1,0 +1,110 @@
+// Correct replicas that were away for longer than the archives reach, beside liars that choose whom they tell what.
+#include <boost/test/unit_test.hpp>
+#include <cstdlib>
+
+#include "replication/random.hpp"
+#include "tests/hazards/stage.hpp"
+
+namespace breakwater::hazards {
+namespace {
+
+// As short as replica/archive_room.cpp ever makes them.
+sim::ClusterOptions with_short_archives(sim::ClusterOptions options) {
+  options.archive_retention = 2 * options.log_window + options.checkpoint_interval;
+  options.recollection_ticks = 120;
+  return options;
+}
+
+// One slot each, until one is not answered.
+void book(Stage& stage, std::uint64_t slots) {
+  for (std::uint64_t i = 0; i < slots && stage.answered(5'000); ++i) stage.reserve(1 + i % 16, stage.now_ms());
+  stage.answered(5'000);
+}
+
+void restart_correct(Stage& stage) {
+  for (const std::uint32_t id : stage.correct()) {
+    if (stage.is_up(id)) stage.crash(id);
+    stage.restart(id);
+  }
+}
+
+// The liars keep some kinds of message from some replicas, and perhaps vote on a checkpoint that does not exist.
+void choose_lies(Stage& stage, Random& random, std::uint32_t replicas) {
+  std::set<std::pair<std::string_view, std::uint32_t>> withheld;
+  for (const char* kind : {"checkpoint", "stable-checkpoint", "decided-slot", "state-answer", "status", "new-view"}) {
+    const bool from_all = random.percent(40);
+    for (std::uint32_t to = 0; to < replicas; ++to) {
+      if (from_all || random.percent(25)) withheld.emplace(kind, to);
+    }
+  }
+  stage.rule([&stage, withheld](ReplicaId from, ReplicaId to, const Message& m) {
+    return !stage.is_byzantine(from.value) || !withheld.contains({m.name(), to.value});
+  });
+  for (std::uint32_t liar = 0; liar < replicas; ++liar) {
+    if (!stage.is_byzantine(liar) || !random.percent(30)) continue;
+    const SignedStatement vote = stage.sign(StatementKind::checkpoint, liar, 0, 8 * random.between(1, 40), Digest{{1}});
+    stage.say_to_all(liar, std::make_shared<pbft::Checkpoint>(vote));
+  }
+}
+
+void run_world(std::uint64_t seed) {
+  Random random(seed);
+  const std::uint32_t replicas = seed % 5 == 0 ? 7 : 4, f = replicas / 3;
+  const auto anybody = [&] { return static_cast<std::uint32_t>(random.between(0, replicas - 1)); };
+  sim::ClusterOptions options = group_of(replicas);
+  options.seed = seed;
+  options.log_window = 8 * random.between(2, 4);
+  options.whole_rounds = random.percent(50);
+  while (options.byzantine.size() < f) options.byzantine[anybody()] = kPuppet;
+  Stage stage(with_short_archives(options));
+  stage.open(250);
+  for (std::uint64_t absences = random.between(1, 3); absences > 0; --absences) {
+    Ids away;
+    while (away.size() < f) {
+      if (const std::uint32_t id = anybody(); !stage.is_byzantine(id) && away.insert(id).second) stage.crash(id);
+    }
+    stage.reunite();
+    book(stage, random.between(0, 100));
+    choose_lies(stage, random, replicas);
+    book(stage, random.between(0, 40));
+    for (const std::uint32_t id : away) stage.restart(id);
+    stage.run_for(random.between(0, 300));
+    if (random.percent(40)) restart_correct(stage);
+  }
+  for (const auto& [liar, strategy] : options.byzantine) stage.crash(liar);
+  stage.answered(200'000);
+  book(stage, options.log_window);
+  BOOST_TEST(stage.heals_and_converges(), "seed " << seed << " " << stage.violation());
+}
+
+BOOST_AUTO_TEST_SUITE(laggards)
+
+BOOST_AUTO_TEST_CASE(no_donor_holds_the_stable_checkpoint) {
+  for (const bool donors_restart : {false, true}) {
+    Stage stage(with_short_archives(group_of(4, {{3, kPuppet}})));
+    stage.open(250);
+    stage.crash(2);
+    book(stage, 95);
+    stage.run_for(100);
+    stage.rule([](ReplicaId from, ReplicaId, const Message& m) {
+      return from != ReplicaId(3) || !m.name().ends_with("checkpoint");
+    });
+    book(stage, donors_restart ? 10 : 24);
+    stage.crash(3);
+    BOOST_REQUIRE(stage.status(0).stable_checkpoint.value == 96u);
+    if (donors_restart) restart_correct(stage);
+    BOOST_TEST(stage.heals_and_converges());
+  }
+}
+
+// More of them: BREAKWATER_SEEDS=2000 build/release/tests/test_hazards --run_test=laggards
+BOOST_AUTO_TEST_CASE(the_correct_replicas_go_on_when_the_liars_fall_silent) {
+  const char* const wanted = std::getenv("BREAKWATER_SEEDS");
+  const std::uint64_t seeds = wanted == nullptr ? 60 : std::stoull(wanted);
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) run_world(seed);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::hazards
