@@ -294,7 +294,9 @@ class Examination {
                                  " decided more than any store here holds");
       }
     }
-    report_.sales_are_known = recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
+    // Of histories that differ, one may lack its beginning or its end here, and the second sale with it.
+    const bool is_one_history = report_.conflicts.empty() && report_.checkpoints_in_conflict.empty();
+    report_.sales_are_known = is_one_history && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
       report_.doubts.emplace_back("no slot is remembered by all of these stores");
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "audit/store_report.hpp"
 #include "booking/booking_machine.hpp"
 #include "replica/past_history.hpp"
 #include "replication/mutant.hpp"
@@ -55,8 +56,9 @@ class Walk {
       previous_ = before;
       read_past(past_.begin());
     }
-    if (is_whole_ && !taken_over_.empty()) report_.last = std::max(report_.last, *taken_over_.rbegin());
-    if (report_.first && is_whole_ && !is_over_ && checkpoint && report_.last < *checkpoint) {
+    const SequenceNumber state = is_whole_ && !taken_over_.empty() ? *taken_over_.rbegin() : SequenceNumber(0);
+    if (state > report_.last) report_.last = std::max(report_.last, proven_part(state));
+    if (report_.first && is_whole_ && !is_over_ && checkpoint && std::max(report_.last, state) < *checkpoint) {
       findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
                     ", before checkpoint " + std::to_string(checkpoint->value));
     }
@@ -74,6 +76,14 @@ class Walk {
     findings_.add(store_.where() + ": it names a state that was taken over at slot " +
                   std::to_string(taken_over_.rbegin()->value) + ", after its last checkpoint");
     taken_over_.erase(taken_over_.upper_bound(*checkpoint), taken_over_.end());
+  }
+
+  // Anybody can write down that it took over a state. The stable certificate proves how far the group came.
+  SequenceNumber proven_part(SequenceNumber state) const {
+    if (keys_.signatures() == nullptr) return state;
+    const auto stable = stable_certificate(store_);
+    if (!stable || !*stable || !certifies_checkpoint(*keys_.signatures(), **stable)) return SequenceNumber(0);
+    return std::min(state, (*stable)->statement.sequence);
   }
 
   // A state was taken over between the slot before and this one.

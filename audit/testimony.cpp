@@ -18,7 +18,13 @@ constexpr std::size_t kKeptPerPlace = 6;
 
 void Testimony::read(const Store& store, Findings& findings) {
   const auto read_slot = [&](ByteView record) {
-    if (const auto slot = pbft::decode_archived(record)) add(slot->commits);
+    const std::optional<DecidedSlot> slot = decode_pbft_slot(record);
+    if (!slot || !disputed_.contains(slot->sequence) || !certifies(group_, *slot)) return;
+    add(*slot->commits);
+    if (!begins_a_conflict(slot->sequence)) return;
+    for (const Certificate::Entry& entry : slot->commits->entries) {
+      first_commits_.emplace(slot->commits->signed_by(entry).statement, entry.signature);
+    }
   };
   for (const SequenceNumber n : disputed_) {
     const auto record = store.get(Table::archive, sequence_key(n));
@@ -47,7 +53,7 @@ bool Testimony::holds(const SignedStatement& s) {
   return false;
 }
 
-// False when it is not authentic.
+// False when nobody is known to have signed the statement, or enough of its signer is kept.
 bool Testimony::add(const SignedStatement& s) {
   const Statement& statement = s.statement;
   Place place{statement.signer, 0, statement.view, statement.sequence};
@@ -69,13 +75,19 @@ bool Testimony::add(const SignedStatement& s) {
   return true;
 }
 
+// The message becomes evidence as it is, so its own signature must hold, even if the statement is known.
+bool Testimony::add_header(const pbft::StatementMessage& message, StatementKind kind) {
+  return message.header.statement.kind == kind && holds(message.header) && add(message.header);
+}
+
 void Testimony::add(const Certificate& certificate) {
   for (const Certificate::Entry& entry : certificate.entries) add(certificate.signed_by(entry));
 }
 
 void Testimony::add(const pbft::ViewChangePtr& view_change) {
-  if (!view_change->digests_match() || !add(view_change->header)) return;
-  if (!view_changes_.emplace(view_change->header, view_change).second) return;
+  if (view_changes_.contains(view_change->header.statement) || !view_change->digests_match()) return;
+  if (!add_header(*view_change, StatementKind::view_change)) return;
+  view_changes_.emplace(view_change->header.statement, view_change);
   if (!pbft::is_sound(*view_change, group_.config)) return;  // it convicts its signer, and proves nothing of others
   if (view_change->body.stable_checkpoint) add(*view_change->body.stable_checkpoint);
   for (const pbft::PreparedCertificate& prepared : view_change->body.prepared) {
@@ -85,8 +97,8 @@ void Testimony::add(const pbft::ViewChangePtr& view_change) {
 }
 
 void Testimony::add(const std::shared_ptr<const pbft::NewView>& new_view) {
-  if (new_views_.contains(new_view->header) || !add(new_view->header)) return;
-  new_views_.emplace(new_view->header, new_view);
+  if (new_views_.contains(new_view->header.statement) || !add_header(*new_view, StatementKind::new_view)) return;
+  new_views_.emplace(new_view->header.statement, new_view);
   std::set<ReplicaId> heard;
   for (const pbft::ViewChangePtr& view_change : new_view->body.view_changes) {
     if (heard.insert(view_change->sender()).second) add(view_change);
@@ -102,6 +114,22 @@ bool Testimony::begins_a_conflict(SequenceNumber n) const {
   return disputed_.contains(n) && !disputed_.contains(SequenceNumber(n.value - 1));
 }
 
+// A commit promises that its signer carries the slot's certificate out of the view.
+std::vector<SignedStatement> Testimony::commits_hidden_by(const pbft::ViewChange& view_change) const {
+  const auto carries = [&](const Statement& commit) {
+    return std::ranges::any_of(view_change.body.prepared, [&](const pbft::PreparedCertificate& certificate) {
+      return certificate.sequence() == commit.sequence && certificate.view() >= commit.view;
+    });
+  };
+  std::vector<SignedStatement> hidden;
+  for (const auto& [commit, signature] : first_commits_) {
+    const bool is_owed = commit.signer == view_change.header.statement.signer && commit.view < view_change.view() &&
+                         commit.sequence > view_change.sequence();
+    if (is_owed && !carries(commit)) hidden.push_back({commit, signature});
+  }
+  return hidden;
+}
+
 std::vector<pbft::Evidence> Testimony::contradictions() const {
   std::map<Bytes, pbft::Evidence> found;
   const auto note = [&](const std::optional<pbft::Evidence>& evidence) {
@@ -112,30 +140,23 @@ std::vector<pbft::Evidence> Testimony::contradictions() const {
       for (auto b = std::next(a); b != statements.end(); ++b) note(pbft::contradiction(*a, *b, {}));
     }
   }
-  // A commit promised that its slot's certificate is carried out of the view.
-  for (const auto& [header, view_change] : view_changes_) {
-    const auto carries = [&](const Statement& commit) {
-      return std::ranges::any_of(view_change->body.prepared, [&](const pbft::PreparedCertificate& certificate) {
-        return certificate.sequence() == commit.sequence && certificate.view() >= commit.view;
-      });
-    };
-    for (auto it = said_.lower_bound({header.statement.signer, 0, {}, {}});
-         it != said_.end() && it->first.signer == header.statement.signer && it->first.group == 0 &&
-         it->first.view < header.statement.view;
-         ++it) {
-      if (it->first.sequence <= header.statement.sequence || !begins_a_conflict(it->first.sequence)) continue;
-      for (const SignedStatement& said : it->second) {
-        if (said.statement.kind != StatementKind::commit || carries(said.statement)) continue;
-        note(pbft::contradiction(said, header, view_change->encoded_body));
-      }
+  std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof of each is enough: it holds a whole view-change
+  for (const auto& [statement, m] : view_changes_) {
+    if (!pbft::is_sound(*m, group_.config)) {
+      note(pbft::Evidence{pbft::EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body});
+      continue;
     }
-    if (!pbft::is_sound(*view_change, group_.config)) {
-      note(pbft::Evidence{pbft::EvidenceKind::bad_view_change, header, std::nullopt, view_change->encoded_body});
+    for (const SignedStatement& commit : commits_hidden_by(*m)) {
+      const std::pair matter(statement.signer, commit.statement.sequence);
+      if (hidden.contains(matter)) continue;
+      const std::optional<pbft::Evidence> evidence = pbft::contradiction(commit, m->header, m->encoded_body);
+      if (evidence) hidden.insert(matter);
+      note(evidence);
     }
   }
-  for (const auto& [header, new_view] : new_views_) {
-    if (pbft::is_sound(*new_view, group_.config)) continue;
-    note(pbft::Evidence{pbft::EvidenceKind::bad_new_view, header, std::nullopt, new_view->encoded_body});
+  for (const auto& [statement, m] : new_views_) {
+    if (pbft::is_sound(*m, group_.config)) continue;
+    note(pbft::Evidence{pbft::EvidenceKind::bad_new_view, m->header, std::nullopt, m->encoded_body});
   }
   std::vector<pbft::Evidence> out;
   out.reserve(found.size());

@@ -41,17 +41,20 @@ class Testimony {
   };
   bool holds(const SignedStatement& statement);
   bool add(const SignedStatement& statement);
+  bool add_header(const pbft::StatementMessage& message, StatementKind kind);
   void add(const Certificate& certificate);
   void add(const pbft::ViewChangePtr& view_change);
   void add(const std::shared_ptr<const pbft::NewView>& new_view);
+  std::vector<SignedStatement> commits_hidden_by(const pbft::ViewChange& view_change) const;
   bool begins_a_conflict(SequenceNumber n) const;
 
   const SignedGroup& group_;
   const std::set<SequenceNumber> disputed_;
   std::set<Digest> false_;  // statements whose signature does not hold
   std::map<Place, std::vector<SignedStatement>> said_;
-  std::map<SignedStatement, pbft::ViewChangePtr> view_changes_;
-  std::map<SignedStatement, std::shared_ptr<const pbft::NewView>> new_views_;
+  std::map<Statement, Signature> first_commits_;  // of the certificates with which a conflict begins
+  std::map<Statement, pbft::ViewChangePtr> view_changes_;
+  std::map<Statement, std::shared_ptr<const pbft::NewView>> new_views_;
 };
 
 }  // namespace breakwater::audit

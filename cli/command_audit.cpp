@@ -153,7 +153,9 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
 // What the verdict stands on.
 void print_grounds(const audit::Report& report, const Harbor& harbor) {
   const audit::Signatures::Counts& counts = report.signatures;
-  if (!report.sales_are_known) {
+  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty()) {
+    std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
+  } else if (!report.sales_are_known) {
     std::cout << "  no store here has all slots from slot 1 on, so who bought what is not recomputed\n";
   } else if (report.double_sold.empty()) {
     std::cout << "  no suite was sold twice" << (report.to.value < report.slots ? " in these slots\n" : "\n");

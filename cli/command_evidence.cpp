@@ -69,6 +69,9 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     print_json(json);
   } else if (judged) {
     std::cout << "convicts replica " << judged->accused.value << ": " << judged->why << "\n";
+    if (evidence->kind == pbft::EvidenceKind::forged_request) {
+      std::cout << "  this verdict needs the clients' keys in the roster to be those that the group uses\n";
+    }
     if (key_was_replaced) {
       std::cout << "  it signed that as incarnation " << judged->incarnation.value
                 << "; its key was replaced since, and its successor has nothing to answer for\n";

@@ -70,7 +70,7 @@ Json slot_json(const audit::HistorySlot& history, bool is_signed, const ClusterC
   Json commands = commands_json(slot);
   for (Json& command : commands) {
     const auto client = config.clients.find(ClientId(command["client"].get<std::uint32_t>()));
-    if (client != config.clients.end()) command["client"] = client->second.name;
+    command["client"] = client != config.clients.end() ? client->second.name : "client " + command["client"].dump();
   }
   Json signers = Json::array();
   if (is_proven) {

@@ -21,6 +21,7 @@ struct Place {
   SequenceNumber given_up_at = {};  // node/former_stores.hpp
   // Found there. Neither a file nor a problem: there is no store, or its replica has not begun yet.
   bool can_be_read = false;
+  bool is_refused = false;  // it does not fit cluster.toml
   std::vector<std::string> problems = {};
   std::string unread = {};  // why this process cannot look at it; whoever can may find anything there
   std::unique_ptr<StoreFile> file = nullptr;
@@ -71,7 +72,20 @@ void open(const Harbor& harbor, Place& place) {
   } catch (const UnreadableStore& error) {
     place.unread = error.what();
   } catch (const UserError& error) {
+    place.is_refused = true;
     place.problems.emplace_back(error.what());
+  }
+}
+
+// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. A liar's store may keep
+// none. If more stores are refused than can lie, cluster.toml may be wrong, and then it would convict the innocent.
+void close_unless_config_fits(const Harbor& harbor, std::vector<Place>& places) {
+  const auto refused = std::ranges::count_if(places, [](const Place& p) { return !p.is_former && p.is_refused; });
+  if (static_cast<std::size_t>(refused) <= harbor.quorums().f) return;
+  for (Place& place : places) {
+    if (place.file == nullptr || !place.file->store().identity().rules.empty()) continue;
+    place.file.reset();
+    place.unread = place.directory.string() + " names no rules, and other stores do not fit cluster.toml";
   }
 }
 
@@ -109,6 +123,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   std::vector<Place> places = places_of(harbor, unread);
   for (Place& place : places) look_at(harbor, place);
   for (Place& place : places) open(harbor, place);
+  close_unless_config_fits(harbor, places);
   for (Place& place : places) {
     if (place.unread.empty()) continue;
     if (place.is_former) unread.push_back("a store of before is not read: " + place.unread);

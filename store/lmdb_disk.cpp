@@ -33,11 +33,11 @@ constexpr std::size_t kCommitsBetweenLooks = 64;
 // What a read-only disk reads at once: for longer it holds no page of its writer's.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 
-// A liar's lock file may be a link to any file of who reads its store.
+// A liar's lock file may be a link to any file of the reader's, or so long that its map takes all addresses.
 bool may_write_lock_file(const std::filesystem::path& directory) {
   struct stat file{};
   if (::lstat((directory / "lock.mdb").c_str(), &file) != 0) return errno == ENOENT;  // LMDB makes one
-  return S_ISREG(file.st_mode) && file.st_nlink == 1;
+  return S_ISREG(file.st_mode) && file.st_nlink == 1 && file.st_size <= (1 << 20);
 }
 
 // An empty store, whole under its name or not there at all, whenever the power fails.
@@ -344,7 +344,8 @@ int LmdbDisk::Environment::open_environment(bool writes, unsigned flags) {
   if (env != nullptr) mdb_env_close(std::exchange(env, nullptr));  // one that failed to open
   int status = mdb_env_create(&env);
   if (status == 0) status = mdb_env_set_maxdbs(env, 16);
-  if (status == 0 && writes) status = mdb_env_set_mapsize(env, std::min(size.initial_map_bytes, size.max_map_bytes));
+  const std::size_t bytes = writes ? std::min(size.initial_map_bytes, size.max_map_bytes) : reader_map_bytes(directory);
+  if (status == 0) status = mdb_env_set_mapsize(env, bytes);
   return status == 0 ? mdb_env_open(env, directory.c_str(), flags, 0600) : status;
 }
 
@@ -363,6 +364,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   MDB_envinfo info;
   mdb_env_info(env, &info);
   map_bytes = info.me_mapsize;
+  if (!writes && map_bytes > reader_map_bytes(directory)) return std::unexpected(error("cannot open", MDB_INVALID));
   if (!writes) return {};
   mdb_filehandle_t file;
   mdb_env_get_fd(env, &file);

@@ -4,6 +4,7 @@
 #include <lmdb.h>
 
 #include <array>
+#include <filesystem>
 #include <memory>
 #include <optional>
 
@@ -38,11 +39,21 @@ class Transaction {
   int status_;
 };
 
+// The map of a process that only reads: the file, and room for its writer to go on. LMDB would take the size that the
+// file names, and a few files of a liar would use up all addresses of the process.
+inline std::size_t reader_map_bytes(const std::filesystem::path& directory) {
+  std::error_code failure;
+  const std::uintmax_t length = std::filesystem::file_size(directory / "data.mdb", failure);
+  return (failure ? 0 : length) + (std::size_t{1} << 30);
+}
+
 inline std::unique_ptr<Transaction> begin_reading(MDB_env* env) {
   auto txn = std::make_unique<Transaction>(env, MDB_RDONLY);
   if (txn->status() == MDB_MAP_RESIZED) {
     // The writer's process has grown the file: adopt its size.
-    mdb_env_set_mapsize(env, 0);
+    const char* directory = nullptr;
+    mdb_env_get_path(env, &directory);
+    if (mdb_env_set_mapsize(env, reader_map_bytes(directory)) != 0) return txn;
     txn = std::make_unique<Transaction>(env, MDB_RDONLY);
   }
   return txn;

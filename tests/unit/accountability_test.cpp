@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/rules.hpp"
+#include "replica/past_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit {
@@ -212,6 +213,42 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   const Statement header = harbor.keys.statement(StatementKind::new_view, 0, pbft::new_view_body_digest(encoded), 9);
   harbor.keep(1, {harbor.keys.signed_by(1, header), std::move(body), std::move(encoded)});
   BOOST_TEST(asked("1 ") <= before + 2 * kStuffed);  // who signs such a new-view lies
+}
+
+BOOST_AUTO_TEST_CASE(an_unsigned_copy_hides_no_view_change) {
+  TwoViews harbor;
+  std::vector<ViewChangePtr> told = {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}),
+                                     harbor.view_change(3, 1, {})};
+  for (const std::uint32_t id : {0u, 3u}) harbor.keep(id, harbor.new_view(1, told));
+  for (ViewChangePtr& view_change : told) {
+    auto copy = std::make_shared<pbft::ViewChange>(*view_change);
+    copy->header.signature = {};
+    view_change = copy;
+  }
+  harbor.keep(0, harbor.new_view(4, told));
+  BOOST_TEST(names(harbor.examine().conflicts.at(0).guilty) == "0 1 ");
+}
+
+// Each proof holds the whole view-change.
+BOOST_AUTO_TEST_CASE(a_liar_cannot_multiply_the_proofs_against_itself) {
+  TwoViews harbor;
+  harbor.keep(0, harbor.new_view(100, {harbor.view_change(0, 100, {})}));
+  const std::size_t before = harbor.examine().evidence.size();
+  for (std::uint64_t view = 2; view < 50; ++view) {
+    const Statement commit = harbor.keys.statement(StatementKind::commit, 2, kNullDigest, view);
+    const Bytes record = pbft::encode_archived(harbor.keys.certificate(commit, {0}), nullptr);
+    harbor[0].put(Table::transcripts, past_slot_key(SequenceNumber(2), record), record);
+  }
+  BOOST_TEST(harbor.examine().evidence.size() == before);
+}
+
+// One half ends with its sale; the other half sells the same suite a slot later.
+BOOST_AUTO_TEST_CASE(beside_a_conflict_not_all_sales_are_known) {
+  Harbor harbor;
+  harbor[2].decide(2, harbor.reservation(kDesk, 11), {0, 1, 2});
+  harbor[3].decide(2, nullptr, {0, 1, 3});
+  harbor[3].decide(3, harbor.reservation(kOtherDesk, 12), {0, 1, 3});
+  BOOST_TEST(!harbor.examine().sales_are_known);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -45,6 +45,24 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
   fs::permissions(scratch.path(), fs::perms::owner_all);
 }
 
+// Four maps of that size are more than a process has addresses for.
+BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
+  const std::array<testing::Scratch, 4> scratches;
+  std::vector<std::unique_ptr<LmdbDisk>> readers;
+  for (const testing::Scratch& scratch : scratches) {
+    BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).has_value());
+    std::fstream file(scratch.path() / "data.mdb");
+    constexpr std::uint64_t kMapBytes = std::uint64_t{1} << 46;
+    constexpr long kItsPlace = 32;  // in each of the two meta pages
+    for (const long page : {0L, ::sysconf(_SC_PAGESIZE)}) {
+      file.seekp(page + kItsPlace).write(reinterpret_cast<const char*>(&kMapBytes), sizeof kMapBytes).flush();
+    }
+    auto reader = LmdbDisk::open(scratch.path(), OpenMode::read_only);
+    BOOST_REQUIRE(reader.has_value());
+    readers.push_back(std::move(*reader));
+  }
+}
+
 // A liar's store is read, too, and its lock file may lead anywhere: LMDB writes into it.
 BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   const testing::Scratch scratch, elsewhere;
