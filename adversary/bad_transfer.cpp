@@ -23,6 +23,7 @@ class BadDonorOutlet final : public Outlet {
       case 1: lie->given.clear(); break;
       case 2:
         if (!lie->given.empty()) lie->given.push_back(lie->given.front());
+        lie->given.push_back({0xF000'0000, {}, {}});  // nobody asked for it, and no tree has it
         break;
       case 3: std::swap(lie->given, last_[lie->part == StatePart::leaves ? 1 : 0]); break;
       case 4: lie->held = false; break;

@@ -66,7 +66,7 @@ struct Report {
   SequenceNumber from{1};           // every slot from here on was compared in all stores that have it
   SequenceNumber to;                     // up to here; 0 when there are no slots
   std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
-  bool sales_are_known = false;     // all of them: there is one history, and some store has it from slot 1 to `to`
+  bool sales_are_known = false;          // all of them: there is one history, and some store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // two states were certified, or another one than slots give
   std::vector<DoubleSale> double_sold;

@@ -14,8 +14,8 @@ const std::vector<Attack>& attacks() {
       // A request that comes while proposals are held waits for two.
       {"slow-half", "the primary holds each proposal for 45 % of the time-out", primary, "slow", "", 0, 0.45},
       {"aloof", "the primary orders only what backups pass on to it", primary, "aloof"},
-      {"favour", "the primary orders one client's listings at once, and one request a second of each other",
-       primary, "favour", "", 1},
+      {"favour", "the primary orders one client's listings at once, and one request a second of each other", primary,
+       "favour", "", 1},
       {"equivocate", "the primary tells the backups different things", primary, "equivocate"},
       {"corrupt", "the primary's messages lose bits after they were signed", primary, "corrupt"},
       {"view-flood", "the primary asks for ever higher views", primary, "view-flood"},

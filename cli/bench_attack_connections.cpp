@@ -36,12 +36,20 @@ class Connections final : public LiveAttack {
       open_.push_back(std::make_unique<HarborClient>(harbor_, name_, io_));
       count_request();
       send_to_all(*open_.back(), question_);
-      flush(*open_.back());
+    }
+    if (++turns_ % kTurnsPerRound != 0) return;
+    for (std::size_t first = 0; first < open_.size(); first += kPerThread) {  // handshakes go on, and begin again
+      std::vector<ClientTransport*> transports;
+      for (std::size_t i = first; i < std::min(first + kPerThread, open_.size()); ++i) {
+        transports.push_back(&open_[i]->transport());
+      }
+      ClientTransport::wait_any(transports, std::chrono::milliseconds(0));
     }
   }
 
  private:
   static constexpr double kPerS = 500;            // to each replica
+  static constexpr std::uint64_t kTurnsPerRound = 10;
   static constexpr int kReconnectMs = 10000;
   static constexpr std::size_t kMost = 600;       // beyond what the replicas may open (cli/bench_attack.cpp)
   static constexpr std::size_t kPerThread = 200;  // ZeroMQ has at most 1023 sockets for one
@@ -51,6 +59,7 @@ class Connections final : public LiveAttack {
   const Bytes question_ = encode_frame(StatusQuery{false});
   std::shared_ptr<ClientIo> io_;
   std::vector<std::unique_ptr<HarborClient>> open_;
+  std::uint64_t turns_ = 0;
   Pace pace_{kPerS};
 };
 

@@ -77,8 +77,9 @@ void open(const Harbor& harbor, Place& place) {
   }
 }
 
-// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. A liar's store may keep
-// none. If more stores are refused than can lie, cluster.toml may be wrong, and then it would convict the innocent.
+// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. A liar's store may
+// keep none. If more stores are refused than can lie, cluster.toml may be wrong, and then it would convict the
+// innocent.
 void close_unless_config_fits(const Harbor& harbor, std::vector<Place>& places) {
   const auto refused = std::ranges::count_if(places, [](const Place& p) { return !p.is_former && p.is_refused; });
   if (static_cast<std::size_t>(refused) <= harbor.quorums().f) return;

@@ -53,8 +53,10 @@ ViewNumber Client::believed_view() const { return believed(claimed_views_); }
 
 void Client::greet() {
   last_requests_.clear();
-  send_to_all(encode_frame(StatusQuery{false}));
+  greet_again();
 }
+
+void Client::greet_again() { send_to_all(encode_frame(StatusQuery{false})); }
 
 std::optional<RequestNumber> Client::spent() const {
   if (last_requests_.size() < quorums_.quorum) return std::nullopt;

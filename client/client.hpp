@@ -54,6 +54,8 @@ class Client {
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
   void greet();
+  // Asks once more, and keeps the answers that came.
+  void greet_again();
   // How many replicas have answered since the last greet().
   std::size_t greeted() const { return last_requests_.size(); }
   // The highest of this client's numbers that executed: a weak quorum knows of as high a one. Nothing until a quorum

@@ -10,11 +10,16 @@
 namespace breakwater {
 
 // Layout, per frame: length u32 | mark u32 | the frame | zeros up to a multiple of 8. So each frame lies as its decoder
-// reads it in place, and there is one pack for one list of frames. An empty message holds none, and is passed over. The mark
+// reads it in place, and there is one pack for one list of frames. The mark
 // is the same for all who may talk to each other: of the group's rules between replicas, else 0.
 inline constexpr std::size_t kPackHeaderBytes = 8;
 inline constexpr std::size_t kMaxFramesPerPack = 256;
 inline constexpr std::size_t kMaxPackedBytes = 256 * 1024;  // of a pack of several
+
+// The largest pack for a receiver whose frames have `frame_bytes` at most.
+constexpr std::size_t most_pack_bytes(std::int64_t frame_bytes) {
+  return static_cast<std::size_t>(frame_bytes) + 2 * kPackHeaderBytes;
+}
 
 // Collects frames until they are sent together.
 class FramePack {

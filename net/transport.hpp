@@ -11,20 +11,11 @@
 #include <variant>
 #include <vector>
 
+#include "crypto/box.hpp"
 #include "replication/bytes.hpp"
 #include "replication/ids.hpp"
 
 namespace breakwater {
-
-// CURVE keys as ZeroMQ writes them in binary: 32 bytes each.
-using CurvePublicKey = FixedBytes<struct CurvePublicTag, 32>;
-using CurveSecretKey = FixedBytes<struct CurveSecretTag, 32>;
-struct CurveKeyPair {
-  CurvePublicKey public_key;
-  CurveSecretKey secret_key;
-};
-CurveKeyPair new_curve_key_pair();  // for `init` and `rejoin` only
-CurvePublicKey curve_public_key(const CurveSecretKey& secret);
 
 // An error of the environment (a port in use, a bad address) in one line that names the thing and the mend.
 struct TransportError {
@@ -40,7 +31,7 @@ struct TransportLimits {
   int reconnect_ms = 50;  // at least, after a connection was lost; not in cluster.toml
 };
 
-// What a frame came with: who the CURVE key says the sender is. A routing id is never trusted, only answered to.
+// What a frame came with: who the CURVE key says the sender is. A route names one connection, for answers.
 struct FromReplica {
   ReplicaId replica;
 };
@@ -56,8 +47,8 @@ struct FromClient {
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
   std::uint64_t parts_in = 0, parts_out = 0;  // what those frames travelled in, several in one
-  std::uint64_t refused_handshakes = 0;       // keys that are not in the roster
-  std::uint64_t malformed_frames = 0;         // wrong part count, no identity, not a pack of frames
+  std::uint64_t refused_handshakes = 0;       // not CURVE, or a key that is not in the roster
+  std::uint64_t malformed_frames = 0;         // too large, several parts, not genuine, not a pack of frames
   std::uint64_t dropped_sends = 0;            // peer unroutable or at its mark
   std::uint64_t unread_sends = 0;             // dropped: the receiver reads too little of what waits for it
   std::uint64_t displaced_connections = 0;    // ended by a newer one, where there were too many
@@ -89,10 +80,14 @@ struct ReplicaTransportConfig {
 
 // One thread. Sends never block: a frame for a peer that is not connected, or at its mark, is dropped and counted. What
 // goes to one receiver travels together: it leaves with the next flush() or poll().
-// Handshakes are answered inside `poll` only, so that a caller must come back to it within the handshake time-out.
+// Handshakes go on inside `poll` only, so that a caller must come back to it within the handshake time-out.
 class ReplicaTransport {
  public:
   static std::expected<std::unique_ptr<ReplicaTransport>, TransportError> open(ReplicaTransportConfig config);
+  // The same in two steps, for a caller that has long work to do before its first poll(). Strangers' connections would
+  // pile up meanwhile.
+  static std::expected<std::unique_ptr<ReplicaTransport>, TransportError> prepare(ReplicaTransportConfig config);
+  virtual std::optional<TransportError> listen() = 0;
   virtual ~ReplicaTransport() = default;
 
   virtual void send(ReplicaId to, ByteView frame) = 0;
@@ -139,12 +134,12 @@ struct ClientTransportConfig {
 
 // A client's connections to every replica's client port. One thread. Sends never block: a frame for a replica that is
 // not connected waits for it, up to the mark; one above `client_message_bytes` is dropped. What goes to one replica
-// travels together: it leaves with the next wait_any() or poll().
+// travels together: it leaves with the next wait_any() or poll(). Handshakes go on inside these two only.
 class ClientTransport {
  public:
   static std::expected<std::unique_ptr<ClientTransport>, TransportError> open(ClientTransportConfig config);
   virtual ~ClientTransport() = default;
-  // Waits until one of `transports` may have input, or `timeout` passes; returns those that may. All come from open(),
+  // Waits until one of `transports` may have input, `timeout` at most; returns those that may. All come from open(),
   // with one ClientIo.
   static std::vector<ClientTransport*> wait_any(const std::vector<ClientTransport*>& transports,
                                                 std::chrono::milliseconds timeout);

@@ -35,27 +35,4 @@ class Receiver {
   std::atomic<std::size_t> bytes_ = 0;
 };
 
-// One connection to a receiver. ZeroMQ lets go of a message when it begins to write it, and keeps an encrypted copy
-// until the receiver has read nearly all of it. So a large one counts until the next one follows, which may be empty.
-class ReceiverLine {
- public:
-  static constexpr std::size_t kLarge = 64 * 1024;
-
-  explicit ReceiverLine(std::shared_ptr<Receiver> receiver) : receiver_(std::move(receiver)) {}
-  ~ReceiverLine() { receiver_->remove(being_written_); }
-  ReceiverLine(const ReceiverLine&) = delete;
-  ReceiverLine& operator=(const ReceiverLine&) = delete;
-
-  Receiver& receiver() { return *receiver_; }
-  // A message that was added to the receiver's is being written.
-  void writes(std::size_t bytes) {
-    const std::size_t still_held = bytes > kLarge ? bytes : 0;
-    receiver_->remove(being_written_.exchange(still_held) + bytes - still_held);
-  }
-
- private:
-  const std::shared_ptr<Receiver> receiver_;
-  std::atomic<std::size_t> being_written_ = 0;
-};
-
 }  // namespace breakwater

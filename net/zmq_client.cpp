@@ -1,45 +1,16 @@
-// A client's sockets: one DEALER to the client port of each replica.
+// A client's connections: a link to the clients' door of each replica.
 #include <sys/epoll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <memory>
-#include <zmq.hpp>
+#include <deque>
 
 #include "net/frame_pack.hpp"
-#include "net/zmq_connection.hpp"
-#include "net/zmq_socket.hpp"
+#include "net/zmq_link.hpp"
 #include "replication/assert.hpp"
 
 namespace breakwater {
-
-namespace {
-
-// One DEALER, and what waits to be sent on it. `may_have_input` from when ZeroMQ's descriptor says so, or after a send
-// (which may take in what arrived without the descriptor telling again), until a receive came back empty.
-struct Server {
-  // `name` as for ConnectionNews.
-  Server(ReplicaId replica, zmq::context_t& context, const std::string& name, const TransportLimits& limits)
-      : id(replica),
-        dealer(context, zmq::socket_type::dealer),
-        connection(context, dealer, name, static_cast<std::uint64_t>(limits.replica_message_bytes)),
-        waiting(limits.client_message_bytes) {}
-
-  ReplicaId id;
-  zmq::socket_t dealer;
-  OutgoingConnection connection;
-  FramePack waiting;
-  bool may_have_input = true;
-
-  void send_pack() {
-    send_in_parts(waiting.bytes(), [&](ByteView part, bool more) { return send_part(dealer, part, more); });
-    waiting.clear();
-    may_have_input = true;
-  }
-};
-
-}  // namespace
 
 // ZeroMQ's own poll asks every socket in turn; with hundreds of desks in one process that is most of their cost.
 class ClientIo {
@@ -53,174 +24,164 @@ class ClientIo {
   ClientIo(const ClientIo&) = delete;
   ClientIo& operator=(const ClientIo&) = delete;
 
-  // `server` stays where it is until remove().
-  void add(Server& server) {
+  // `socket` stays where it is until remove().
+  void add(StreamSocket& socket) {
     // Edge-triggered: a client that nobody polls just now must not wake the others for ever.
-    epoll_event event{EPOLLIN | EPOLLET, {.ptr = &server}};
-    BW_ASSERT(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, server.dealer.get(zmq::sockopt::fd), &event) == 0);
+    epoll_event event{EPOLLIN | EPOLLET, {.ptr = &socket}};
+    BW_ASSERT(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, socket.descriptor(), &event) == 0);
   }
-  void remove(Server& server) { ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, server.dealer.get(zmq::sockopt::fd), nullptr); }
-  // Marks the servers that may have input, waiting for one at most `timeout`.
+  void remove(StreamSocket& socket) { ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, socket.descriptor(), nullptr); }
+  // Marks the sockets that may have input, waiting for one at most `timeout`.
   void wait(std::chrono::milliseconds timeout) {
     std::array<epoll_event, 256> events;
-    const int wait_ms = static_cast<int>(std::max<std::int64_t>(0, timeout.count()));
+    const int wait_ms = static_cast<int>(std::clamp(timeout, {}, kBetweenLooks).count());
     const int count = ::epoll_wait(epoll_fd_, events.data(), static_cast<int>(events.size()), wait_ms);
     for (int i = 0; i < count; ++i) {
-      static_cast<Server*>(events[static_cast<std::size_t>(i)].data.ptr)->may_have_input = true;
+      static_cast<StreamSocket*>(events[static_cast<std::size_t>(i)].data.ptr)->wake();
     }
   }
-
-  // Each in its context.
-  std::string next_name() { return "to-" + std::to_string(++connected_); }
 
   zmq::context_t context{1};
 
  private:
   int epoll_fd_;
-  std::uint64_t connected_ = 0;  // sockets, since it began
 };
 std::shared_ptr<ClientIo> make_client_io() { return std::make_shared<ClientIo>(); }
 
 namespace {
 
-// Requests waiting for a replica that is not connected: they go out when it is.
-constexpr int kRequestsPerReplica = 512;
+using Clock = std::chrono::steady_clock;
+using FrameHandler = std::function<void(ReplicaId, ByteView frame)>;
+
+// Packs that wait for one replica.
+constexpr int kPacksPerReplica = 512;
 // Of one replica in one poll, so that a flooding one does not hide the others' answers.
 constexpr std::size_t kFramesPerPoll = 256;
-constexpr std::size_t kPartsPerPoll = 256;
+constexpr std::size_t kPiecesPerPoll = 256;
+
+struct Server {
+  ReplicaId id;
+  std::unique_ptr<Link> link;
+  FramePack waiting;
+  std::deque<Bytes> unsent = {};  // packs, until the link is open
+};
 
 class ZmqClientTransport final : public ClientTransport {
  public:
   explicit ZmqClientTransport(ClientTransportConfig config)
       : config_(std::move(config)), io_(config_.io != nullptr ? config_.io : make_client_io()) {}
   ~ZmqClientTransport() override {
-    for (const auto& server : servers_) io_->remove(*server);
+    for (Server& server : servers_) io_->remove(server.link->socket());
   }
 
   std::optional<TransportError> start();
   void send(ReplicaId to, ByteView frame) override;
-  std::size_t poll(std::chrono::milliseconds timeout,
-                   const std::function<void(ReplicaId, ByteView frame)>& on_frame) override;
-  void flush() {
-    if (!is_waiting_) return;
-    is_waiting_ = false;
-    for (const auto& server : servers_) {
-      if (!server->waiting.empty()) server->send_pack();
-    }
-  }
+  std::size_t poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) override;
+  // Shakes hands, and sends what waits.
+  void tend(Clock::time_point now);
   bool may_have_input() const {
-    return std::ranges::any_of(servers_, [](const auto& server) { return server->may_have_input; });
+    return std::ranges::any_of(servers_, [](const Server& server) {
+      return server.link->socket().may_have_input() || server.link->may_have_messages();
+    });
   }
   ClientIo& io() { return *io_; }
 
  private:
-  std::size_t hand_over(Server& server, const std::function<void(ReplicaId, ByteView frame)>& on_frame);
-  void weigh(std::chrono::steady_clock::time_point now);
+  void send_pack(Server& server) const;
+  std::size_t hand_over(Server& server, const FrameHandler& on_frame);
 
   ClientTransportConfig config_;
   std::shared_ptr<ClientIo> io_;  // outlives every socket below
-  std::vector<std::unique_ptr<Server>> servers_;
-  Bytes whole_;              // a message of several parts, while it is looked at
-  bool is_waiting_ = false;  // something, on one of them
-  std::chrono::steady_clock::time_point next_weighing_{};
+  std::vector<Server> servers_;
+  Bytes room_;  // for the message that is looked at
 };
 
 std::optional<TransportError> ZmqClientTransport::start() {
-  TransportLimits limits = config_.limits;
+  TransportLimits& limits = config_.limits;
   limits.linger_ms = 0;  // a client leaves when it has its answers or has given up
-  limits.high_water_mark = std::min(limits.high_water_mark, kRequestsPerReplica);
+  limits.high_water_mark = std::min(limits.high_water_mark, kPacksPerReplica);
   for (const auto& [id, server] : config_.servers) {
-    auto opened = std::make_unique<Server>(id, io_->context, io_->next_name(), limits);
-    zmq::socket_t& dealer = opened->dealer;
-    set_limits(dealer, limits, limits.replica_message_bytes, kReplicaInboundBytes);  // answers may be large
-    set_curve_client(dealer, config_.keys, server.key);
-    set_reconnect(dealer, limits);
-    set_family(dealer, server.endpoint);
-    try {
-      dealer.connect(server.endpoint);
-    } catch (const zmq::error_t& error) {
-      return connect_error(server.endpoint, error);
-    }
-    servers_.push_back(std::move(opened));
-    io_->add(*servers_.back());
+    const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
+    auto link =
+        std::make_unique<Link>(io_->context, config_.keys, peer, limits, StreamSocket::Options{kPiecesAheadOfPeer, 0});
+    if (auto error = link->start()) return error;
+    io_->add(link->socket());
+    servers_.push_back({id, std::move(link), FramePack(limits.client_message_bytes)});
   }
   return std::nullopt;
 }
 
 void ZmqClientTransport::send(ReplicaId to, ByteView frame) {
-  if (static_cast<std::int64_t>(frame.size()) > config_.limits.client_message_bytes) return;
-  for (const auto& server : servers_) {
-    if (server->id != to) continue;
-    if (!server->waiting.has_room(frame)) server->send_pack();
-    server->waiting.add(frame);
-    is_waiting_ = true;
+  const auto server = std::ranges::find(servers_, to, &Server::id);
+  if (server == servers_.end() || static_cast<std::int64_t>(frame.size()) > config_.limits.client_message_bytes) return;
+  if (!server->waiting.has_room(frame)) send_pack(*server);
+  server->waiting.add(frame);
+}
+
+void ZmqClientTransport::send_pack(Server& server) const {
+  const ByteView pack = server.waiting.bytes();
+  if (server.link->is_open()) server.link->send(pack);
+  else if (std::ssize(server.unsent) < config_.limits.high_water_mark)
+    server.unsent.emplace_back(pack.begin(), pack.end());
+  server.waiting.clear();
+}
+
+void ZmqClientTransport::tend(Clock::time_point now) {
+  for (Server& server : servers_) {
+    server.link->tend(now);
+    for (; !server.unsent.empty() && server.link->is_open(); server.unsent.pop_front()) {
+      server.link->send(server.unsent.front());
+    }
+    if (!server.waiting.empty()) send_pack(server);
   }
 }
 
-std::size_t ZmqClientTransport::hand_over(Server& server,
-                                          const std::function<void(ReplicaId, ByteView frame)>& on_frame) {
-  std::size_t handed_over = 0;
-  zmq::message_t payload;
-  for (std::size_t parts = 0; parts < kPartsPerPoll && handed_over < kFramesPerPoll; ++parts) {
-    if (!receive(server.dealer, payload)) {
-      server.may_have_input = false;
-      break;
-    }
-    const auto took = [&](zmq::message_t& part) { server.connection.took(part); };
-    took(payload);
-    const auto most_bytes = static_cast<std::size_t>(config_.limits.replica_message_bytes + kPackOverheadBytes);
-    const std::optional<ByteView> pack = receive_parts(server.dealer, payload, most_bytes, whole_, took);
-    const auto frames = pack ? unpack_frames(*pack) : std::nullopt;
-    if (!frames) {  // a replica that talks nonsense has no voice
-      drop_other_parts(server.dealer, payload);
-      continue;
-    }
+std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on_frame) {
+  std::size_t handed_over = 0, pieces = kPiecesPerPoll;
+  for (std::size_t packs = 0; packs < kFramesPerPoll && handed_over < kFramesPerPoll; ++packs) {
+    const std::optional<ByteView> pack = server.link->receive(room_, pieces);
+    if (!pack) break;
+    const auto frames = unpack_frames(*pack);
+    if (!frames) continue;  // a replica that talks nonsense has no voice
     handed_over += frames->size();
     for (const ByteView frame : *frames) on_frame(server.id, frame);
   }
   return handed_over;
 }
 
-void ZmqClientTransport::weigh(std::chrono::steady_clock::time_point now) {
-  if (now < next_weighing_) return;
-  next_weighing_ = now + std::chrono::milliseconds(100);
-  for (const auto& server : servers_) {
-    if (!server->may_have_input) server->connection.weigh();
+std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) {
+  const Clock::time_point deadline = Clock::now() + timeout;
+  for (Server& server : servers_) {
+    if (!server.link->is_open()) server.link->socket().wake();  // a caller that never waits must get connected too
   }
-}
-
-std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout,
-                                     const std::function<void(ReplicaId, ByteView frame)>& on_frame) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  flush();
   for (;;) {
+    const Clock::time_point now = Clock::now();
+    tend(now);
     std::size_t handed_over = 0;
-    for (const auto& server : servers_) {
-      if (server->may_have_input) handed_over += hand_over(*server, on_frame);
+    for (Server& server : servers_) {
+      if (server.link->may_have_messages()) handed_over += hand_over(server, on_frame);
     }
-    const auto now = std::chrono::steady_clock::now();
-    weigh(now);
     if (handed_over > 0 || now >= deadline) return handed_over;
-    io_->wait(std::chrono::ceil<std::chrono::milliseconds>(deadline - now));
+    io_->wait(std::chrono::ceil<std::chrono::milliseconds>(may_have_input() ? Clock::duration() : deadline - now));
   }
 }
 
 }  // namespace
 
+// The descriptors are asked each time: one replica that floods must not keep the others' answers from being read.
 std::vector<ClientTransport*> ClientTransport::wait_any(const std::vector<ClientTransport*>& transports,
                                                         std::chrono::milliseconds timeout) {
-  const auto with_input = [&] {
-    std::vector<ClientTransport*> found;
-    for (ClientTransport* transport : transports) {
-      if (static_cast<ZmqClientTransport*>(transport)->may_have_input()) found.push_back(transport);
-    }
-    return found;
-  };
-  for (ClientTransport* transport : transports) static_cast<ZmqClientTransport*>(transport)->flush();
-  std::vector<ClientTransport*> found = with_input();
-  if (!found.empty() || transports.empty()) return found;
-  static_cast<ZmqClientTransport*>(transports.front())->io().wait(timeout);
-  return with_input();
+  if (transports.empty()) return {};
+  const auto own = [](ClientTransport* transport) { return static_cast<ZmqClientTransport*>(transport); };
+  const auto has_input = [&](ClientTransport* transport) { return own(transport)->may_have_input(); };
+  const Clock::time_point now = Clock::now();
+  for (ClientTransport* transport : transports) own(transport)->tend(now);
+  own(transports.front())
+      ->io()
+      .wait(std::ranges::any_of(transports, has_input) ? std::chrono::milliseconds(0) : timeout);
+  std::vector<ClientTransport*> found;
+  std::ranges::copy_if(transports, std::back_inserter(found), has_input);
+  return found;
 }
 
 std::expected<std::unique_ptr<ClientTransport>, TransportError> ClientTransport::open(ClientTransportConfig config) {

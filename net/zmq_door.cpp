@@ -1,234 +1,186 @@
 #include "net/zmq_door.hpp"
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-
-#include <cerrno>
 #include <utility>
-#include <zmq.hpp>
 
 namespace breakwater {
 
 namespace {
-
-// What tells strangers apart: without the port, which anybody can change, and of an IPv6 address the network alone,
-// since a host has millions of addresses in its network.
-std::string address_of(int descriptor) {
-  sockaddr_storage peer{};
-  socklen_t size = sizeof peer;
-  if (::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return {};
-  const auto bytes = [](const auto& address) {
-    return std::string(reinterpret_cast<const char*>(&address), sizeof address);
-  };
-  if (peer.ss_family == AF_INET) return bytes(reinterpret_cast<const sockaddr_in&>(peer).sin_addr);
-  if (peer.ss_family == AF_INET6) {
-    const in6_addr& address = reinterpret_cast<const sockaddr_in6&>(peer).sin6_addr;
-    return bytes(address).substr(IN6_IS_ADDR_V4MAPPED(&address) ? 12 : 0, IN6_IS_ADDR_V4MAPPED(&address) ? 4 : 8);
-  }
-  return {};
-}
-
-struct Parcel {
-  Bytes bytes;
-  std::shared_ptr<ReceiverLine> line;
-  bool is_sent = true;
-};
-
-// On ZeroMQ's I/O thread, when it begins to write the message; on any other when it gives it up.
-void let_go(void*, void* hint) {
-  const std::unique_ptr<Parcel> parcel(static_cast<Parcel*>(hint));
-  if (parcel->is_sent) parcel->line->writes(parcel->bytes.size());
-  else parcel->line->receiver().remove(parcel->bytes.size());
-}
-
+constexpr int kStepsAtOnce = 16;  // of handshakes: votes wait for them
+// ZeroMQ numbers connections in 32 bits, and ends the process when a number comes again that is still in use.
+constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
 }  // namespace
 
-Door::Door(zmq::context_t& context, zmq::socket_t& router, const std::string& name, ConnectionRoom room,
-           std::size_t unread_bytes, bool has_pace)
-    : numbers_(context, router, name),
-      news_(context, router, name),
-      connections_(room),
-      has_pace_(has_pace),
-      unread_(std::make_shared<Unread>(unread_bytes)) {}
+Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
+           TransportCounters& counters)
+    : keys_(keys),
+      handshake_time_(limits.handshake_ms),
+      rules_(std::move(rules)),
+      counters_(counters),
+      socket_(context, limits, rules_.socket),
+      connections_(rules_.room) {}
 
-std::uint64_t Door::tend() {
-  while (const std::optional<ConnectionNews::Item> item = news_.next()) {
-    if (item->is_new) accepted(item->descriptor);
-    else ended(item->descriptor);
-  }
-  return std::exchange(cut_off_, 0);
-}
-
-void Door::accepted(int descriptor) {
-  ended(descriptor);  // not every end is told
-  has_new_ones_ = true;
-  const Connections::Id id = ++last_id_;
-  by_descriptor_.emplace(descriptor, Connection{id, TcpConnection(descriptor), {}});
-  descriptors_.emplace(id, descriptor);
-  cut_off(connections_.came(id, address_of(descriptor)));
-}
-
-void Door::ended(int descriptor) {
-  const auto gone = by_descriptor_.extract(descriptor);
-  if (!gone) return;
-  const Connection& connection = gone.mapped();
-  connections_.left(connection.id);
-  descriptors_.erase(connection.id);
-  const auto route = routes_.find(connection.route);
-  if (route == routes_.end()) return;
-  const std::uint64_t taken = connection.taken + route->second.taken;
-  arrived_[route->second.owner] += taken - std::min(taken, connection.received);  // since it was last weighed
-  if (number_in(connection.route)) {  // a name that its owner has chosen comes again
-    former_routes_.emplace(connection.route, connection.received - std::min(taken, connection.received));
-    if (former_routes_.size() > kFormerRoutes) former_routes_.erase(former_routes_.begin());  // numbers rise
-  }
-  routes_.erase(route);
-}
-
-// Of a connection that has ended frames may still wait. Its descriptor may be another one's by now.
-bool Door::heard_late(ByteView route, std::uint32_t owner, std::uint64_t bytes) {
-  const auto former = former_routes_.find(route);
-  if (former == former_routes_.end()) return false;
-  const std::uint64_t is_counted = std::min(bytes, former->second);
-  former->second -= is_counted;
-  arrived_[owner] += bytes - is_counted;
+bool Door::change_key(std::uint32_t owner, const CurvePublicKey& key) {
+  if (rules_.admitted.emplace(key, owner).first->second != owner) return false;
+  std::erase_if(rules_.admitted, [&](const auto& entry) { return entry.second == owner && entry.first != key; });
   return true;
 }
 
-void Door::cut_off(std::optional<Connections::Id> too_many) {
-  if (!too_many) return;
-  const int descriptor = descriptors_.at(*too_many);
-  by_descriptor_.at(descriptor).tcp.shut_down();
-  ++cut_off_;
-}
+// --- what arrives
 
-// Over which connection this came; null when that one has ended. Its descriptor may be another one's by now: of one
-// that has another route, or that has not received as much as this.
-std::pair<const int, Door::Connection>* Door::origin_of(ByteView route, zmq::message_t& part) {
-  constexpr std::uint64_t kLeastHandshake = 400;
-  const auto found = by_descriptor_.find(zmq_msg_get(part.handle(), ZMQ_SRCFD));
-  if (found == by_descriptor_.end()) return nullptr;
-  const std::optional<std::uint64_t> received = found->second.tcp.received();
-  const Bytes& own = found->second.route;
-  const bool has_other = !own.empty() && !std::ranges::equal(own, route);
-  const bool is_others = received && (has_other || *received < kLeastHandshake + bytes_on_wire(part));
-  return is_others ? nullptr : &*found;
-}
-
-bool Door::heard(ByteView route, std::uint32_t owner, zmq::message_t& part) {
-  if (const auto known = routes_.find(route); known != routes_.end()) {
-    known->second.taken += bytes_on_wire(part);
-    return true;
-  }
-  if (numbers_.is_hostile(route)) {
-    show_out(route, part);
-    return false;
-  }
-  if (heard_late(route, owner, bytes_on_wire(part))) return true;
-  const auto origin = origin_of(route, part);
-  if (origin == nullptr) {  // it ended before it was heard, and this is what it had to say
-    arrived_[owner] += bytes_on_wire(part);
-    return true;
-  }
-  auto& [descriptor, connection] = *origin;
-  routes_.erase(connection.route);
-  connection.route = Bytes(route.begin(), route.end());
-  std::shared_ptr<Receiver>& receiver = receivers_[owner];
-  if (receiver == nullptr) receiver = std::make_shared<Receiver>(unread_);
-  routes_.emplace(connection.route, Route{std::make_shared<ReceiverLine>(receiver), owner, bytes_on_wire(part)});
-  let_wait(descriptor, pace_.has_to_wait(owner));
-  cut_off(connections_.belongs_to(connection.id, owner));
-  return true;
-}
-
-// Who took a number that comes soon may have said nothing yet: then it is one of those who have not.
-void Door::heard_own(ByteView route) {
-  for (const Bytes& taken : numbers_.answered(route)) {
-    const bool has_spoken = routes_.contains(taken);
-    for (const auto& [descriptor, connection] : by_descriptor_) {
-      if (has_spoken ? connection.route == taken : connection.route.empty()) cut_off(connection.id);
+std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
+  for (;; --pieces) {
+    if (reading_) {
+      Connection& connection = by_id_.at(*reading_);
+      if (const auto message = connection.channel.next_message(room_))
+        return {{*reading_, *connection.owner, *message}};
+      if (connection.channel.is_broken()) {
+        ++counters_.malformed_frames;
+        end(*reading_);
+      }
+      reading_.reset();
     }
+    const std::optional<StreamSocket::Piece> piece = pieces == 0 ? std::nullopt : socket_.receive();
+    if (!piece) return std::nullopt;
+    on_piece(*piece);
   }
 }
 
-void Door::show_out(ByteView route, zmq::message_t& part) {
-  if (const auto origin = origin_of(route, part)) cut_off(origin->second.id);
-}
-
-void Door::weigh(Clock::time_point now) {
-  if (std::exchange(has_new_ones_, false)) numbers_.ask();
-  constexpr std::uint64_t kBesides = 256;  // a tenth of a second's worth of signs of life, and a bit of the handshake
-  Held of_strangers, of_others;
-  for (auto& [descriptor, connection] : by_descriptor_) {
-    const std::optional<std::uint64_t> total = connection.tcp.received();
-    if (!total) continue;
-    const std::uint64_t received = *total;
-    const auto route = routes_.find(connection.route);
-    const bool is_known = route != routes_.end();
-    const std::uint64_t taken = is_known ? std::exchange(route->second.taken, 0) : 0;
-    connection.taken = std::min(received, connection.taken + taken + kBesides);
-    Holding& holding = is_known ? of_others[route->second.owner] : of_strangers[0];
-    holding.bytes += received - connection.taken;
-    holding.connections.emplace_back(received - connection.taken, descriptor);
-    if (is_known) arrived_[route->second.owner] += received - std::exchange(connection.received, received);
-  }
-  if (has_pace_) keep_pace(of_others, now);
-  cut_off_largest(std::move(of_strangers), kMaxUnfinishedByStrangers);
-  cut_off_largest(std::move(of_others), kMaxUnfinished);
-}
-
-void Door::keep_pace(const Held& held, Clock::time_point now) {
-  slowed_ += pace_.arrived(std::exchange(arrived_, {}), now);
-  for (const auto& [owner, holding] : held) {
-    for (const auto& [bytes, descriptor] : holding.connections) let_wait(descriptor, pace_.has_to_wait(owner));
+void Door::on_piece(const StreamSocket::Piece& piece) {
+  const auto known = ids_.find(piece.route);
+  if (known == ids_.end()) return piece.bytes.empty() ? accept(piece.route) : socket_.close(piece.route);
+  const Id id = known->second;
+  if (piece.bytes.empty()) return end(id);
+  Connection& connection = by_id_.at(id);
+  connection.channel.arrived(piece.bytes);
+  if (connection.owner) {
+    arrived_[*connection.owner] += std::max(piece.bytes.size(), kLeastReadBytes);
+    reading_ = id;
+  } else if (connection.channel.has_step()) {
+    handshakes_.add(connection.lane(), id);
+  } else if (connection.channel.is_broken()) {
+    ++counters_.refused_handshakes;
+    end(id);
   }
 }
 
-void Door::let_wait(int descriptor, bool waits) {
-  Connection& connection = by_descriptor_.at(descriptor);
+// --- who is let in
+
+void Door::accept(StreamSocket::Route route) {
+  const Id id = ++last_id_;
+  const TcpConnection tcp(socket_.descriptor_of_last_piece());
+  Channel channel = Channel::of_server(keys_, rules_.most_bytes);
+  if (!socket_.send(route, channel.opening())) return;  // it has ended already
+  const std::string address = tcp.address();
+  by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
+  ids_.emplace(route, id);
+  displace(connections_.came(id, address));
+}
+
+void Door::shake_hands(Id id) {
+  Connection& connection = by_id_.at(id);
+  Channel& channel = connection.channel;
+  Bytes answer = channel.step();
+  const auto admitted = rules_.admitted.find(channel.peer());
+  if (channel.is_broken() || (channel.is_open() && admitted == rules_.admitted.end())) {
+    ++counters_.refused_handshakes;
+    return end(id);
+  }
+  if (!socket_.send(connection.route, std::move(answer))) return end(id);
+  if (channel.is_open()) let_in(id, connection, admitted->second);
+}
+
+void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
+  connection.owner = owner;
+  if (!receivers_.contains(owner)) receivers_.emplace(owner, std::make_shared<Receiver>(unread_));
+  keep_pace(connection);
+  displace(connections_.belongs_to(id, owner));
+}
+
+// --- who has to wait, or to go
+
+Door::Clock::time_point Door::due() const {
+  return reading_ || socket_.may_have_input() ? Clock::time_point() : std::min(next_look_, handshakes_.due());
+}
+
+void Door::tend(Clock::time_point now) {
+  for (int i = 0; i < kStepsAtOnce; ++i) {
+    const std::optional<Id> id = handshakes_.take(now);
+    if (!id) break;
+    shake_hands(*id);
+  }
+  if (now < next_look_) return;
+  next_look_ = now + kBetweenLooks;
+  if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
+  arrived_.clear();
+  std::vector<Id> too_old;
+  for (auto& [id, connection] : by_id_) {
+    if (connection.owner) keep_pace(connection);
+    if (connection.owner ? last_id_ - id > kMostNewerConnections : now >= connection.handshake_until)
+      too_old.push_back(id);
+  }
+  for (const Id id : too_old) end(id);
+  bound_memory();
+}
+
+void Door::keep_pace(Connection& connection) {
+  const bool waits = pace_.has_to_wait(*connection.owner);
   if (std::exchange(connection.waits, waits) != waits) connection.tcp.keep_waiting(waits);
 }
 
-void Door::cut_off_largest(Held held, std::uint64_t most) {
-  std::uint64_t all = 0;
-  for (const auto& [owner, holding] : held) all += holding.bytes;
-  while (all > most) {
+// The owner that holds most loses its largest connection, until the rest fits.
+void Door::bound_memory() {
+  std::size_t all = 0;
+  for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
+  if (all <= kMaxUnfinished) return;
+  struct Holding {
+    std::size_t bytes = 0;
+    std::set<std::pair<std::size_t, Id>> connections;
+  };
+  std::map<std::optional<std::uint32_t>, Holding> held;
+  for (const auto& [id, connection] : by_id_) {
+    held[connection.owner].bytes += connection.channel.held_bytes();
+    held[connection.owner].connections.emplace(connection.channel.held_bytes(), id);
+  }
+  while (all > kMaxUnfinished) {
     Holding& largest = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
-    const auto connection = std::ranges::max_element(largest.connections);
-    const auto [bytes, descriptor] = *connection;
-    cut_off(by_descriptor_.at(descriptor).id);
-    largest.connections.erase(connection);
+    const auto [bytes, id] = *largest.connections.rbegin();
+    largest.connections.erase({bytes, id});
     largest.bytes -= bytes;
     all -= bytes;
+    displace(id);
   }
 }
 
-std::shared_ptr<ReceiverLine> Door::line_to(ByteView route) const {
-  const auto known = routes_.find(route);
-  return known == routes_.end() ? nullptr : known->second.line;
+void Door::displace(std::optional<Id> id) {
+  if (!id) return;
+  ++counters_.displaced_connections;
+  end(*id);
 }
 
-static bool send_parcel(zmq::socket_t& socket, ByteView part, bool more, const std::shared_ptr<ReceiverLine>& line) {
-  auto parcel = std::make_unique<Parcel>(Parcel{Bytes(part.begin(), part.end()), line});
-  line->receiver().add(parcel->bytes.size());
-  zmq_msg_t message;
-  if (zmq_msg_init_data(&message, parcel->bytes.data(), parcel->bytes.size(), let_go, parcel.get()) != 0) {
-    line->receiver().remove(parcel->bytes.size());
-    return false;
-  }
-  Parcel* const sent = parcel.release();  // the message's from here on
-  int rc;
-  do {
-    rc = zmq_msg_send(&message, socket.handle(), ZMQ_DONTWAIT | (more ? ZMQ_SNDMORE : 0));
-  } while (rc < 0 && zmq_errno() == EINTR);
-  if (rc >= 0) return true;
-  sent->is_sent = false;
-  zmq_msg_close(&message);
-  return false;
+void Door::end(Id id) {
+  const Connection& connection = by_id_.at(id);
+  socket_.close(connection.route);
+  if (connection.owner)
+    connection.tcp.shut_down();  // a stranger is sent too little to hold the connection by not reading
+  for (const bool has_answered_hello : {false, true}) handshakes_.remove({connection.address, has_answered_hello}, id);
+  if (reading_ == id) reading_.reset();
+  connections_.left(id);
+  ids_.erase(connection.route);
+  by_id_.erase(id);
 }
 
-bool send_counted(zmq::socket_t& socket, ByteView pack, const std::shared_ptr<ReceiverLine>& line) {
-  return send_in_parts(pack, [&](ByteView part, bool more) { return send_parcel(socket, part, more, line); });
+// --- what leaves
+
+const Receiver* Door::receiver_at(Id id) const {
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() || !found->second.owner ? nullptr : receivers_.at(*found->second.owner).get();
+}
+
+bool Door::send(Id id, ByteView message) {
+  const auto found = by_id_.find(id);
+  if (found == by_id_.end() || !found->second.channel.is_open()) return false;
+  Connection& connection = found->second;
+  return socket_.send(connection.route, connection.channel.seal(message), receivers_.at(*connection.owner));
 }
 
 }  // namespace breakwater

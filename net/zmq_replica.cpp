@@ -1,14 +1,12 @@
-// A replica's sockets: one ROUTER that replicas send to, one that clients talk to, one DEALER to each peer.
+// A replica's connections: a door for replicas, a door for clients, and a link to the door of each peer.
 #include <poll.h>
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <zmq.hpp>
 
 #include "net/frame_pack.hpp"
 #include "net/zmq_door.hpp"
-#include "net/zmq_socket.hpp"
-#include "net/zmq_zap.hpp"
+#include "net/zmq_link.hpp"
 
 namespace breakwater {
 
@@ -16,7 +14,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// ZeroMQ's I/O threads: false handshakes and clients' traffic keep the second one busy, never the votes on the first.
+// ZeroMQ's I/O threads: clients and their connections keep the second one busy, never the votes on the first.
 constexpr int kIoThreads = 2;
 constexpr std::uint64_t kThreadOfReplicas = 1, kThreadOfClients = 2;  // as masks
 
@@ -31,38 +29,43 @@ ConnectionRoom room_for_clients() {
   return room;
 }
 
-constexpr auto kBetweenWeighings = std::chrono::milliseconds(100);
-constexpr auto kPause = std::chrono::milliseconds(500);  // of this thread, which reads nothing meanwhile
+// Read from one door in one call, beside the caller's bound on frames: 2 MiB at most.
+constexpr std::size_t kPiecesPerPoll = 256;
 
-// Handed over from one socket in one call, beside the caller's bound on frames.
-constexpr std::size_t kMaxBytesPerPoll = std::size_t{4} << 20;
-
-ZapHandler::Admitted keys_of(const std::map<ReplicaId, ReplicaTransportConfig::Peer>& peers) {
-  ZapHandler::Admitted keys;
-  for (const auto& [id, peer] : peers) keys.emplace(peer.key, id.value);
-  return keys;
+Door::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
+  Door::Admitted keys;
+  for (const auto& [id, peer] : config.peers) keys.emplace(peer.key, id.value);
+  return {.admitted = std::move(keys),
+          .room = kRoomForReplicas,
+          .most_bytes = most_pack_bytes(config.limits.replica_message_bytes),
+          .has_pace = false,
+          .socket = {kPiecesAheadOfPeer, kThreadOfReplicas}};
 }
 
-ZapHandler::Admitted keys_of(const std::map<ClientId, CurvePublicKey>& clients) {
-  ZapHandler::Admitted keys;
-  for (const auto& [id, key] : clients) keys.emplace(key, id.value);
-  return keys;
+Door::Rules rules_for_clients(const ReplicaTransportConfig& config) {
+  Door::Admitted keys;
+  for (const auto& [id, key] : config.clients) keys.emplace(key, id.value);
+  return {.admitted = std::move(keys),
+          .room = room_for_clients(),
+          .most_bytes = most_pack_bytes(config.limits.client_message_bytes),
+          .has_pace = true,
+          .socket = {kPiecesAheadOfClient, kThreadOfClients}};
 }
+
+ClientRoute route_of(Door::Id connection) { return {Writer().u64(connection).take()}; }
+Door::Id connection_of(const ClientRoute& route) { return Reader(route.routing_id).u64(); }
 
 class ZmqReplicaTransport final : public ReplicaTransport {
  public:
   explicit ZmqReplicaTransport(ReplicaTransportConfig config)
       : config_(std::move(config)),
         context_(kIoThreads),
-        zap_(context_, keys_of(config_.peers), keys_of(config_.clients)),
-        replicas_{zmq::socket_t(context_, zmq::socket_type::router), config_.limits.replica_message_bytes,
-                  config_.rules},
-        clients_{zmq::socket_t(context_, zmq::socket_type::router), config_.limits.client_message_bytes},
-        replica_door_(context_, replicas_.socket, kReplicaDomain, kRoomForReplicas, kMaxUnreadByPeers, false),
-        client_door_(context_, clients_.socket, kClientDomain, room_for_clients(), kMaxUnreadByClients, true) {}
+        replica_door_(context_, config_.keys, config_.limits, rules_for_replicas(config_), counters_),
+        client_door_(context_, config_.keys, config_.limits, rules_for_clients(config_), counters_) {}
 
   std::optional<TransportError> start();
 
+  std::optional<TransportError> listen() override;
   void send(ReplicaId to, ByteView frame) override;
   void reply(const ClientRoute& route, ByteView frame) override;
   bool takes(const ClientRoute& route, std::size_t bytes) override;
@@ -70,144 +73,78 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void flush() override;
   std::size_t poll(std::chrono::milliseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
-  void watch(int wake_fd) override {
-    watched_.resize(kOwnDescriptors);
-    if (wake_fd >= 0) watched_.push_back({wake_fd, POLLIN, 0});
-  }
+  void watch(int wake_fd) override { wake_fd_ = wake_fd; }
   const TransportCounters& counters() const override { return counters_; }
   void change_key(ReplicaId peer, const CurvePublicKey& key) override;
   const std::set<ReplicaId>& under_other_rules() const override { return under_other_rules_; }
 
  private:
-  void set_options();
-  std::optional<TransportError> listen(zmq::socket_t& router, const std::string& endpoint);
-  std::optional<TransportError> connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer);
-  // A socket that is received from. `may_have_input` from when ZeroMQ's descriptor says so, or after a send on it
-  // (which may take in what arrived without the descriptor telling again), until a receive came back empty: each of
-  // those costs two system calls.
-  struct Input {
-    zmq::socket_t socket;
-    std::int64_t most_bytes;  // of a frame
-    std::uint32_t mark = 0;   // of its packs
-    bool may_have_input = true;
-  };
   struct Peer {
-    std::unique_ptr<zmq::socket_t> dealer;
-    std::unique_ptr<OutgoingConnection> connection;
+    std::unique_ptr<Link> link;
     FramePack waiting;
-    std::shared_ptr<ReceiverLine> line;
+    std::shared_ptr<Receiver> receiver;
   };
-  struct Answers {
-    std::shared_ptr<ReceiverLine> line;
-    FramePack waiting;
-  };
-
-  template <class Deliver>
-  std::size_t hand_over(Input& input, Door& door, std::size_t max_frames, const Deliver& deliver);
-  bool goes_by_other_rules(ReplicaId peer, ByteView part);
-  void send_pack(Peer& peer);
-  void send_pack(const Bytes& routing_id, Answers& answers);
-  template <class Send>
-  void send_pack(FramePack& pack, const Send& send);
-  void tend_doors() { counters_.displaced_connections += replica_door_.tend() + client_door_.tend(); }
-  void weigh_at_doors(Clock::time_point now) {
-    if (now < next_weighing_) return;
-    const bool has_paused = now - next_weighing_ > kPause;
-    next_weighing_ = now + kBetweenWeighings;
-    if (has_paused) return;
-    replica_door_.weigh(now);
-    client_door_.weigh(now);
-    for (auto& [id, peer] : peers_) peer.connection->weigh();
-    counters_.slowed_clients = client_door_.slowed();
+  static auto to_peer(Peer& peer) {
+    return [&peer](ByteView pack) { return peer.link->send(pack, peer.receiver); };
+  }
+  auto to_client(Door::Id connection) {
+    return [this, connection](ByteView pack) { return client_door_.send(connection, pack); };
   }
 
+  std::optional<TransportError> connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer);
+  template <class Send>
+  void add(ByteView frame, FramePack& pack, const Receiver& receiver, const Send& send);
+  template <class Send>
+  void send_pack(FramePack& pack, const Send& send);
+  bool wait_until(Clock::time_point deadline);
+  template <class Deliver>
+  std::size_t hand_over(Door& door, std::size_t max_frames, const Deliver& deliver);
+  bool goes_by_other_rules(ReplicaId peer, ByteView pack);
+
   ReplicaTransportConfig config_;
+  TransportCounters counters_;
   zmq::context_t context_;  // outlives every socket below
-  ZapHandler zap_;
-  Input replicas_;
-  Input clients_;
   Door replica_door_;
   Door client_door_;
   std::shared_ptr<Unread> unread_by_peers_ = std::make_shared<Unread>(kMaxUnreadByPeers);
   std::map<ReplicaId, Peer> peers_;
-  std::uint64_t connected_ = 0;       // sockets, since it began
-  Bytes whole_;                       // a message of several parts, while it is looked at
-  std::map<Bytes, Answers> answers_;  // waiting, by routing id; those of the last flush are kept for their memory
-  static constexpr std::size_t kOwnDescriptors = 5;
-  std::vector<pollfd> watched_;  // those of zap_, replicas_, clients_ and the doors, then the caller's
-  TransportCounters counters_;
+  std::map<Door::Id, FramePack> answers_;  // waiting; those of the last flush are kept for their memory
+  int wake_fd_ = -1;
   std::set<ReplicaId> under_other_rules_;
-  Clock::time_point next_weighing_{};
 };
 
+std::optional<TransportError> ZmqReplicaTransport::listen() {
+  if (auto error = replica_door_.socket().listen(config_.bind_replicas)) return error;
+  return client_door_.socket().listen(config_.bind_clients);
+}
+
 std::optional<TransportError> ZmqReplicaTransport::start() {
-  set_options();
-  if (auto error = listen(replicas_.socket, config_.bind_replicas)) return error;
-  if (auto error = listen(clients_.socket, config_.bind_clients)) return error;
   for (const auto& [id, peer] : config_.peers) {
     if (auto error = connect(id, peer)) return error;
   }
-  for (zmq::socket_t* socket :
-       {&zap_.socket(), &replicas_.socket, &clients_.socket, &replica_door_.news(), &client_door_.news()}) {
-    watched_.push_back({socket->get(zmq::sockopt::fd), POLLIN, 0});
-  }
   return std::nullopt;
 }
 
-void ZmqReplicaTransport::set_options() {
-  const TransportLimits& limits = config_.limits;
-  set_limits(replicas_.socket, limits, limits.replica_message_bytes, kReplicaInboundBytes);
-  set_curve_server(replicas_.socket, config_.keys, kReplicaDomain);
-  set_limits(clients_.socket, limits, limits.client_message_bytes, kClientInboundBytes);
-  set_curve_server(clients_.socket, config_.keys, kClientDomain);
-  replicas_.socket.set(zmq::sockopt::affinity, kThreadOfReplicas);
-  clients_.socket.set(zmq::sockopt::affinity, kThreadOfClients);
-  // An answer that cannot be delivered is counted, not lost in silence.
-  clients_.socket.set(zmq::sockopt::router_mandatory, true);
-  // A second connection that claims the routing id of a first does not take it over.
-  for (zmq::socket_t* router : {&replicas_.socket, &clients_.socket}) router->set(zmq::sockopt::router_handover, false);
-}
-
-std::optional<TransportError> ZmqReplicaTransport::listen(zmq::socket_t& router, const std::string& endpoint) {
-  set_family(router, endpoint);
-  try {
-    router.bind(bind_address(endpoint));
-  } catch (const zmq::error_t& error) {
-    return listen_error(endpoint, error);
-  }
-  return std::nullopt;
-}
-
+// After the handshake a peer has nothing to say on this connection.
 std::optional<TransportError> ZmqReplicaTransport::connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer) {
-  auto dealer = std::make_unique<zmq::socket_t>(context_, zmq::socket_type::dealer);
-  set_send_only_limits(*dealer, config_.limits);
-  set_curve_client(*dealer, config_.keys, peer.key);
-  set_reconnect(*dealer, config_.limits);
-  dealer->set(zmq::sockopt::affinity, kThreadOfReplicas);
-  set_family(*dealer, peer.endpoint);
-  // Nothing queues for a peer that is not there: the protocol sends again what its state then needs.
-  dealer->set(zmq::sockopt::immediate, true);
-  auto connection =
-      std::make_unique<OutgoingConnection>(context_, *dealer, "to-" + std::to_string(++connected_), kMaxBackTalk);
-  try {
-    dealer->connect(peer.endpoint);
-  } catch (const zmq::error_t& error) {
-    return connect_error(peer.endpoint, error);
-  }
-  peers_.emplace(
-      id, Peer{std::move(dealer), std::move(connection), FramePack(config_.limits.replica_message_bytes, config_.rules),
-               std::make_shared<ReceiverLine>(std::make_shared<Receiver>(unread_by_peers_))});
+  auto link = std::make_unique<Link>(context_, config_.keys, Link::Peer{peer.endpoint, peer.key, 0}, config_.limits,
+                                     StreamSocket::Options{kPiecesAheadOfClient, kThreadOfReplicas});
+  if (auto error = link->start()) return error;
+  peers_.emplace(id, Peer{std::move(link), FramePack(config_.limits.replica_message_bytes, config_.rules),
+                          std::make_shared<Receiver>(unread_by_peers_)});
   return std::nullopt;
 }
 
 void ZmqReplicaTransport::change_key(ReplicaId id, const CurvePublicKey& key) {
   const auto peer = config_.peers.find(id);
-  if (peer == config_.peers.end() || peer->second.key == key || !zap_.change_replica(id.value, key)) return;
+  if (peer == config_.peers.end() || peer->second.key == key || !replica_door_.change_key(id.value, key)) return;
   peer->second.key = key;
   peers_.erase(id);
   // Its address did not change: it was good before.
   static_cast<void>(connect(id, peer->second));
 }
+
+// --- what leaves
 
 template <class Send>
 void ZmqReplicaTransport::send_pack(FramePack& pack, const Send& send) {
@@ -223,25 +160,18 @@ void ZmqReplicaTransport::send_pack(FramePack& pack, const Send& send) {
   counters_.bytes_out += bytes;
 }
 
-void ZmqReplicaTransport::send_pack(Peer& peer) {
-  send_pack(peer.waiting, [&](ByteView pack) { return send_counted(*peer.dealer, pack, peer.line); });
+template <class Send>
+void ZmqReplicaTransport::add(ByteView frame, FramePack& pack, const Receiver& receiver, const Send& send) {
+  if (!receiver.has_room(pack.bytes().size() + frame.size())) {
+    ++counters_.unread_sends;
+    return;
+  }
+  if (!pack.has_room(frame)) send_pack(pack, send);
+  pack.add(frame);
+  if (pack.bytes().size() >= kMaxPackedBytes) send_pack(pack, send);  // and is counted at once
 }
 
-void ZmqReplicaTransport::send_pack(const Bytes& routing_id, Answers& answers) {
-  send_pack(answers.waiting, [&](ByteView pack) {
-    const bool is_large = pack.size() > ReceiverLine::kLarge;
-    const auto send = [&](ByteView bytes) {
-      // Once ZeroMQ takes the routing id it also takes the payload: it finds room before it says yes.
-      return send_part(clients_.socket, routing_id, true) && send_counted(clients_.socket, bytes, answers.line);
-    };
-    // An empty part, which clients pass over, leaves when the receiver has read what is before it.
-    if (!send(pack)) return false;
-    if (is_large) send({});
-    return true;
-  });
-  clients_.may_have_input = true;
-}
-
+// Nothing waits for a peer that is not connected: the protocol sends again what that peer needs then.
 void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
   const auto peer = peers_.find(to);
   // A frame above the limit would only make the peer cut the connection, and lose what else is queued on it.
@@ -249,146 +179,122 @@ void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
     ++counters_.dropped_sends;
     return;
   }
-  if (!peer->second.line->receiver().has_room(peer->second.waiting.bytes().size() + frame.size())) {
-    ++counters_.unread_sends;
-    return;
-  }
-  if (!peer->second.waiting.has_room(frame)) send_pack(peer->second);
-  peer->second.waiting.add(frame);
-  if (peer->second.waiting.bytes().size() >= kMaxPackedBytes) send_pack(peer->second);  // and is counted at once
+  add(frame, peer->second.waiting, *peer->second.receiver, to_peer(peer->second));
 }
 
 void ZmqReplicaTransport::reply(const ClientRoute& route, ByteView frame) {
-  auto known = answers_.find(route.routing_id);
-  if (known == answers_.end()) {
-    std::shared_ptr<ReceiverLine> line = client_door_.line_to(route.routing_id);
-    if (line == nullptr) {
-      ++counters_.dropped_sends;
-      return;
-    }
-    const FramePack none(config_.limits.replica_message_bytes);
-    known = answers_.emplace(route.routing_id, Answers{std::move(line), none}).first;
-  }
-  Answers& answers = known->second;
-  if (!answers.line->receiver().has_room(answers.waiting.bytes().size() + frame.size())) {
-    ++counters_.unread_sends;
+  const Door::Id connection = connection_of(route);
+  const Receiver* const receiver = client_door_.receiver_at(connection);
+  if (receiver == nullptr) {
+    ++counters_.dropped_sends;
     return;
   }
-  if (!answers.waiting.has_room(frame)) send_pack(route.routing_id, answers);
-  answers.waiting.add(frame);
-  if (answers.waiting.bytes().size() >= kMaxPackedBytes) send_pack(route.routing_id, answers);  // likewise
+  FramePack& pack = answers_.try_emplace(connection, config_.limits.replica_message_bytes).first->second;
+  add(frame, pack, *receiver, to_client(connection));
 }
 
 bool ZmqReplicaTransport::takes(const ClientRoute& route, std::size_t bytes) {
-  const std::shared_ptr<ReceiverLine> line = client_door_.line_to(route.routing_id);
-  const bool has_room = line != nullptr && line->receiver().has_room(bytes);
-  if (!has_room) ++(line == nullptr ? counters_.dropped_sends : counters_.unread_sends);
+  const Receiver* const receiver = client_door_.receiver_at(connection_of(route));
+  const bool has_room = receiver != nullptr && receiver->has_room(bytes);
+  if (!has_room) ++(receiver == nullptr ? counters_.dropped_sends : counters_.unread_sends);
   return has_room;
 }
 
 void ZmqReplicaTransport::flush() {
   for (auto& [id, peer] : peers_) {
-    if (!peer.waiting.empty()) send_pack(peer);
+    if (!peer.waiting.empty()) send_pack(peer.waiting, to_peer(peer));
   }
   // A connection that got nothing since the last flush is forgotten: there may be many over the years.
-  std::erase_if(answers_, [](const auto& entry) { return entry.second.waiting.empty(); });
-  for (auto& [routing_id, answers] : answers_) send_pack(routing_id, answers);
+  std::erase_if(answers_, [](const auto& entry) { return entry.second.empty(); });
+  for (auto& [connection, pack] : answers_) send_pack(pack, to_client(connection));
 }
 
-bool ZmqReplicaTransport::goes_by_other_rules(ReplicaId peer, ByteView part) {
-  const std::uint32_t mark = mark_of_pack(part);
-  if (mark == config_.rules || !unpack_frames(part, mark)) return false;
+// --- what arrives
+
+bool ZmqReplicaTransport::goes_by_other_rules(ReplicaId peer, ByteView pack) {
+  const std::uint32_t mark = mark_of_pack(pack);
+  if (mark == config_.rules || !unpack_frames(pack, mark)) return false;
   under_other_rules_.insert(peer);
   ++counters_.parts_under_other_rules;
   return true;
 }
 
-// Frames of one ROUTER: a routing id of ZeroMQ's, then a pack of frames, in one part or several.
 template <class Deliver>
-std::size_t ZmqReplicaTransport::hand_over(Input& input, Door& door, std::size_t max_frames, const Deliver& deliver) {
-  std::size_t handed_over = 0, bytes = 0;
-  zmq::message_t route, payload;
-  while (input.may_have_input && handed_over < max_frames && bytes < kMaxBytesPerPoll) {
-    if (!receive(input.socket, route)) {
-      input.may_have_input = false;
-      break;
-    }
-    const bool has_payload = route.more() && receive(input.socket, payload);
-    const std::optional<std::uint32_t> id = has_payload ? connection_id(payload) : std::nullopt;
-    if (has_payload && !id) {
-      door.heard_own(bytes_of(route));
-      continue;
-    }
-    if (id && !door.heard(bytes_of(route), *id, payload)) {
-      zap_.bar(&input == &replicas_ ? kReplicaDomain : kClientDomain, *id);
-      ++counters_.malformed_frames;
-      ++handed_over;  // so that a flood of them is no endless round
-      drop_other_parts(input.socket, payload);
-      continue;
-    }
-    const auto took = [&](zmq::message_t& part) { door.heard(bytes_of(route), *id, part); };
-    const auto most_bytes = static_cast<std::size_t>(input.most_bytes + kPackOverheadBytes);
-    const std::optional<ByteView> pack =
-        id ? receive_parts(input.socket, payload, most_bytes, whole_, std::ref(took)) : std::nullopt;
-    bytes += route.size() + pack.value_or(ByteView()).size();
-    const auto frames = pack ? unpack_frames(*pack, input.mark) : std::nullopt;
+std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, const Deliver& deliver) {
+  const bool of_replicas = &door == &replica_door_;
+  std::size_t handed_over = 0, pieces = kPiecesPerPoll;
+  while (handed_over < max_frames) {
+    const std::optional<Door::Arrival> arrival = door.receive(pieces);
+    if (!arrival) break;
+    const auto frames = unpack_frames(arrival->message, of_replicas ? config_.rules : 0);
     if (!frames) {
-      ++handed_over;  // likewise
-      if (&input == &replicas_ && pack && goes_by_other_rules(ReplicaId(*id), *pack)) continue;
-      if (has_payload && !pack) door.show_out(bytes_of(route), payload);
-      if (has_payload) drop_other_parts(input.socket, payload);
+      ++handed_over;  // so that a flood of them is no endless round
+      if (of_replicas && goes_by_other_rules(ReplicaId(arrival->owner), arrival->message)) continue;
       ++counters_.malformed_frames;
+      door.wasted(arrival->owner);
       continue;
     }
-    if (&input == &replicas_ && !under_other_rules_.empty()) under_other_rules_.erase(ReplicaId(*id));
+    if (of_replicas) under_other_rules_.erase(ReplicaId(arrival->owner));
     ++counters_.parts_in;
     counters_.frames_in += frames->size();
-    counters_.bytes_in += pack->size();
+    counters_.bytes_in += arrival->message.size();
     handed_over += frames->size();
-    for (const ByteView frame : *frames) deliver(*id, bytes_of(route), frame);
+    for (const ByteView frame : *frames) deliver(*arrival, frame);
   }
   return handed_over;
 }
 
-// ZeroMQ's own poll asks every socket several times in each call. Its sockets' descriptors say when there is news, but
-// once only, and a send may swallow that: so this takes what is there until a receive comes back empty, and only then
-// waits, with nothing sent in between. The descriptors are asked each time: a socket that always has input, as clients
-// can make theirs, must not keep the others from being read.
+// The descriptors are asked each time: clients can see to it that their door always has input, and that must not keep
+// the other one from being read. True when the caller's descriptor, or a signal, ended the wait.
+bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
+  std::vector<StreamSocket*> sockets = {&replica_door_.socket(), &client_door_.socket()};
+  for (auto& [id, peer] : peers_) {
+    if (!peer.link->is_open()) sockets.push_back(&peer.link->socket());
+  }
+  std::vector<pollfd> watched(sockets.size() + 1, {wake_fd_, POLLIN, 0});
+  for (std::size_t i = 0; i < sockets.size(); ++i) watched[i].fd = sockets[i]->descriptor();
+  const Clock::time_point end = std::min({deadline, replica_door_.due(), client_door_.due()});
+  const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(end - Clock::now()), {});
+  const bool may_wait = std::ranges::none_of(sockets, &StreamSocket::may_have_input);
+  if (::poll(watched.data(), watched.size(), may_wait ? static_cast<int>(left.count()) : 0) < 0) return true;
+  for (std::size_t i = 0; i < sockets.size(); ++i) {
+    if (watched[i].revents != 0) sockets[i]->wake();
+  }
+  return watched.back().revents != 0;
+}
+
 std::size_t ZmqReplicaTransport::poll(std::chrono::milliseconds timeout, std::size_t max_frames,
                                       const ReplicaHandler& on_replica, const ClientHandler& on_client) {
-  const Clock::time_point now = Clock::now();
-  const auto deadline = now + timeout;
-  weigh_at_doors(now);
-  const auto from_replica = [&](std::uint32_t id, ByteView, ByteView frame) { on_replica({ReplicaId(id)}, frame); };
-  const auto from_client = [&](std::uint32_t id, ByteView route, ByteView frame) {
-    on_client({ClientId(id), {Bytes(route.begin(), route.end())}}, frame);
+  const Clock::time_point deadline = Clock::now() + timeout;
+  const auto from_replica = [&](const Door::Arrival& from, ByteView frame) {
+    on_replica({ReplicaId(from.owner)}, frame);
+  };
+  const auto from_client = [&](const Door::Arrival& from, ByteView frame) {
+    on_client({ClientId(from.owner), route_of(from.connection)}, frame);
   };
   flush();
   for (;;) {
-    const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()), {});
-    const bool may_wait = !replicas_.may_have_input && !clients_.may_have_input && !zap_.may_have_more();
-    for (pollfd& item : watched_) item.revents = 0;
-    // A signal: the caller looks why.
-    if (::poll(watched_.data(), watched_.size(), may_wait ? static_cast<int>(left.count()) : 0) < 0) return 0;
-    if (watched_[1].revents != 0) replicas_.may_have_input = true;
-    if (watched_[2].revents != 0) clients_.may_have_input = true;
-    // A handshake alone is no news to the caller.
-    const bool has_handshakes = watched_[0].revents != 0 || zap_.may_have_more();
-    if (has_handshakes) counters_.refused_handshakes += zap_.serve();
-    if (has_handshakes || watched_[3].revents != 0 || watched_[4].revents != 0) tend_doors();
-    const std::size_t handed_over = hand_over(replicas_, replica_door_, max_frames, from_replica) +
-                                    hand_over(clients_, client_door_, max_frames, from_client);
-    const bool woken = std::any_of(watched_.begin() + kOwnDescriptors, watched_.end(),
-                                   [](const pollfd& item) { return item.revents != 0; });
-    if (handed_over > 0 || woken || left.count() == 0) return handed_over;
+    const bool is_woken = wait_until(deadline);
+    std::size_t handed_over = hand_over(replica_door_, max_frames, from_replica);
+    handed_over += hand_over(client_door_, max_frames, from_client);
+    const Clock::time_point now = Clock::now();
+    for (Door* door : {&replica_door_, &client_door_}) door->tend(now);
+    for (auto& [id, peer] : peers_) peer.link->tend(now);
+    if (handed_over > 0 || is_woken || now >= deadline) return handed_over;
   }
 }
 
 }  // namespace
 
 std::expected<std::unique_ptr<ReplicaTransport>, TransportError> ReplicaTransport::open(ReplicaTransportConfig config) {
+  auto transport = prepare(std::move(config));
+  if (auto error = transport ? (*transport)->listen() : std::nullopt) return std::unexpected(std::move(*error));
+  return transport;
+}
+
+std::expected<std::unique_ptr<ReplicaTransport>, TransportError> ReplicaTransport::prepare(
+    ReplicaTransportConfig config) {
   if (auto error = limits_error(config.limits)) return std::unexpected(std::move(*error));
-  RouteNumbers::begin_anywhere();
   try {
     auto transport = std::make_unique<ZmqReplicaTransport>(std::move(config));
     if (auto error = transport->start()) return std::unexpected(std::move(*error));

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <zmq.hpp>
 
 #include "replication/assert.hpp"
 
@@ -13,13 +12,11 @@ namespace breakwater {
 namespace {
 
 constexpr int kBacklog = 512;
-constexpr int kReconnectMaxMs = 1000;
-constexpr int kConnectTimeoutMs = 3000;
-constexpr int kUnacknowledgedMs = 10000;  // a connection whose bytes go nowhere is given up, so that a healed
-                                          // partition does not wait for TCP's own back-off
-constexpr std::int64_t kHandshakeBytes = 4096;
-
-zmq::const_buffer buffer_of(ByteView bytes) { return {bytes.data(), bytes.size()}; }
+// A connection whose bytes go nowhere is given up, so that a healed partition does not wait for TCP's own back-off.
+constexpr int kUnacknowledgedMs = 10000;
+constexpr int kLeastMark = 4;  // a handshake and the order to close must fit
+// A route is a zero and its number.
+constexpr std::size_t kRouteBytes = 1 + sizeof(StreamSocket::Route);
 
 template <class Call>
 int uninterrupted(Call call) {
@@ -30,16 +27,20 @@ int uninterrupted(Call call) {
   return rc;
 }
 
-void set_common_limits(zmq::socket_t& socket, const TransportLimits& limits) {
-  socket.set(zmq::sockopt::linger, limits.linger_ms);
-  socket.set(zmq::sockopt::handshake_ivl, limits.handshake_ms);
-  socket.set(zmq::sockopt::sndhwm, limits.high_water_mark);
-  socket.set(zmq::sockopt::tcp_keepalive, 1);
-  socket.set(zmq::sockopt::tcp_keepalive_idle, 10);
-  socket.set(zmq::sockopt::tcp_keepalive_intvl, 5);
-  socket.set(zmq::sockopt::tcp_keepalive_cnt, 3);
-  socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
-  socket.set(zmq::sockopt::backlog, kBacklog);
+bool send_part(zmq::socket_t& socket, zmq::message_t part, int flags) {
+  return uninterrupted([&] { return zmq_msg_send(part.handle(), socket.handle(), ZMQ_DONTWAIT | flags); }) >= 0;
+}
+
+struct Parcel {
+  Bytes bytes;
+  std::shared_ptr<Receiver> receiver;
+  std::size_t cost() const { return bytes.size() + 256; }  // with what ZeroMQ and the allocator keep for it
+};
+
+// On ZeroMQ's I/O thread when it has written the bytes; on any thread when it gives them up.
+void let_go(void*, void* hint) {
+  const std::unique_ptr<Parcel> parcel(static_cast<Parcel*>(hint));
+  if (parcel->receiver != nullptr) parcel->receiver->remove(parcel->cost());
 }
 
 std::string mend_of(int error) {
@@ -50,27 +51,19 @@ std::string mend_of(int error) {
   }
 }
 
+// ZeroMQ binds to addresses, not names. For a host given by name, every IPv4 interface.
+std::string bind_address(const std::string& endpoint) {
+  constexpr std::string_view kScheme = "tcp://";
+  const std::size_t colon = endpoint.rfind(':');
+  if (!endpoint.starts_with(kScheme) || colon < kScheme.size()) return endpoint;  // bind names what is wrong with it
+  const std::string host = endpoint.substr(kScheme.size(), colon - kScheme.size());
+  const std::string port = endpoint.substr(colon);
+  in_addr address;
+  if (host == "*" || host.starts_with('[') || inet_pton(AF_INET, host.c_str(), &address) == 1) return endpoint;
+  return std::string(kScheme) + (host == "localhost" ? "127.0.0.1" : "0.0.0.0") + port;
+}
+
 }  // namespace
-
-CurveKeyPair new_curve_key_pair() {
-  char public_text[41], secret_text[41];
-  BW_ASSERT(zmq_curve_keypair(public_text, secret_text) == 0);
-  CurveKeyPair keys;
-  BW_ASSERT(zmq_z85_decode(keys.public_key.bytes.data(), public_text) != nullptr);
-  BW_ASSERT(zmq_z85_decode(keys.secret_key.bytes.data(), secret_text) != nullptr);
-  explicit_bzero(secret_text, sizeof(secret_text));
-  return keys;
-}
-
-CurvePublicKey curve_public_key(const CurveSecretKey& secret) {
-  char public_text[41], secret_text[41];
-  BW_ASSERT(zmq_z85_encode(secret_text, secret.bytes.data(), secret.bytes.size()) != nullptr);
-  BW_ASSERT(zmq_curve_public(public_text, secret_text) == 0);
-  CurvePublicKey key;
-  BW_ASSERT(zmq_z85_decode(key.bytes.data(), public_text) != nullptr);
-  explicit_bzero(secret_text, sizeof(secret_text));
-  return key;
-}
 
 std::optional<TransportError> limits_error(const TransportLimits& limits) {
   // ZeroMQ takes zero for "no limit", which is the one thing that a limit must not mean.
@@ -83,43 +76,6 @@ std::optional<TransportError> limits_error(const TransportLimits& limits) {
         "the limits handshake_ms and linger_ms must not be negative, nor handshake_ms zero, in cluster.toml"};
   }
   return std::nullopt;
-}
-
-void set_limits(zmq::socket_t& socket, const TransportLimits& limits, std::int64_t max_bytes,
-                std::int64_t inbound_bytes) {
-  set_common_limits(socket, limits);
-  const std::int64_t mark = std::clamp<std::int64_t>(inbound_bytes / max_bytes, 1, limits.high_water_mark);
-  socket.set(zmq::sockopt::rcvhwm, static_cast<int>(mark));
-  socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(kPartBytes) + kCurveOverheadBytes);
-}
-
-void set_send_only_limits(zmq::socket_t& socket, const TransportLimits& limits) {
-  set_common_limits(socket, limits);
-  socket.set(zmq::sockopt::rcvhwm, 1);
-  socket.set(zmq::sockopt::maxmsgsize, kHandshakeBytes);
-}
-
-void set_curve_server(zmq::socket_t& socket, const CurveKeyPair& keys, const char* zap_domain) {
-  socket.set(zmq::sockopt::curve_server, true);
-  socket.set(zmq::sockopt::curve_publickey, buffer_of(keys.public_key.view()));
-  socket.set(zmq::sockopt::curve_secretkey, buffer_of(keys.secret_key.view()));
-  socket.set(zmq::sockopt::zap_domain, zap_domain);
-}
-
-void set_curve_client(zmq::socket_t& socket, const CurveKeyPair& keys, const CurvePublicKey& server) {
-  socket.set(zmq::sockopt::curve_publickey, buffer_of(keys.public_key.view()));
-  socket.set(zmq::sockopt::curve_secretkey, buffer_of(keys.secret_key.view()));
-  socket.set(zmq::sockopt::curve_serverkey, buffer_of(server.view()));
-}
-
-void set_reconnect(zmq::socket_t& socket, const TransportLimits& limits) {
-  socket.set(zmq::sockopt::reconnect_ivl, limits.reconnect_ms);
-  socket.set(zmq::sockopt::reconnect_ivl_max, std::max(kReconnectMaxMs, limits.reconnect_ms));
-  socket.set(zmq::sockopt::connect_timeout, kConnectTimeoutMs);
-}
-
-void set_family(zmq::socket_t& socket, const std::string& endpoint) {
-  socket.set(zmq::sockopt::ipv6, endpoint.contains('['));
 }
 
 bool is_host(const std::string& host) {
@@ -136,56 +92,76 @@ std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
   return "tcp://" + (is_bare_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
-bool receive(zmq::socket_t& socket, zmq::message_t& part) {
+bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
   return uninterrupted([&] { return zmq_msg_recv(part.handle(), socket.handle(), ZMQ_DONTWAIT); }) >= 0;
 }
 
-void drop_other_parts(zmq::socket_t& socket, zmq::message_t& part) {
-  // ZeroMQ hands over a message only when all its parts are there, so that this ends with the message.
-  while (part.more() && receive(socket, part)) {
+StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options)
+    : socket_(context, zmq::socket_type::stream), descriptor_(socket_.get(zmq::sockopt::fd)) {
+  socket_.set(zmq::sockopt::affinity, options.io_thread);
+  socket_.set(zmq::sockopt::linger, limits.linger_ms);
+  socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kLeastMark));
+  socket_.set(zmq::sockopt::rcvhwm, options.pieces_ahead);
+  socket_.set(zmq::sockopt::tcp_keepalive, 1);
+  socket_.set(zmq::sockopt::tcp_keepalive_idle, 10);
+  socket_.set(zmq::sockopt::tcp_keepalive_intvl, 5);
+  socket_.set(zmq::sockopt::tcp_keepalive_cnt, 3);
+  socket_.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
+  socket_.set(zmq::sockopt::backlog, kBacklog);
+}
+
+std::optional<TransportError> StreamSocket::listen(const std::string& endpoint) {
+  try {
+    socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
+    socket_.bind(bind_address(endpoint));
+  } catch (const zmq::error_t& error) {
+    return TransportError{"cannot listen on " + endpoint + ": " + error.what() + "; " + mend_of(error.num())};
   }
+  return std::nullopt;
 }
 
-std::optional<ByteView> receive_parts(zmq::socket_t& socket, zmq::message_t& part, std::size_t max_bytes, Bytes& whole,
-                                      const std::function<void(zmq::message_t&)>& took) {
-  if (!part.more()) return bytes_of(part);
-  whole.clear();
-  for (;;) {
-    const ByteView bytes = bytes_of(part);
-    if ((part.more() && bytes.size() != kPartBytes) || whole.size() + bytes.size() > max_bytes) return std::nullopt;
-    whole.insert(whole.end(), bytes.begin(), bytes.end());
-    if (!part.more()) return whole;
-    if (!receive(socket, part)) return std::nullopt;
-    took(part);
+std::optional<TransportError> StreamSocket::connect(const std::string& endpoint) {
+  wake();
+  try {
+    socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
+    socket_.connect(endpoint);
+  } catch (const zmq::error_t& error) {
+    return TransportError{"cannot connect to " + endpoint + ": " + error.what() +
+                          "; give it as tcp://host:port, with the host and port of cluster.toml"};
   }
+  return std::nullopt;
 }
 
-bool send_part(zmq::socket_t& socket, ByteView bytes, bool more) {
-  zmq::message_t part(bytes.data(), bytes.size());
-  const int flags = ZMQ_DONTWAIT | (more ? ZMQ_SNDMORE : 0);
-  return uninterrupted([&] { return zmq_msg_send(part.handle(), socket.handle(), flags); }) >= 0;
+std::optional<StreamSocket::Piece> StreamSocket::receive() {
+  may_have_input_ = may_have_input_ && receive_part(socket_, piece_);
+  if (!may_have_input_) return std::nullopt;
+  BW_ASSERT(piece_.size() == kRouteBytes);  // ZeroMQ makes it, not the peer
+  Route route = 0;
+  std::memcpy(&route, piece_.data<std::uint8_t>() + 1, sizeof route);
+  BW_ASSERT(receive_part(socket_, piece_));
+  return Piece{route, {piece_.data<std::uint8_t>(), piece_.size()}};
 }
 
-ByteView bytes_of(const zmq::message_t& part) { return {static_cast<const std::uint8_t*>(part.data()), part.size()}; }
+int StreamSocket::descriptor_of_last_piece() { return zmq_msg_get(piece_.handle(), ZMQ_SRCFD); }
 
-std::string bind_address(const std::string& endpoint) {
-  constexpr std::string_view kScheme = "tcp://";
-  const std::size_t colon = endpoint.rfind(':');
-  if (!endpoint.starts_with(kScheme) || colon < kScheme.size()) return endpoint;  // bind names what is wrong with it
-  const std::string host = endpoint.substr(kScheme.size(), colon - kScheme.size());
-  const std::string port = endpoint.substr(colon);
-  in_addr address;
-  if (host == "*" || host.starts_with('[') || inet_pton(AF_INET, host.c_str(), &address) == 1) return endpoint;
-  return std::string(kScheme) + (host == "localhost" ? "127.0.0.1" : "0.0.0.0") + port;
+// Once ZeroMQ takes the route it also takes the next part: it finds room before it says yes.
+bool StreamSocket::address_to(Route route) {
+  wake();
+  std::array<std::uint8_t, kRouteBytes> bytes{};
+  std::memcpy(&bytes[1], &route, sizeof route);
+  return send_part(socket_, zmq::message_t(bytes.data(), bytes.size()), ZMQ_SNDMORE);
 }
 
-TransportError listen_error(const std::string& endpoint, const zmq::error_t& error) {
-  return {"cannot listen on " + endpoint + ": " + error.what() + "; " + mend_of(error.num())};
+bool StreamSocket::send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver) {
+  BW_ASSERT(!bytes.empty());
+  if (!address_to(route)) return false;
+  auto* const parcel = new Parcel{std::move(bytes), std::move(receiver)};  // the message owns it
+  if (parcel->receiver != nullptr) parcel->receiver->add(parcel->cost());
+  return send_part(socket_, zmq::message_t(parcel->bytes.data(), parcel->bytes.size(), let_go, parcel), 0);
 }
 
-TransportError connect_error(const std::string& endpoint, const zmq::error_t& error) {
-  return {"cannot connect to " + endpoint + ": " + error.what() +
-          "; give it as tcp://host:port, with the host and port of cluster.toml"};
+void StreamSocket::close(Route route) {
+  if (address_to(route)) send_part(socket_, zmq::message_t(), 0);
 }
 
 }  // namespace breakwater

@@ -1,75 +1,62 @@
-// Small helpers over ZeroMQ sockets. Internal to net/; zmq.hpp itself is included by .cpp files only.
+// A STREAM socket of ZeroMQ: it carries the bytes of TCP connections, and reads no meaning into them. Internal to net/.
 #pragma once
 
-#include <algorithm>
-#include <functional>
-#include <string>
+#include <zmq.hpp>
 
 #include "net/transport.hpp"
-
-namespace zmq {
-class context_t;
-class error_t;
-class message_t;
-class socket_t;
-}  // namespace zmq
+#include "net/unread.hpp"
 
 namespace breakwater {
 
-// What CURVE, and a pack of one, add to a frame on the wire; the size limits are of our frames.
-inline constexpr std::int64_t kCurveOverheadBytes = 64;
-inline constexpr std::int64_t kPackOverheadBytes = 16;
-// A pack travels in parts of this size, the last one smaller. For ZeroMQ has one limit for all that it reads, and turns
-// what a stranger says of itself in its handshake into twenty times as much memory.
-inline constexpr std::size_t kPartBytes = std::size_t{8} << 10;
-// Calls `send(part, more)` for each. False when the first was not taken: ZeroMQ takes a message, or none of it.
-template <class Send>
-bool send_in_parts(ByteView pack, const Send& send) {
-  for (;;) {
-    const ByteView part = pack.first(std::min(pack.size(), kPartBytes));
-    pack = pack.subspan(part.size());
-    if (!send(part, !pack.empty())) return false;
-    if (pack.empty()) return true;
-  }
-}
-// All of a message whose first part is `part`, which holds the last one afterwards; a view of `part` or of `whole`.
-// Nothing when it is not cut as above, or has more than `max_bytes`: then the rest of it may be left in the socket.
-// `took` is called with each further part.
-std::optional<ByteView> receive_parts(zmq::socket_t& socket, zmq::message_t& part, std::size_t max_bytes, Bytes& whole,
-                                      const std::function<void(zmq::message_t&)>& took);
+// How often time-outs and paces are looked at.
+inline constexpr std::chrono::milliseconds kBetweenLooks{100};
 
-// What is wrong with `limits`, if anything: to be asked before the functions below.
+// What is wrong with `limits`, if anything. Ask before a socket is made with them.
 std::optional<TransportError> limits_error(const TransportLimits& limits);
 
-// Memory that the unread frames of one connection may take. Beyond it ZeroMQ stops reading from that connection, and
-// TCP pushes back on its sender: nothing is lost by it.
-inline constexpr std::int64_t kReplicaInboundBytes = 512ll << 20;
-inline constexpr std::int64_t kClientInboundBytes = 64ll << 20;
+// Never blocks. One thread. The constructor throws zmq::error_t; `context` must outlive it.
+class StreamSocket {
+ public:
+  using Route = std::uint32_t;  // ZeroMQ's number of a connection
+  struct Options {
+    int pieces_ahead;         // of one connection; beyond them ZeroMQ stops reading, and nothing is lost
+    std::uint64_t io_thread;  // as a mask; 0: any
+  };
+  StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
 
-// Sizes, marks and time-outs of one socket that sends and receives. `max_bytes`: the largest frame that is expected.
-// `inbound_bytes`: one of the budgets above. A peer that sends a part larger than kPartBytes is disconnected.
-void set_limits(zmq::socket_t& socket, const TransportLimits& limits, std::int64_t max_bytes,
-                std::int64_t inbound_bytes);
-// The same of a socket that only sends: a peer that talks back gets no memory of ours.
-void set_send_only_limits(zmq::socket_t& socket, const TransportLimits& limits);
-void set_curve_server(zmq::socket_t& socket, const CurveKeyPair& keys, const char* zap_domain);
-void set_curve_client(zmq::socket_t& socket, const CurveKeyPair& keys, const CurvePublicKey& server);
-// Connecting: how fast a lost connection is noticed and tried again.
-void set_reconnect(zmq::socket_t& socket, const TransportLimits& limits);
-// Before it binds or connects to `endpoint`: IPv6 is off unless the address is one.
-void set_family(zmq::socket_t& socket, const std::string& endpoint);
+  std::optional<TransportError> listen(const std::string& endpoint);
+  std::optional<TransportError> connect(const std::string& endpoint);
+
+  // Up to 8 KiB, valid until the next call. No bytes: the connection begins, or ends. Not every end is told.
+  struct Piece {
+    Route route;
+    ByteView bytes;
+  };
+  std::optional<Piece> receive();
+  // Of the connection that the last piece came over; -1 when it has none.
+  int descriptor_of_last_piece();
+  // False when the connection is gone, or at its mark. `receiver`, if any, is charged until the bytes are written.
+  bool send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver = nullptr);
+  // After what waits has been written. Without effect at the mark.
+  void close(Route route);
+
+  // Readable when there is news, but once only, and a send may swallow that. So the caller calls wake() when it is
+  // readable, and waits for it only while there cannot be input. Asking an empty socket would cost two system calls.
+  int descriptor() const { return descriptor_; }
+  void wake() { may_have_input_ = true; }
+  bool may_have_input() const { return may_have_input_; }
+  zmq::socket_t& handle() { return socket_; }
+
+ private:
+  bool address_to(Route route);
+
+  zmq::socket_t socket_;
+  int descriptor_;
+  zmq::message_t piece_;
+  bool may_have_input_ = true;
+};
 
 // One part, if one is there. Never blocks, never throws; a signal does not interrupt it.
-bool receive(zmq::socket_t& socket, zmq::message_t& part);
-// After a part that has more: reads and drops the others of that message.
-void drop_other_parts(zmq::socket_t& socket, zmq::message_t& part);
-// Never blocks. False when the peer is not connected, unknown, or at its mark.
-bool send_part(zmq::socket_t& socket, ByteView bytes, bool more);
-ByteView bytes_of(const zmq::message_t& part);
-
-// Where to listen: ZeroMQ binds to addresses, not names. For a host given by name, every IPv4 interface.
-std::string bind_address(const std::string& endpoint);
-TransportError listen_error(const std::string& endpoint, const zmq::error_t& error);
-TransportError connect_error(const std::string& endpoint, const zmq::error_t& error);
+bool receive_part(zmq::socket_t& socket, zmq::message_t& part);
 
 }  // namespace breakwater

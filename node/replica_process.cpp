@@ -165,6 +165,7 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
       parts.factory, parts.rules, parts.decorate, {},           parts.archive_bytes, parts.service_per_tick};
   const auto replica = Replica::recover(lying);
   if (!replica) return fault(replica.error().message);
+  if (const auto error = transport.listen()) return fault(error->message);
   announce(log, in, **replica);
   const ReportSources report{in.entry.id,
                              in.entry.incarnation,
@@ -185,11 +186,11 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
   return node.run();
 }
 
-// Opens the sockets and runs.
+// Makes the sockets and runs.
 std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
-  const auto transport = ReplicaTransport::open(transport_config(in));
+  const auto transport = ReplicaTransport::prepare(transport_config(in));
   if (!transport) return fault(transport.error().message);
-  // Only now: the store's lock, or the port where there is none, says that no other process runs this replica.
+  // Only now: the store's lock says that no other process runs this replica.
   const PidFile pid_file(in.home / "pid");
   if (!pid_file.is_written()) {
     log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",

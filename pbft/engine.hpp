@@ -206,6 +206,8 @@ class PbftEngine final : public Engine {
   void journal_body(Slot& slot, SequenceNumber n, const BatchPtr& batch);
   void journal_own_checkpoint(const SignedStatement& vote);
   void journal_stable();
+  void archive(const Certificate& commits, const BatchPtr& batch);
+  SequenceNumber first_to_keep(SequenceNumber last) const;
   void forget_journal(SequenceNumber up_to);
   static Record checkpoint_record(const SignedStatement& vote);
   static Record forgotten_checkpoint(SequenceNumber n);
@@ -268,6 +270,7 @@ class PbftEngine final : public Engine {
   SequenceNumber delivered_;
   SequenceNumber executed_;
   SequenceNumber archived_from_;  // the first slot that this replica can still give
+  SequenceNumber oldest_archived_;  // no older slot is on the disk
 
   // Checkpoints.
   SequenceNumber stable_;

@@ -7,7 +7,7 @@ namespace breakwater::pbft {
 namespace {
 
 constexpr std::string_view kKindNames[] = {
-    "",       "pre-prepare",     "prepare",    "commit",       "checkpoint", "view-change",       "new-view",
+    "",       "pre-prepare",     "prepare",    "commit",       "checkpoint", "view-change",        "new-view",
     "status", "relayed-request", "batch-body", "decided-slot", "proof",      "view-change-header", "stable-checkpoint"};
 
 void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage) {

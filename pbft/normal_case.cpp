@@ -247,16 +247,7 @@ void PbftEngine::deliver() {
     }
     delivered_ = it->first;
     proposer_.decided(delivered_);
-    deferred_.push_back({delivered_,
-                         {Table::archive, Writer().ordered_u64(delivered_.value).take(),
-                          encode_archived(decision.commits, decision.batch)}});
-    if (archived_from_.value == 0) archived_from_ = delivered_;
-    for (int i = 0; i < kMostExpiredAtOnce && delivered_.value - archived_from_.value >= config_.archive_retention;
-         ++i) {
-      deferred_.push_back(
-          {delivered_, {Table::archive, Writer().ordered_u64(archived_from_.value).take(), std::nullopt}});
-      archived_from_ = archived_from_.next();
-    }
+    archive(decision.commits, decision.batch);
     ready_.execute.push_back(
         {delivered_, decision.commits.statement.view, decision.batch, config_.is_checkpoint(delivered_)});
     if (decision.batch == nullptr) continue;

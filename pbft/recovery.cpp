@@ -115,12 +115,31 @@ Record PbftEngine::checkpoint_record(const SignedStatement& vote) {
   return {Table::journal, checkpoint_key(vote.statement.sequence), out.take()};
 }
 
-void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) { ready_.persist.push_back(checkpoint_record(vote)); }
+void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) {
+  ready_.persist.push_back(checkpoint_record(vote));
+}
 
 void PbftEngine::journal_stable() {
   Writer out;
   encode(out, *stable_certificate_);
   put(Table::journal, to_bytes("S"), out.take());
+}
+
+// The slot that was just delivered. The oldest slots make way for it, also those from before a state transfer.
+void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {
+  const auto key = [](SequenceNumber n) { return Writer().ordered_u64(n.value).take(); };
+  deferred_.push_back({delivered_, {Table::archive, key(delivered_), encode_archived(commits, batch)}});
+  if (oldest_archived_.value == 0) oldest_archived_ = delivered_;
+  if (archived_from_.value == 0) archived_from_ = delivered_;
+  for (int i = 0; i < kMostExpiredAtOnce && oldest_archived_ < first_to_keep(delivered_); ++i) {
+    deferred_.push_back({delivered_, {Table::archive, key(oldest_archived_), std::nullopt}});
+    oldest_archived_ = oldest_archived_.next();
+  }
+  archive_begins(oldest_archived_);
+}
+
+SequenceNumber PbftEngine::first_to_keep(SequenceNumber last) const {
+  return SequenceNumber(last.value - std::min(last.value, config_.archive_retention) + 1);
 }
 
 // Garbage collection: everything of slots at or below the stable checkpoint.
@@ -141,6 +160,7 @@ void PbftEngine::forget_own_checkpoint(SequenceNumber n) { ready_.persist.push_b
 std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   delivered_ = executed_ = recovered.delivered;
   archived_from_ = recovered.archived_from;
+  oldest_archived_ = recovered.oldest_archived;
   // The view first: what a slot holds is of the current view, or not. Unknown keys last: they are damage.
   for (const char kind : {'V', 'S', 'a', 'b', 'c', 'k', '\0'}) {
     for (const auto& [key, value] : recovered.journal) {

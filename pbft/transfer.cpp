@@ -22,9 +22,9 @@ void PbftEngine::consider_fetch() {
   ready_.fetch = Fetch{fetching_->sequence, fetching_->digest};
 }
 
-// The stable one, unless no donor had it. Peers keep their latest states, and a liar can keep those from becoming stable
-// until this replica votes on one. So a later checkpoint serves as well if f+1 replicas signed its root: one of them is
-// correct (the weak certificate of TOCS 2002, section 5.3).
+// The stable one, unless no donor had it. Peers keep their latest states, and a liar can keep those from becoming
+// stable until this replica votes on one. So a later checkpoint serves as well if f+1 replicas signed its root: one of
+// them is correct (the weak certificate of TOCS 2002, section 5.3).
 Statement PbftEngine::checkpoint_to_fetch() const {
   Statement latest = stable_certificate_->statement;
   if (without_donor_ != stable_ || quarantined_) return latest;
@@ -52,8 +52,7 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
   // With more than f liars, what was decided here may contradict the state that is taken over. Then these certificates
   // are the proof, so they must outlive the installation; those of the last slots may still have to be written.
   persist_deferred();
-  const std::uint64_t expired = sequence.value - std::min(sequence.value, config_.archive_retention);
-  Install install{{sequence, {}, checkpoint.digest}, {}, SequenceNumber(expired + 1)};
+  Install install{{sequence, {}, checkpoint.digest}, {}, first_to_keep(sequence)};
   // Own votes up to there are no promise any more: the checkpoint is stable without them.
   for (const auto& [n, vote] : own_checkpoints_) {
     if (n <= sequence) install.records.push_back(forgotten_checkpoint(n));
@@ -77,6 +76,7 @@ void PbftEngine::installed(bool ok) {
   }
   delivered_ = executed_ = n;
   archive_begins(n.next());
+  oldest_archived_ = first_to_keep(n);
   // Slots from here on are executed again, and fetched again where nothing but their outcome is left here.
   decided_.erase(decided_.begin(), decided_.upper_bound(n));
   while (!own_checkpoints_.empty() && own_checkpoints_.begin()->first <= n) {

@@ -69,10 +69,14 @@ std::expected<Recovered, StoreError> Replica::read_journal() const {
   const auto checkpoints = taken_over(parts_.store);
   if (!checkpoints) return std::unexpected(checkpoints.error());
   const SequenceNumber since = checkpoints->empty() ? SequenceNumber(0) : *checkpoints->rbegin();
-  const auto archive = parts_.store.scan(Table::archive, sequence_key(since), [&](ByteView key, ByteView) {
-    recovered.archived_from = sequence_of_key(key).value_or(SequenceNumber(0));
-    return false;
-  });
+  const auto find_first = [&](SequenceNumber from, SequenceNumber& first) {
+    return parts_.store.scan(Table::archive, sequence_key(from), [&](ByteView key, ByteView) {
+      first = sequence_of_key(key).value_or(SequenceNumber(0));
+      return false;
+    });
+  };
+  auto archive = find_first(since, recovered.archived_from);
+  if (archive) archive = find_first(SequenceNumber(0), recovered.oldest_archived);
   if (!archive) return std::unexpected(archive.error());
   const auto journal = parts_.store.scan(Table::journal, {}, [&](ByteView key, ByteView value) {
     recovered.journal.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));

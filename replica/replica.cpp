@@ -396,14 +396,22 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
   const auto erase = [&](Table table, ByteView key) {
     records.push_back({table, Bytes(key.begin(), key.end()), std::nullopt});
   };
-  const auto slots = parts_.store.scan(Table::archive, {}, [&](ByteView key, ByteView record) {
-    const SequenceNumber n = sequence_of_key(key).value_or(SequenceNumber(0));
-    const bool is_kept = install.keeps_slots_from && n >= *install.keeps_slots_from && !mutant(Mutant::install_erases);
-    if (is_kept && n <= last) return true;
+  const auto is_kept = [&](ByteView key) {
+    return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from &&
+           !mutant(Mutant::install_erases);
+  };
+  // The slots that stay are not read. They may be gigabytes, and the group would be a window ahead again by then.
+  const auto expired = parts_.store.scan_keys(Table::archive, [&](ByteView key) {
+    if (is_kept(key)) return false;
     erase(Table::archive, key);
-    if (is_kept) {
-      records.push_back({Table::transcripts, past_slot_key(n, record), Bytes(record.begin(), record.end())});
-    }
+    return true;
+  });
+  if (!expired) return expired;
+  const auto slots = parts_.store.scan(Table::archive, sequence_key(last.next()), [&](ByteView key, ByteView record) {
+    if (!is_kept(key)) return true;
+    erase(Table::archive, key);
+    records.push_back(
+        {Table::transcripts, past_slot_key(*sequence_of_key(key), record), Bytes(record.begin(), record.end())});
     return true;
   });
   if (!slots) return slots;

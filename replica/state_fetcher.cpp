@@ -123,9 +123,9 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& aske
 }
 
 bool StateFetcher::take_bucket(const StateAnswer::Given& given, const Asked& asked) {
-  const bool fits = want_of(asked.wants, given.index) != nullptr;
+  if (want_of(asked.wants, given.index) == nullptr) return false;
   const bool is_proved = state_bucket_digest(given.digests) == nodes_[node_of_bucket(given.index)];
-  if (!fits || (!is_proved && !mutant(Mutant::one_donor_trusted))) return false;
+  if (!is_proved && !mutant(Mutant::one_donor_trusted)) return false;
   bytes_ += given.digests.size() * Digest::kSize;
   Bucket& bucket = buckets_[given.index];
   bucket.leaves = given.digests;

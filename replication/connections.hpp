@@ -14,7 +14,7 @@ namespace breakwater {
 
 // The newest stays, and the owner that has most loses its oldest: so a client or a replica that comes back after a
 // crash is always let in, also while its old connections look alive, and one that opens connections without end cuts
-// off itself alone. Until a connection has said something it is a stranger's, and counts for the address that it came
+// off itself alone. Until its handshake is done a connection is a stranger's, and counts for the address that it came
 // from. No sockets, no clock; one thread.
 class Connections {
  public:

@@ -236,6 +236,7 @@ struct Recovered {
   std::vector<std::pair<Bytes, Bytes>> journal;  // Table::journal, key and value, in key order
   SequenceNumber delivered;
   SequenceNumber archived_from;  // the first slot in the archive; 0 when it is empty
+  SequenceNumber oldest_archived;  // the same, with the slots from before a state transfer
   std::vector<Bytes> evidence;   // values of Table::evidence
 };
 

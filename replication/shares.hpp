@@ -67,8 +67,8 @@ inline constexpr std::size_t kMaxWaitingQuestions = 256;
 
 // An answer up to this size is sent again at once: that costs no more than to check its request.
 inline constexpr std::size_t kShortAnswerBytes = 4 * 1024;
-// Bytes of longer answers, for all clients together in a tick of 10 ms. An honest client repeats a request only when the
-// answer is late or lost, and then gets the list of the largest voyage within 40 ms.
+// Bytes of longer answers, for all clients together in a tick of 10 ms. An honest client repeats a request only when
+// the answer is late or lost, and then gets the list of the largest voyage within 40 ms.
 inline constexpr std::size_t kRepeatedAnswersPerTick = 64 * 1024;
 // The full windows of four clients. When more wait, the client with most loses one, and asks again.
 inline constexpr std::size_t kMaxRepeatedRequests = 1024;
@@ -91,13 +91,11 @@ constexpr bool may_wait(std::size_t room, std::size_t bytes, std::size_t waiting
 
 // --- what arrived of messages that are not complete (net/zmq_door.hpp)
 
-// ZeroMQ gathers a message before this program sees it, and bounds each of its parts, not how many there are. In all, over
-// a port; whoever has sent most of one goes first. A peer's message has up to 16 MiB.
-inline constexpr std::uint64_t kMaxUnfinished = std::uint64_t{96} << 20;
-// Of those who have not said anything yet. A handshake has less than a KiB; a client's first request up to 512.
-inline constexpr std::uint64_t kMaxUnfinishedByStrangers = std::uint64_t{16} << 20;
-// Of a peer, over the connection that this replica sends on. Beyond the handshake it has nothing to say there.
-inline constexpr std::uint64_t kMaxBackTalk = std::uint64_t{64} << 10;
+// In all, over a port. The key that holds most loses a connection first. A peer's message has up to 16 MiB.
+inline constexpr std::size_t kMaxUnfinished = std::size_t{96} << 20;
+// Pieces of 8 KiB that ZeroMQ reads of one connection before this program takes them. Between replicas, and at a
+// client, that is a whole batch. A replica has thousands of clients' connections, so each of those gets less.
+inline constexpr int kPiecesAheadOfPeer = 128, kPiecesAheadOfClient = 8;
 
 // --- what clients send (net/zmq_door.hpp)
 
@@ -106,6 +104,8 @@ inline constexpr std::uint64_t kMaxBackTalk = std::uint64_t{64} << 10;
 // of the greatest requests a second, from one client, are about what a group orders.
 inline constexpr std::uint64_t kReadOfClientPerS = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kReadOfClientsPerS = std::uint64_t{64} << 20;
+// A read of fewer bytes counts as this many: its system calls cost as much.
+inline constexpr std::size_t kLeastReadBytes = 2048;
 // What they may be ahead of that, all together. One client alone gets half of it: a window of the greatest requests.
 inline constexpr std::uint64_t kReadAhead = std::uint64_t{128} << 20;
 // Frames of one client that serve nobody, since they are refused or ask again: in a second, and at once. An honest one
@@ -117,13 +117,16 @@ inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
 
 struct ConnectionRoom {
   std::size_t all;
-  std::size_t strangers;  // those that have not said anything yet
+  std::size_t strangers;  // those whose handshake is not done
   std::size_t of_one;     // of one key
 };
 // A client's processes share its key. A connection takes some 50 KB.
 inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64};
 // Each peer needs one; after a crash the old one may look alive for a while.
 inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
+// Steps of handshakes at one port in a second (net/handshake_queue.hpp). Two let a client in. Each takes up to 0.1 ms,
+// so strangers get a fifth of a processor at most.
+inline constexpr int kHandshakeStepsPerS = 2000;
 // Descriptors that clients never get: for the peers, both ways, the store and the log.
 inline constexpr std::size_t kDescriptorsKept = 512;
 

@@ -97,6 +97,26 @@ BOOST_AUTO_TEST_CASE(no_donor_holds_the_stable_checkpoint) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(slots_from_before_a_state_transfer_expire_too) {
+  for (const bool restarts : {false, true}) {
+    sim::ClusterOptions options = group_of(4);
+    options.archive_retention = 100;
+    Stage stage(options);
+    stage.open(250);
+    book(stage, 10);
+    stage.crash(3);
+    book(stage, 60);
+    stage.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
+    stage.restart(3);
+    BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).executed.value >= 64; }, 10'000));
+    stage.reunite();
+    if (restarts) restart_correct(stage);
+    book(stage, 110);
+    BOOST_TEST(stage.heals_and_converges(), stage.violation());
+    BOOST_TEST(stage.archive(3).size() == 100u);
+  }
+}
+
 // More of them: BREAKWATER_SEEDS=2000 build/release/tests/test_hazards --run_test=laggards
 BOOST_AUTO_TEST_CASE(the_correct_replicas_go_on_when_the_liars_fall_silent) {
   const char* const wanted = std::getenv("BREAKWATER_SEEDS");

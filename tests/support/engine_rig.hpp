@@ -93,6 +93,7 @@ class EngineRig {
     const auto& archive = disk[Table::archive];
     if (!archive.empty()) {
       recovered.archived_from = SequenceNumber(Reader(archive.begin()->first).ordered_u64());
+      recovered.oldest_archived = recovered.archived_from;
       recovered.delivered = SequenceNumber(Reader(archive.rbegin()->first).ordered_u64());
     }
     engine = PbftEngine::create(config, *signer_, recovered).value();

@@ -143,7 +143,7 @@ struct Group {
   }
 
   // A client that talks to replica 0, at the port that `port` names.
-  std::unique_ptr<ClientTransport> client(const CurveKeyPair& keys, int port, TransportLimits limits = {},
+  std::shared_ptr<ClientTransport> client(const CurveKeyPair& keys, int port, TransportLimits limits = {},
                                           std::shared_ptr<ClientIo> io = nullptr) {
     ClientTransportConfig config;
     config.io = std::move(io);
@@ -152,16 +152,22 @@ struct Group {
     config.limits = limits;
     auto opened = ClientTransport::open(std::move(config));
     BOOST_REQUIRE(opened.has_value());
-    return std::move(*opened);
+    const std::shared_ptr<ClientTransport> made = std::move(*opened);
+    clients_.push_back(made);
+    return made;
   }
 
-  // Polls both replicas, and does `again`, until `done`. The transport may drop anything, so that `again` sends again.
+  // Polls both replicas, lets clients shake hands, and does `again`, until `done`.
+  // The transport may drop anything, so that `again` sends again.
   template <class Done, class Again>
   bool until(const Done& done, const Again& again) {
     const auto deadline = Clock::now() + kPatience;
     while (!done()) {
       if (Clock::now() > deadline) return false;
       again();
+      for (const auto& known : clients_) {
+        if (const auto alive = known.lock()) ClientTransport::wait_any({alive.get()}, 0ms);
+      }
       for (Node& node : nodes) {
         if (node.transport) node.poll(5ms);
       }
@@ -192,6 +198,7 @@ struct Group {
 
  private:
   int handshake_ms_;
+  std::vector<std::weak_ptr<ClientTransport>> clients_;
 };
 
 // Sends what a client has sent, without waiting for an answer.

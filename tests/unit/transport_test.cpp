@@ -130,7 +130,7 @@ BOOST_AUTO_TEST_CASE(a_refused_key_is_let_in_once_the_roster_knows_it) {
 }
 
 BOOST_AUTO_TEST_CASE(a_client_is_no_replica) {
-  Group group(500);  // a refused connection is held that long
+  Group group;
   Node& zero = group.nodes[0];
   const auto client_at_replicas = group.client(group.client_keys[0], zero.replica_port);
   client_at_replicas->send(ReplicaId(0), as_bytes("vote of a client"));
@@ -225,12 +225,10 @@ BOOST_AUTO_TEST_CASE(frames_of_several_parts_are_dropped_and_counted) {
                            [&] { hostile.send(parts); }));
   };
   expect_counted({"one part, but no pack of frames"});
-  BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
   expect_counted({"two", "parts"});
   expect_counted({"", "", ""});
   expect_counted({"1", "2", "3", "4", "5", "6", "7"});
   BOOST_TEST(zero.from_clients.empty());
-  BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections > 0; }));
   BOOST_TEST(group.until([&] { return zero.heard_client("one part"); }, [&] { hostile.send_frame("one part"); }));
 }
 
@@ -257,7 +255,6 @@ BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_rules_do_not_hear_each_other) {
   BOOST_TEST(zero.transport->under_other_rules().empty());
 }
 
-// ZeroMQ gathers all of them, before anybody can say no.
 BOOST_AUTO_TEST_CASE(a_message_of_endless_parts_ends_with_its_connection) {
   Group group;
   Node& zero = group.nodes[0];
@@ -266,13 +263,11 @@ BOOST_AUTO_TEST_CASE(a_message_of_endless_parts_ends_with_its_connection) {
   hostile.use_curve(group.client_keys[0], zero.config.keys.public_key);
   hostile.connect(zero.client_port);
   hostile.send_repeated(part, 300'000);  // 2.4 GB
-  BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections > 0; }));
-  BOOST_TEST(zero.transport->counters().malformed_frames == 0u);  // it did not come to its end
+  BOOST_TEST(group.until([&] { return zero.transport->counters().malformed_frames > 0; }));
   BOOST_TEST(zero.from_clients.empty());
   group.check_still_works();
 }
 
-// ZeroMQ takes a hundred times as much memory for what a stranger says of itself.
 BOOST_AUTO_TEST_CASE(who_says_much_of_itself_in_a_handshake_is_not_heard) {
   Group group(60'000);  // no time-out ends it
   Node& zero = group.nodes[0];
@@ -374,7 +369,7 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   Group group;
   Node& zero = group.nodes[0];
   const std::shared_ptr<ClientIo> io = make_client_io();
-  std::vector<std::unique_ptr<ClientTransport>> greedy;
+  std::vector<std::shared_ptr<ClientTransport>> greedy;
   for (std::size_t i = 0; i <= kRoomForClients.of_one; ++i) {
     greedy.push_back(group.client(group.client_keys[0], zero.client_port, {}, io));
     const std::string text = "number " + std::to_string(i);

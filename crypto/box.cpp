@@ -1,0 +1,65 @@
+#include "crypto/box.hpp"
+
+#include <sodium.h>
+
+#include "replication/assert.hpp"
+
+namespace breakwater {
+
+static_assert(CurvePublicKey::kSize == crypto_box_PUBLICKEYBYTES && CurveSecretKey::kSize == crypto_box_SECRETKEYBYTES);
+static_assert(BoxKey::Nonce::kSize == crypto_box_NONCEBYTES && BoxKey::kTagBytes == crypto_box_MACBYTES);
+
+CurveKeyPair new_curve_key_pair() {
+  CurveKeyPair keys;
+  BW_ASSERT(crypto_box_keypair(keys.public_key.bytes.data(), keys.secret_key.bytes.data()) == 0);
+  return keys;
+}
+
+CurvePublicKey curve_public_key(const CurveSecretKey& secret) {
+  CurvePublicKey key;
+  BW_ASSERT(crypto_scalarmult_base(key.bytes.data(), secret.bytes.data()) == 0);
+  return key;
+}
+
+void wipe(CurveSecretKey& secret) { sodium_memzero(secret.bytes.data(), secret.bytes.size()); }
+
+Bytes random_bytes(std::size_t count) {
+  Bytes bytes(count);
+  randombytes_buf(bytes.data(), bytes.size());
+  return bytes;
+}
+
+std::optional<BoxKey> BoxKey::between(const CurvePublicKey& theirs, const CurveSecretKey& own) {
+  BoxKey shared;
+  static_assert(sizeof shared.key_ == crypto_box_BEFORENMBYTES);
+  if (crypto_box_beforenm(shared.key_.data(), theirs.bytes.data(), own.bytes.data()) != 0) return std::nullopt;
+  return shared;
+}
+
+BoxKey::~BoxKey() { sodium_memzero(key_.data(), key_.size()); }
+
+void BoxKey::seal_in_place(const Nonce& nonce, std::span<std::uint8_t> box) const {
+  BW_ASSERT(box.size() >= kTagBytes);
+  const std::span<std::uint8_t> text = box.subspan(kTagBytes);
+  crypto_box_detached_afternm(text.data(), box.data(), text.data(), text.size(), nonce.bytes.data(), key_.data());
+}
+
+Bytes BoxKey::seal(const Nonce& nonce, ByteView text) const {
+  Bytes box(kTagBytes + text.size());
+  crypto_box_easy_afternm(box.data(), text.data(), text.size(), nonce.bytes.data(), key_.data());
+  return box;
+}
+
+bool BoxKey::open_into(const Nonce& nonce, ByteView box, std::span<std::uint8_t> text) const {
+  BW_ASSERT(box.size() == kTagBytes + text.size());
+  return crypto_box_open_easy_afternm(text.data(), box.data(), box.size(), nonce.bytes.data(), key_.data()) == 0;
+}
+
+std::optional<Bytes> BoxKey::open(const Nonce& nonce, ByteView box) const {
+  if (box.size() <= kTagBytes) return std::nullopt;
+  Bytes text(box.size() - kTagBytes);
+  if (!open_into(nonce, box, text)) return std::nullopt;
+  return text;
+}
+
+}  // namespace breakwater

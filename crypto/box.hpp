@@ -1,0 +1,44 @@
+// Authenticated encryption between two X25519 keys: libsodium's crypto_box. Any thread.
+#pragma once
+
+#include "replication/bytes.hpp"
+
+namespace breakwater {
+
+using CurvePublicKey = FixedBytes<struct CurvePublicTag, 32>;
+using CurveSecretKey = FixedBytes<struct CurveSecretTag, 32>;
+struct CurveKeyPair {
+  CurvePublicKey public_key;
+  CurveSecretKey secret_key;
+};
+CurveKeyPair new_curve_key_pair();
+CurvePublicKey curve_public_key(const CurveSecretKey& secret);
+void wipe(CurveSecretKey& secret);
+// From the system's source of secrets.
+Bytes random_bytes(std::size_t count);
+
+// What two parties share. The caller guarantees that no nonce seals two texts under one key.
+class BoxKey {
+ public:
+  using Nonce = FixedBytes<struct BoxNonceTag, 24>;
+  static constexpr std::size_t kTagBytes = 16;  // a box is its tag, then the encrypted text
+
+  // Nothing when `theirs` is one of the few keys that would make the shared key public.
+  static std::optional<BoxKey> between(const CurvePublicKey& theirs, const CurveSecretKey& own);
+  BoxKey(const BoxKey&) = default;
+  BoxKey& operator=(const BoxKey&) = default;
+  ~BoxKey();
+
+  // `box` has room for the tag, followed by the text.
+  void seal_in_place(const Nonce& nonce, std::span<std::uint8_t> box) const;
+  Bytes seal(const Nonce& nonce, ByteView text) const;
+  // `text` is kTagBytes shorter than `box`. False when the box is not genuine.
+  bool open_into(const Nonce& nonce, ByteView box, std::span<std::uint8_t> text) const;
+  std::optional<Bytes> open(const Nonce& nonce, ByteView box) const;
+
+ private:
+  BoxKey() = default;
+  std::array<std::uint8_t, 32> key_{};
+};
+
+}  // namespace breakwater

@@ -1,0 +1,131 @@
+// The handshake of CURVE (RFC 26). C and S are the keys of client and server, C' and S' their transient keys.
+#include <algorithm>
+
+#include "net/channel.hpp"
+
+namespace breakwater {
+
+namespace {
+
+using namespace std::string_view_literals;
+
+// Each command begins with its name; HELLO also with the version.
+constexpr std::string_view kHello = "\x05HELLO\x01\0"sv, kHelloNonce = "CurveZMQHELLO---";
+constexpr std::string_view kWelcome = "\x07WELCOME", kWelcomeNonce = "WELCOME-";
+constexpr std::string_view kInitiate = "\x08INITIATE", kInitiateNonce = "CurveZMQINITIATE", kVouchNonce = "VOUCH---";
+constexpr std::string_view kReady = "\x05READY", kReadyNonce = "CurveZMQREADY---";
+constexpr std::size_t kPaddingBytes = 72, kHelloZeros = 64, kCookieBytes = 96, kRandomNonceBytes = 16;
+constexpr std::size_t kVouchBytes = BoxKey::kTagBytes + 2 * CurvePublicKey::kSize;
+// What each side says of itself. Nothing that a peer says there is read.
+constexpr std::string_view kDealer = "\013Socket-Type\0\0\0\006DEALER"sv, kRouter = "\013Socket-Type\0\0\0\006ROUTER"sv;
+
+CurvePublicKey read_key(Reader& in) {
+  return CurvePublicKey::from(in.raw(CurvePublicKey::kSize)).value_or(CurvePublicKey{});
+}
+
+Bytes vouch_for(const CurvePublicKey& transient, const CurvePublicKey& server) {
+  return Writer().fixed(transient).fixed(server).take();
+}
+
+}  // namespace
+
+void Channel::write_box(std::string_view prefix, ByteView text, Writer& out) {
+  const BoxKey::Nonce nonce = write_nonce(prefix, out);
+  out.raw(key_->seal(nonce, text));
+}
+
+std::optional<Bytes> Channel::read_box(std::string_view prefix, Reader& in) {
+  const std::optional<BoxKey::Nonce> nonce = read_nonce(prefix, in);
+  return key_ && nonce ? key_->open(*nonce, in.raw(in.remaining())) : std::nullopt;
+}
+
+void Channel::agree_on_key() { key_ = BoxKey::between(peer_transient_, transient_.secret_key); }
+
+// The state says which command is read, never the peer.
+std::optional<Bytes> Channel::answer(ByteView command) {
+  Reader in(command);
+  const auto is = [&](std::string_view name) { return as_text(in.raw(name.size())) == name; };
+  if (state_ == State::hello && is(kHello)) return on_hello(in);
+  if (state_ == State::welcome && is(kWelcome)) return on_welcome(in);
+  if (state_ == State::initiate && is(kInitiate)) return on_initiate(in);
+  if (state_ == State::ready && is(kReady)) return on_ready(in);
+  return std::nullopt;
+}
+
+// HELLO: padding | C' | nonce | box from C' to S of zeros
+std::optional<Bytes> Channel::hello() {
+  transient_ = new_curve_key_pair();
+  key_ = BoxKey::between(peer_, transient_.secret_key);
+  if (!key_) return std::nullopt;
+  Writer out;
+  out.raw(as_bytes(kHello)).raw(Bytes(kPaddingBytes)).fixed(transient_.public_key);
+  write_box(kHelloNonce, Bytes(kHelloZeros), out);
+  return out.take();
+}
+
+// WELCOME: nonce | box from S to C' of S' and a cookie. The RFC puts the server's state into the cookie. This server
+// keeps its state, so random bytes will do.
+std::optional<Bytes> Channel::on_hello(Reader& in) {
+  in.raw(kPaddingBytes);
+  peer_transient_ = read_key(in);
+  key_ = BoxKey::between(peer_transient_, own_->secret_key);
+  if (read_box(kHelloNonce, in) != Bytes(kHelloZeros)) return std::nullopt;
+  transient_ = new_curve_key_pair();
+  cookie_ = random_bytes(kCookieBytes);
+  const Bytes nonce = random_bytes(kRandomNonceBytes);
+  const Bytes box =
+      key_->seal(nonce_of(kWelcomeNonce, nonce), Writer().fixed(transient_.public_key).raw(cookie_).take());
+  state_ = State::initiate;
+  return Writer().raw(as_bytes(kWelcome)).raw(nonce).raw(box).take();
+}
+
+// INITIATE: cookie | nonce | box from C' to S' of: C, nonce, box from C to S' of C' and S (the vouch), metadata
+std::optional<Bytes> Channel::on_welcome(Reader& in) {
+  const ByteView their_nonce = in.raw(kRandomNonceBytes);
+  if (in.failed()) return std::nullopt;
+  const std::optional<Bytes> text = key_->open(nonce_of(kWelcomeNonce, their_nonce), in.raw(in.remaining()));
+  if (!text) return std::nullopt;
+  Reader inside(*text);
+  peer_transient_ = read_key(inside);
+  const ByteView cookie = inside.raw(kCookieBytes);
+  agree_on_key();
+  wipe(transient_.secret_key);
+  const std::optional<BoxKey> vouching = BoxKey::between(peer_transient_, own_->secret_key);
+  if (!inside.finished() || !key_ || !vouching) return std::nullopt;
+  const Bytes nonce = random_bytes(kRandomNonceBytes);
+  const Bytes vouch = vouching->seal(nonce_of(kVouchNonce, nonce), vouch_for(transient_.public_key, peer_));
+  Writer out;
+  out.raw(as_bytes(kInitiate)).raw(cookie);
+  write_box(kInitiateNonce, Writer().fixed(own_->public_key).raw(nonce).raw(vouch).raw(as_bytes(kDealer)).take(), out);
+  state_ = State::ready;
+  return out.take();
+}
+
+// READY: nonce | box from S' to C' of metadata. The vouch must name this server: a liar could pass on one made for it.
+std::optional<Bytes> Channel::on_initiate(Reader& in) {
+  if (!std::ranges::equal(in.raw(kCookieBytes), cookie_)) return std::nullopt;
+  agree_on_key();
+  const std::optional<Bytes> text = read_box(kInitiateNonce, in);
+  if (!text) return std::nullopt;
+  Reader inside(*text);
+  peer_ = read_key(inside);
+  const ByteView nonce = inside.raw(kRandomNonceBytes), vouch = inside.raw(kVouchBytes);
+  const std::optional<BoxKey> vouching = BoxKey::between(peer_, transient_.secret_key);
+  wipe(transient_.secret_key);
+  if (inside.failed() || !vouching) return std::nullopt;
+  if (vouching->open(nonce_of(kVouchNonce, nonce), vouch) != vouch_for(peer_transient_, own_->public_key)) {
+    return std::nullopt;
+  }
+  Writer out;
+  write_box(kReadyNonce, as_bytes(kRouter), out.raw(as_bytes(kReady)));
+  state_ = State::open;
+  return out.take();
+}
+
+std::optional<Bytes> Channel::on_ready(Reader& in) {
+  if (!read_box(kReadyNonce, in)) return std::nullopt;
+  state_ = State::open;
+  return Bytes();
+}
+
+}  // namespace breakwater

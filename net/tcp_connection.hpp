@@ -1,0 +1,29 @@
+// The TCP connection behind one of ZeroMQ's, for what ZeroMQ has no call for. Internal to net/.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace breakwater {
+
+// ZeroMQ's I/O thread may close the descriptor at any moment, and another connection may get its number. The kernel's
+// own name of the socket tells whether it is still the one that the constructor saw.
+class TcpConnection {
+ public:
+  explicit TcpConnection(int descriptor);
+
+  // What tells strangers apart. It leaves out the port, which anybody can change. Of an IPv6 address it is the network
+  // alone, since a host has millions of addresses there.
+  std::string address() const;
+  // At once. ZeroMQ itself would wait until the peer has read everything.
+  void shut_down() const;
+  // The kernel drops what comes, as a bad link would. The sender's kernel keeps it and sends it again, at longer and
+  // longer intervals.
+  void keep_waiting(bool waits) const;
+
+ private:
+  int descriptor_;
+  std::uint64_t cookie_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,122 @@
+#include "net/zmq_link.hpp"
+
+#include <algorithm>
+
+namespace breakwater {
+
+namespace {
+using std::chrono::milliseconds;
+constexpr int kLongestPauseMs = 1000;
+constexpr int kConnectTimeoutMs = 3000;
+constexpr milliseconds kBetweenLooksAtFirst{20};  // while it connects
+constexpr int kPiecesPerTend = 64;
+}  // namespace
+
+Link::Link(zmq::context_t& context, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
+           StreamSocket::Options options)
+    : keys_(keys),
+      peer_(std::move(peer)),
+      limits_(limits),
+      socket_(context, limits, options),
+      ends_(context, zmq::socket_type::pair) {
+  zmq::socket_t& socket = socket_.handle();
+  // Each connection gets a route and queues of its own, so that no byte of one reaches the next.
+  socket.set(zmq::sockopt::immediate, true);
+  // ZeroMQ would connect again and again while nobody tends this link, and keep what each connection brings.
+  socket.set(zmq::sockopt::reconnect_ivl, -1);
+  const std::string endpoint = "inproc://ends-" + to_hex(random_bytes(16));
+  ends_.set(zmq::sockopt::linger, 0);
+  ends_.set(zmq::sockopt::rcvhwm, 0);  // with a mark the I/O thread would wait for this one
+  if (zmq_socket_monitor(socket.handle(), endpoint.c_str(), ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED) != 0)
+    throw zmq::error_t();
+  ends_.connect(endpoint);
+}
+
+Link::~Link() { zmq_socket_monitor(socket_.handle().handle(), nullptr, 0); }
+
+std::optional<TransportError> Link::start() {
+  // ZeroMQ tells nothing when it cannot look up a name.
+  handshake_until_ = Clock::now() + milliseconds(kConnectTimeoutMs);
+  next_look_ = Clock::now() + kBetweenLooksAtFirst;
+  return socket_.connect(peer_.endpoint);
+}
+
+void Link::tend(Clock::time_point now) {
+  const bool looks = now >= next_look_;
+  if (looks) {
+    next_look_ = now + (is_open() || connect_at_ ? kBetweenLooks : kBetweenLooksAtFirst);
+    if (has_ended() || talks_back()) hang_up();
+  }
+  for (int i = 0; i < kPiecesPerTend && !is_open() && read_piece(); ++i) {
+  }
+  if (looks && !is_open() && now >= handshake_until_) hang_up();
+  if (!connect_at_ || now < *connect_at_) return;
+  has_ended();  // the connection before
+  connect_at_.reset();
+  if (start()) hang_up();
+}
+
+bool Link::has_ended() {
+  bool is_told = false;
+  for (zmq::message_t news; receive_part(ends_, news);) is_told = true;
+  return is_told;
+}
+
+// Nobody else reads such a link. With its queue full, ZeroMQ would not even notice its end.
+bool Link::talks_back() {
+  if (peer_.most_bytes != 0 || !is_open()) return false;
+  socket_.wake();
+  const std::optional<StreamSocket::Piece> piece = socket_.receive();
+  return piece && piece->route == route_;
+}
+
+void Link::hang_up() {
+  if (connect_at_) return;
+  channel_.reset();
+  while (zmq_disconnect(socket_.handle().handle(), peer_.endpoint.c_str()) != 0 && zmq_errno() == EINTR) {
+  }
+  socket_.wake();
+  const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kLongestPauseMs));
+  failures_ = std::min(failures_ + 1, 8);
+  connect_at_ = Clock::now() + milliseconds(pause_ms);
+}
+
+// False when there is none.
+bool Link::read_piece() {
+  const std::optional<StreamSocket::Piece> piece = socket_.receive();
+  if (!piece) return false;
+  if (connect_at_) return true;
+  if (!channel_ && piece->bytes.empty() && piece->route != route_) {
+    route_ = piece->route;
+    handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
+    channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes);
+    if (!socket_.send(route_, channel_->opening())) hang_up();
+    return true;
+  }
+  if (!channel_ || piece->route != route_) return true;  // the rest of an earlier connection
+  channel_->arrived(piece->bytes);
+  has_unread_ = true;
+  while (channel_->has_step()) {
+    if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
+  }
+  if (piece->bytes.empty() || channel_->is_broken()) hang_up();
+  if (is_open()) failures_ = 0;
+  return true;
+}
+
+bool Link::send(ByteView message, std::shared_ptr<Receiver> receiver) {
+  return is_open() && socket_.send(route_, channel_->seal(message), std::move(receiver));
+}
+
+std::optional<ByteView> Link::receive(Bytes& room, std::size_t& pieces) {
+  while (is_open()) {
+    if (const std::optional<ByteView> message = channel_->next_message(room)) return message;
+    has_unread_ = false;
+    if (channel_->is_broken()) hang_up();
+    if (pieces == 0 || !read_piece()) break;
+    --pieces;
+  }
+  return std::nullopt;
+}
+
+}  // namespace breakwater
