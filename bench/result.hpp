@@ -13,7 +13,7 @@ struct CpuParts {
   double verify = 0, sign = 0;
   double hash = 0;     // the digests that the protocol needs at the observed batch size: counted, not observed
   double store = 0;    // transactions, without the wait for the disk
-  double network = 0;  // ZeroMQ's own threads, of replicas and clients: sockets, CURVE, framing
+  double network = 0;  // ZeroMQ's own threads, of replicas and clients: sockets
   double client = 0;   // of the clients' thread, after their signatures
   double rest = 0;     // codec, engine, applying, and the kernel's part in the replicas' own threads
 

@@ -10,7 +10,7 @@ namespace breakwater::cli {
 // Of one process, in microseconds, since it began. Both zero for a process that is gone.
 struct CpuTime {
   double all_us = 0;
-  double io_us = 0;  // of it, in ZeroMQ's own threads: sockets, CURVE, framing
+  double io_us = 0;  // of it, in ZeroMQ's own threads: sockets
 
   CpuTime& operator+=(const CpuTime& other);
   CpuTime operator-(const CpuTime& other) const { return {all_us - other.all_us, io_us - other.io_us}; }
