@@ -146,6 +146,8 @@ class Examination {
     decided_.clear();
   }
 
+  bool is_one_history() const { return report_.conflicts.empty() && report_.checkpoints_in_conflict.empty(); }
+
   // Histories that conflict sold different things.
   void compare_sales() {
     if (report_.conflicts.empty()) return;
@@ -173,13 +175,13 @@ class Examination {
       signatures_.read_evidence(judges, *source.store, source.story->findings);
       stores.push_back(source.store);
     }
-    if (!report_.conflicts.empty()) report_.transcripts = blame(judges, stores, report_.conflicts, signatures_);
+    compare_certified_states(judges);
+    if (!is_one_history()) report_.transcripts = blame(judges, stores, report_.conflicts, signatures_);
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
     const Incarnations& incarnations = *judges.config.incarnations;
     report_.name_accused([&](ReplicaId id) { return incarnations.latest(id); });
     has_too_many_liars_ = most_liars_at_once(report_.evidence, incarnations) >= judges.config.quorums.weak;
-    compare_certified_states(judges);
   }
 
   // A quorum vouches for the state of each stable checkpoint: it must be one, and the one that the slots lead to.
@@ -295,8 +297,7 @@ class Examination {
       }
     }
     // Of histories that differ, one may lack its beginning or its end here, and the second sale with it.
-    const bool is_one_history = report_.conflicts.empty() && report_.checkpoints_in_conflict.empty();
-    report_.sales_are_known = is_one_history && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
+    report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
       report_.doubts.emplace_back("no slot is remembered by all of these stores");
     }

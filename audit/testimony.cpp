@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "audit/store_report.hpp"
 #include "crypto/digest.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/rules.hpp"
@@ -30,6 +31,9 @@ void Testimony::read(const Store& store, Findings& findings) {
     const auto record = store.get(Table::archive, sequence_key(n));
     if (record && *record) read_slot(**record);  // damage was found when the archive was read
   }
+  if (const auto stable = stable_certificate(store); stable && *stable && certifies_checkpoint(group_, **stable)) {
+    add(**stable);
+  }
   std::size_t new_views = 0;
   read_records(store, Table::transcripts, findings, [&](ByteView key, ByteView value) {
     if (is_past_slot(key)) {
@@ -53,15 +57,14 @@ bool Testimony::holds(const SignedStatement& s) {
   return false;
 }
 
-// False when nobody is known to have signed the statement, or enough of its signer is kept.
-bool Testimony::add(const SignedStatement& s) {
+void Testimony::add(const SignedStatement& s) {
   const Statement& statement = s.statement;
   Place place{statement.signer, 0, statement.view, statement.sequence};
   switch (statement.kind) {
     case StatementKind::pre_prepare:
     case StatementKind::prepare:
     case StatementKind::commit:
-      if (!disputed_.contains(statement.sequence)) return true;
+      if (!disputed_.contains(statement.sequence)) return;
       break;
     case StatementKind::view_change:
     case StatementKind::new_view: place.sequence = SequenceNumber(0); [[fallthrough]];
@@ -69,15 +72,16 @@ bool Testimony::add(const SignedStatement& s) {
   }
   std::vector<SignedStatement>& said = said_[place];
   // A signer can make many signatures on one statement: one is enough.
-  if (std::ranges::count(said, statement, &SignedStatement::statement) > 0) return true;
+  if (std::ranges::count(said, statement, &SignedStatement::statement) > 0) return;
   if (said.size() < kKeptPerPlace && holds(s)) said.push_back(s);
-  else return false;
-  return true;
 }
 
-// The message becomes evidence as it is, so its own signature must hold, even if the statement is known.
+// The message becomes evidence as it is, so its own signature must hold, even if the statement is known. It is read
+// even if enough of its signer is kept: it may convict others.
 bool Testimony::add_header(const pbft::StatementMessage& message, StatementKind kind) {
-  return message.header.statement.kind == kind && holds(message.header) && add(message.header);
+  if (message.header.statement.kind != kind || !holds(message.header)) return false;
+  add(message.header);
+  return true;
 }
 
 void Testimony::add(const Certificate& certificate) {

@@ -11,7 +11,8 @@
 namespace breakwater::audit {
 
 // Collects from stores the statements that can convict somebody of a conflict: the commits of the disputed slots'
-// certificates; and from each kept new-view itself, its view-changes with the prepared certificates for those slots and
+// certificates; each store's stable certificate;
+// and from each kept new-view itself, its view-changes with the prepared certificates for those slots and
 // their stable checkpoints, and its own proposals for them. Anybody may have written a store: so each statement is
 // verified once, when it is read, and only those that hold are kept and compared; of one signer, on one matter, no more
 // than it takes to convict. The work grows with the size of the stores, and with nothing else. One thread; the group
@@ -40,7 +41,7 @@ class Testimony {
     auto operator<=>(const Place&) const = default;
   };
   bool holds(const SignedStatement& statement);
-  bool add(const SignedStatement& statement);
+  void add(const SignedStatement& statement);
   bool add_header(const pbft::StatementMessage& message, StatementKind kind);
   void add(const Certificate& certificate);
   void add(const pbft::ViewChangePtr& view_change);

@@ -12,6 +12,8 @@
 
 #include "cli/commands.hpp"
 #include "cli/misspelt.hpp"
+#include "node/scheduling.hpp"
+#include "replication/printable.hpp"
 
 namespace breakwater::cli {
 
@@ -40,7 +42,7 @@ std::string one_line(std::string text) {
   for (char& c : text) {
     if (c == '\n') c = ' ';
   }
-  return text;
+  return printable(std::move(text));
 }
 
 // A whole number in decimal digits, without the zeros before it: CLI11 by itself takes 010 for eight and 0x10 for
@@ -101,6 +103,7 @@ std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
 int run(int argc, char** argv) {
   occupy_standard_descriptors();
   std::signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is a full disk, and told as one
+  allow_many_connections();
   CLI::App app("A Byzantine-fault-tolerant booking authority.", "breakwater");
   GlobalOptions options;
   int exit_code = kDone;

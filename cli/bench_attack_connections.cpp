@@ -1,6 +1,5 @@
 // Connections without end: of one client, whose key is admitted, and of strangers, who have none.
 #include <arpa/inet.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,20 +12,11 @@ namespace breakwater::cli {
 
 namespace {
 
-// As many files as this process may have at all.
-void lift_file_limit() {
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
-  files.rlim_cur = files.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &files);
-}
-
 // One more to each replica again and again; all stay open. Those that a replica closes come back after a while: what
 // many handshakes cost is the question of another attack.
 class Connections final : public LiveAttack {
  public:
   Connections(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), harbor_(harbor), name_(desk) {
-    lift_file_limit();
     harbor_.config.limits.reconnect_ms = kReconnectMs;
   }
 
@@ -68,7 +58,6 @@ class Connections final : public LiveAttack {
 class Handshakes final : public LiveAttack {
  public:
   explicit Handshakes(const Harbor& harbor) : LiveAttack(harbor) {
-    lift_file_limit();
     for (const auto& [id, replica] : harbor.config.replicas) {
       for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
         sockaddr_in place{};

@@ -13,6 +13,7 @@
 #include "cli/ownership.hpp"
 #include "cli/proof_file.hpp"
 #include "cli/reading_apart.hpp"
+#include "replication/printable.hpp"
 
 namespace breakwater::cli {
 
@@ -170,7 +171,8 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
            "was lied to\n";
   }
   for (const std::string& line : report.former_damage) {
-    std::cout << "  a store of before is damaged, and may have held what contradicts the others: " << line << "\n";
+    std::cout << "  a store of before is damaged, and may have held what contradicts the others: " << printable(line)
+              << "\n";
   }
   if (report.given_up > 0 && !report.violated()) {
     std::cout << "  " << report.given_up << " stores are of before the group began anew from a checkpoint: this says "
@@ -210,7 +212,7 @@ void print_verdict(const audit::Report& report, const Harbor& harbor) {
     std::cout << "; of its replicas " << survives(harbor.config.kind(), harbor.quorums());
   }
   std::cout << "\n";
-  for (const std::string& doubt : report.doubts) std::cout << "  " << doubt << "\n";
+  for (const std::string& doubt : report.doubts) std::cout << "  " << printable(doubt) << "\n";
   for (const audit::ShortStore& store : report.short_stores) {
     std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;
     if (store.is_old_copy()) {
@@ -248,7 +250,8 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
   }
   print_rest(report.double_sold.size(), "suites");
   print_grounds(report, harbor);
-  for (const audit::Damage& d : report.damage) std::cout << "  replica " << d.replica.value << ": " << d.what << "\n";
+  for (const audit::Damage& d : report.damage)
+    std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
   for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
   print_accountability(report, harbor);
   print_accused(report, files, harbor);

@@ -82,6 +82,7 @@ Json slot_json(const audit::HistorySlot& history, bool is_signed, const ClusterC
           {"commands", std::move(commands)},
           {"results", results_json(history.answers)},
           {"signers", std::move(signers)},
+          {"forged", history.standing == audit::Standing::forged},
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
 }
 
@@ -91,6 +92,7 @@ void print_slot(const Json& slot) {
   if (!slot["signers"].empty()) std::cout << "  signed by";
   for (const Json& id : slot["signers"]) std::cout << " " << id;
   if (slot["proven"] == false) std::cout << "  NOT PROVEN: no quorum signed it";
+  if (slot["forged"] == true) std::cout << "  FORGED: it holds a request that its client did not sign";
   std::cout << (slot["commands"].empty() ? "  executes nothing\n" : "\n");
   for (std::size_t i = 0; i < slot["commands"].size(); ++i) {
     const Json& command = slot["commands"][i];

@@ -124,6 +124,10 @@ std::string outlook(const GroupStatus& group, const Quorums& q) {
   const std::string votes = std::to_string(group.voting().size()) + " of " + std::to_string(q.n) + " vote";
   const std::optional<std::uint32_t> spare = group.spare(q);
   if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
+  if (!spare && group.voting().size() + q.n - group.reports.size() >= q.quorum) {
+    return votes + ", and it takes " + std::to_string(q.quorum) +
+           ": nothing is decided, unless the silent ones are only out of reach or slow (try --timeout)";
+  }
   if (!spare) return votes + ", and it takes " + std::to_string(q.quorum) + ": nothing is decided";
   const std::set<ReplicaId> liars = group.liars(q);
   std::string besides = liars.empty() ? "" : ", replica " + listed(liars) + " proved to lie";

@@ -10,6 +10,7 @@
 #include "cli/output.hpp"
 #include "cli/store_files.hpp"
 #include "crypto/authenticator.hpp"
+#include "replication/printable.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::cli {
@@ -108,7 +109,7 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
     print_json(json);
   } else {
     print_check(found, report);
-    for (const std::string& line : problems) std::cout << "DAMAGED: " << line << "\n";
+    for (const std::string& line : problems) std::cout << "DAMAGED: " << printable(line) << "\n";
     if (problems.empty()) std::cout << "sound\n";
     else if (!dropped) std::cout << "damaged: this replica must not vote on it\n";
     else

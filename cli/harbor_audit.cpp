@@ -6,7 +6,6 @@
 #include "crypto/keys.hpp"
 #include "node/former_stores.hpp"
 #include "node/process_table.hpp"
-#include "node/scheduling.hpp"
 #include "node/store_guard.hpp"
 
 namespace breakwater::cli {
@@ -21,7 +20,7 @@ struct Place {
   SequenceNumber given_up_at = {};  // node/former_stores.hpp
   // Found there. Neither a file nor a problem: there is no store, or its replica has not begun yet.
   bool can_be_read = false;
-  bool is_refused = false;  // it does not fit cluster.toml
+  bool has_other_rules = false;  // than cluster.toml; of present stores only
   std::vector<std::string> problems = {};
   std::string unread = {};  // why this process cannot look at it; whoever can may find anything there
   std::unique_ptr<StoreFile> file = nullptr;
@@ -71,22 +70,31 @@ void open(const Harbor& harbor, Place& place) {
     place.file = StoreFile::open(harbor, place.replica, place.directory);
   } catch (const UnreadableStore& error) {
     place.unread = error.what();
+  } catch (const OtherRules& error) {
+    place.problems.emplace_back(error.what());
+    place.has_other_rules = !place.is_former;
   } catch (const UserError& error) {
-    place.is_refused = true;
     place.problems.emplace_back(error.what());
   }
 }
 
-// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. A liar's store may
-// keep none. If more stores are refused than can lie, cluster.toml may be wrong, and then it would convict the
-// innocent.
-void close_unless_config_fits(const Harbor& harbor, std::vector<Place>& places) {
-  const auto refused = std::ranges::count_if(places, [](const Place& p) { return !p.is_former && p.is_refused; });
-  if (static_cast<std::size_t>(refused) <= harbor.quorums().f) return;
+// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. Then either that
+// store or cluster.toml is wrong, and a wrong cluster.toml would convict the innocent. It takes f+1 stores to vouch for
+// it.
+void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
+  if (std::ranges::none_of(places, &Place::has_other_rules)) return;
+  const auto fitting = std::ranges::count_if(places, [](const Place& p) {
+    return !p.is_former && p.file != nullptr && !p.file->store().identity().rules.empty();
+  });
+  const bool is_vouched_for = static_cast<std::size_t>(fitting) > harbor.quorums().f;
   for (Place& place : places) {
-    if (place.file == nullptr || !place.file->store().identity().rules.empty()) continue;
-    place.file.reset();
-    place.unread = place.directory.string() + " names no rules, and other stores do not fit cluster.toml";
+    if (is_vouched_for && place.has_other_rules) {
+      place.problems.back() = place.directory.string() + " names other rules than cluster.toml and the other stores";
+    } else if (!is_vouched_for && place.file != nullptr) {
+      place.file.reset();
+      place.unread =
+          place.directory.string() + " is not judged: too few stores show that cluster.toml has the right rules";
+    }
   }
 }
 
@@ -119,12 +127,11 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
     throw UserError(harbor.cluster_file().string() + " says " + warning + "; there is nothing to audit it by");
   }
-  allow_many_connections();  // each store takes descriptors, too
   audit::Unread unread;
   std::vector<Place> places = places_of(harbor, unread);
   for (Place& place : places) look_at(harbor, place);
   for (Place& place : places) open(harbor, place);
-  close_unless_config_fits(harbor, places);
+  settle_whose_rules_hold(harbor, places);
   for (Place& place : places) {
     if (place.unread.empty()) continue;
     if (place.is_former) unread.push_back("a store of before is not read: " + place.unread);

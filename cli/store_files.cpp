@@ -15,8 +15,13 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   // LMDB makes its lock file where there is none, and whoever makes it owns it.
   static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);
-  auto store = Store::open(**disk, store_identity(harbor.config, id), Incarnation(0));
-  if (!store) throw UserError(store.error().message);
+  StoreIdentity identity = store_identity(harbor.config, id);
+  auto store = Store::open(**disk, identity, Incarnation(0));
+  if (!store) {
+    if (const auto any = Store::open_any(**disk)) identity.rules = any->identity().rules;
+    if (Store::open(**disk, identity, Incarnation(0))) throw OtherRules(store.error().message);
+    throw UserError(store.error().message);
+  }
   if (store->was_empty()) return nullptr;
   std::unique_ptr<StoreFile> file(new StoreFile);
   file->disk_ = std::move(*disk);

@@ -13,11 +13,16 @@ struct UnreadableStore : UserError {
   using UserError::UserError;
 };
 
+// A store of this group that names other rules than cluster.toml.
+struct OtherRules : UserError {
+  using UserError::UserError;
+};
+
 // Not movable: the store refers to the disk.
 class StoreFile {
  public:
-  // Null when replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore, and UserError for
-  // one that is not its own.
+  // Null when replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore, OtherRules, and
+  // UserError for one that is not its own.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id);
   // The same of one that lies in `directory`, such as the store of an earlier incarnation.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/filter.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -17,23 +18,44 @@ std::uint64_t cookie_of(int descriptor) {
   return ::getsockopt(descriptor, SOL_SOCKET, SO_COOKIE, &cookie, &size) == 0 ? cookie : 0;
 }
 
-// A duplicate stays what it is.
+// A duplicate stays what it is. Without a free descriptor it has to do without one: only ending connections frees any.
 template <class Action>
 void to_socket(int descriptor, std::uint64_t cookie, const Action& action) {
+  if (cookie == 0 || cookie_of(descriptor) != cookie) return;
   const int own = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
-  if (own < 0) return;
-  if (cookie != 0 && cookie_of(own) == cookie) action(own);
-  ::close(own);
+  const int socket = own < 0 ? descriptor : own;
+  if (cookie_of(socket) == cookie) action(socket);
+  if (own >= 0) ::close(own);
+}
+
+struct End {
+  char host[NI_MAXHOST] = {};
+  char port[NI_MAXSERV] = {};
+};
+
+// `get`: getpeername or getsockname.
+End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
+  sockaddr_storage place{};
+  socklen_t size = sizeof place;
+  auto* const address = reinterpret_cast<sockaddr*>(&place);
+  End end;
+  if (get(descriptor, address, &size) != 0) return end;
+  ::getnameinfo(address, size, end.host, sizeof end.host, end.port, sizeof end.port, NI_NUMERICHOST | NI_NUMERICSERV);
+  return end;
 }
 
 }  // namespace
 
-TcpConnection::TcpConnection(int descriptor) : descriptor_(descriptor), cookie_(cookie_of(descriptor)) {}
+TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port)
+    : descriptor_(descriptor), cookie_(cookie_of(descriptor)) {
+  if (end_of(descriptor, ::getpeername).host != peer_host || end_of(descriptor, ::getsockname).port != own_port)
+    cookie_ = 0;
+}
 
 std::string TcpConnection::address() const {
   sockaddr_storage peer{};
   socklen_t size = sizeof peer;
-  if (::getpeername(descriptor_, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return {};
+  if (cookie_ == 0 || ::getpeername(descriptor_, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return {};
   const auto bytes = [](const auto& address) {
     return std::string(reinterpret_cast<const char*>(&address), sizeof address);
   };

@@ -10,12 +10,14 @@ namespace breakwater {
 // own name of the socket tells whether it is still the one that the constructor saw.
 class TcpConnection {
  public:
-  explicit TcpConnection(int descriptor);
+  // The number may be a later connection's already. Unless that one has the same ends, nothing is ever done to it.
+  TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port);
 
   // What tells strangers apart. It leaves out the port, which anybody can change. Of an IPv6 address it is the network
   // alone, since a host has millions of addresses there.
   std::string address() const;
-  // At once. ZeroMQ itself would wait until the peer has read everything.
+  // ZeroMQ cleans up once its last pieces are received. Its own call to close waits until the peer has read everything,
+  // and leaks the descriptor if the peer resets a connection whose queue is full.
   void shut_down() const;
   // The kernel drops what comes, as a bad link would. The sender's kernel keeps it and sends it again, at longer and
   // longer intervals.

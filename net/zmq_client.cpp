@@ -42,6 +42,7 @@ class ClientIo {
   }
 
   zmq::context_t context{1};
+  Resolver resolver;
 
  private:
   int epoll_fd_;
@@ -102,8 +103,8 @@ std::optional<TransportError> ZmqClientTransport::start() {
   limits.high_water_mark = std::min(limits.high_water_mark, kPacksPerReplica);
   for (const auto& [id, server] : config_.servers) {
     const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
-    auto link =
-        std::make_unique<Link>(io_->context, config_.keys, peer, limits, StreamSocket::Options{kPiecesAheadOfPeer, 0});
+    auto link = std::make_unique<Link>(io_->context, io_->resolver, config_.keys, peer, limits,
+                                       StreamSocket::Options{kPiecesAheadOfPeer, 0});
     if (auto error = link->start()) return error;
     io_->add(link->socket());
     servers_.push_back({id, std::move(link), FramePack(limits.client_message_bytes)});

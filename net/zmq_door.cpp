@@ -6,6 +6,7 @@ namespace breakwater {
 
 namespace {
 constexpr int kStepsAtOnce = 16;  // of handshakes: votes wait for them
+constexpr auto kLongestEnd = std::chrono::seconds(10);  // after it ZeroMQ will not tell of that end any more
 // ZeroMQ numbers connections in 32 bits, and ends the process when a number comes again that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
 }  // namespace
@@ -47,9 +48,13 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
 
 void Door::on_piece(const StreamSocket::Piece& piece) {
   const auto known = ids_.find(piece.route);
-  if (known == ids_.end()) return piece.bytes.empty() ? accept(piece.route) : socket_.close(piece.route);
+  if (piece.bytes.empty()) {
+    if (known != ids_.end()) end(known->second);
+    if (to_shut_down_.erase(piece.route) + shut_down_.erase(piece.route) == 0) accept(piece.route);
+    return;
+  }
+  if (known == ids_.end()) return;
   const Id id = known->second;
-  if (piece.bytes.empty()) return end(id);
   Connection& connection = by_id_.at(id);
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
@@ -67,7 +72,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
 
 void Door::accept(StreamSocket::Route route) {
   const Id id = ++last_id_;
-  const TcpConnection tcp(socket_.descriptor_of_last_piece());
+  const TcpConnection tcp = socket_.connection_of_last_piece();
   Channel channel = Channel::of_server(keys_, rules_.most_bytes);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
   const std::string address = tcp.address();
@@ -108,6 +113,7 @@ void Door::tend(Clock::time_point now) {
     if (!id) break;
     shake_hands(*id);
   }
+  shut_down_ended(now);
   if (now < next_look_) return;
   next_look_ = now + kBetweenLooks;
   if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
@@ -120,6 +126,8 @@ void Door::tend(Clock::time_point now) {
   }
   for (const Id id : too_old) end(id);
   bound_memory();
+  shut_down_ended(now);
+  std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kLongestEnd; });
 }
 
 void Door::keep_pace(Connection& connection) {
@@ -159,14 +167,19 @@ void Door::displace(std::optional<Id> id) {
 
 void Door::end(Id id) {
   const Connection& connection = by_id_.at(id);
-  socket_.close(connection.route);
-  if (connection.owner)
-    connection.tcp.shut_down();  // a stranger is sent too little to hold the connection by not reading
+  to_shut_down_.emplace(connection.route, connection.tcp);
   for (const bool has_answered_hello : {false, true}) handshakes_.remove({connection.address, has_answered_hello}, id);
   if (reading_ == id) reading_.reset();
   connections_.left(id);
   ids_.erase(connection.route);
   by_id_.erase(id);
+}
+
+void Door::shut_down_ended(Clock::time_point now) {
+  for (const auto& [route, tcp] : std::exchange(to_shut_down_, {})) {
+    tcp.shut_down();
+    shut_down_.emplace(route, now);
+  }
 }
 
 // --- what leaves

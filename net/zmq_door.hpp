@@ -51,7 +51,6 @@ class Door {
  private:
   struct Connection {
     StreamSocket::Route route;
-    // It may be a later connection's until the handshake is done: the peer's answer proves that this one was alive.
     TcpConnection tcp;
     std::string address;
     Channel channel;
@@ -69,6 +68,7 @@ class Door {
   void bound_memory();
   void displace(std::optional<Id> id);
   void end(Id id);
+  void shut_down_ended(Clock::time_point now);
 
   const CurveKeyPair& keys_;
   const std::chrono::milliseconds handshake_time_;
@@ -77,6 +77,10 @@ class Door {
   StreamSocket socket_;
   std::map<Id, Connection> by_id_;
   std::map<StreamSocket::Route, Id> ids_;
+  // Ended here, until ZeroMQ tells of the end too. They are shut down after the round's input is read: a connection
+  // that was gone already has said so by then, and the one that got its descriptor is left alone.
+  std::map<StreamSocket::Route, TcpConnection> to_shut_down_;
+  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // and when
   Id last_id_ = 0;
   std::optional<Id> reading_;  // its channel may hold whole messages
   Bytes room_;                 // for the message that is looked at

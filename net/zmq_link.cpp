@@ -12,9 +12,10 @@ constexpr milliseconds kBetweenLooksAtFirst{20};  // while it connects
 constexpr int kPiecesPerTend = 64;
 }  // namespace
 
-Link::Link(zmq::context_t& context, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
-           StreamSocket::Options options)
-    : keys_(keys),
+Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer,
+           const TransportLimits& limits, StreamSocket::Options options)
+    : resolver_(resolver),
+      keys_(keys),
       peer_(std::move(peer)),
       limits_(limits),
       socket_(context, limits, options),
@@ -35,10 +36,13 @@ Link::Link(zmq::context_t& context, const CurveKeyPair& keys, Peer peer, const T
 Link::~Link() { zmq_socket_monitor(socket_.handle().handle(), nullptr, 0); }
 
 std::optional<TransportError> Link::start() {
-  // ZeroMQ tells nothing when it cannot look up a name.
-  handshake_until_ = Clock::now() + milliseconds(kConnectTimeoutMs);
-  next_look_ = Clock::now() + kBetweenLooksAtFirst;
-  return socket_.connect(peer_.endpoint);
+  const Clock::time_point now = Clock::now();
+  handshake_until_ = now + milliseconds(kConnectTimeoutMs);
+  next_look_ = now + kBetweenLooksAtFirst;
+  address_ = resolver_.resolve(peer_.endpoint, now).value_or("");
+  if (!address_.empty()) return socket_.connect(address_);
+  connect_at_ = next_look_;
+  return std::nullopt;
 }
 
 void Link::tend(Clock::time_point now) {
@@ -73,7 +77,7 @@ bool Link::talks_back() {
 void Link::hang_up() {
   if (connect_at_) return;
   channel_.reset();
-  while (zmq_disconnect(socket_.handle().handle(), peer_.endpoint.c_str()) != 0 && zmq_errno() == EINTR) {
+  while (zmq_disconnect(socket_.handle().handle(), address_.c_str()) != 0 && zmq_errno() == EINTR) {
   }
   socket_.wake();
   const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kLongestPauseMs));

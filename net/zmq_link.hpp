@@ -2,11 +2,12 @@
 #pragma once
 
 #include "net/channel.hpp"
+#include "net/resolver.hpp"
 #include "net/zmq_socket.hpp"
 
 namespace breakwater {
 
-// One thread. The constructor throws zmq::error_t; `context` and `keys` must outlive it.
+// One thread. The constructor throws zmq::error_t; `context`, `resolver` and `keys` must outlive it.
 class Link {
  public:
   using Clock = std::chrono::steady_clock;
@@ -15,7 +16,7 @@ class Link {
     CurvePublicKey key;
     std::size_t most_bytes;  // of one message from it; 0: it has nothing to say after the handshake
   };
-  Link(zmq::context_t& context, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
+  Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
        StreamSocket::Options options);
   ~Link();
 
@@ -37,8 +38,10 @@ class Link {
   bool talks_back();
   void hang_up();
 
+  Resolver& resolver_;
   const CurveKeyPair& keys_;
   const Peer peer_;
+  std::string address_;  // the endpoint that ZeroMQ was given
   const TransportLimits limits_;
   StreamSocket socket_;
   zmq::socket_t ends_;              // ZeroMQ tells here of each end, and of each failure to connect
@@ -46,7 +49,7 @@ class Link {
   StreamSocket::Route route_ = 0;
   bool has_unread_ = false;  // in the channel, perhaps
   Clock::time_point handshake_until_, next_look_;
-  std::optional<Clock::time_point> connect_at_;  // after it hung up
+  std::optional<Clock::time_point> connect_at_;  // after it hung up, and while no address is known
   int failures_ = 0;                             // since it was last open
 };
 

@@ -104,6 +104,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   ReplicaTransportConfig config_;
   TransportCounters counters_;
   zmq::context_t context_;  // outlives every socket below
+  Resolver resolver_;
   Door replica_door_;
   Door client_door_;
   std::shared_ptr<Unread> unread_by_peers_ = std::make_shared<Unread>(kMaxUnreadByPeers);
@@ -127,8 +128,8 @@ std::optional<TransportError> ZmqReplicaTransport::start() {
 
 // After the handshake a peer has nothing to say on this connection.
 std::optional<TransportError> ZmqReplicaTransport::connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer) {
-  auto link = std::make_unique<Link>(context_, config_.keys, Link::Peer{peer.endpoint, peer.key, 0}, config_.limits,
-                                     StreamSocket::Options{kPiecesAheadOfClient, kThreadOfReplicas});
+  auto link = std::make_unique<Link>(context_, resolver_, config_.keys, Link::Peer{peer.endpoint, peer.key, 0},
+                                     config_.limits, StreamSocket::Options{kPiecesAheadOfClient, kThreadOfReplicas});
   if (auto error = link->start()) return error;
   peers_.emplace(id, Peer{std::move(link), FramePack(config_.limits.replica_message_bytes, config_.rules),
                           std::make_shared<Receiver>(unread_by_peers_)});

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "net/resolver.hpp"
 #include "replication/assert.hpp"
 
 namespace breakwater {
@@ -14,7 +15,7 @@ namespace {
 constexpr int kBacklog = 512;
 // A connection whose bytes go nowhere is given up, so that a healed partition does not wait for TCP's own back-off.
 constexpr int kUnacknowledgedMs = 10000;
-constexpr int kLeastMark = 4;  // a handshake and the order to close must fit
+constexpr int kLeastMark = 4;  // a handshake must fit
 // A route is a zero and its number.
 constexpr std::size_t kRouteBytes = 1 + sizeof(StreamSocket::Route);
 
@@ -53,14 +54,9 @@ std::string mend_of(int error) {
 
 // ZeroMQ binds to addresses, not names. For a host given by name, every IPv4 interface.
 std::string bind_address(const std::string& endpoint) {
-  constexpr std::string_view kScheme = "tcp://";
-  const std::size_t colon = endpoint.rfind(':');
-  if (!endpoint.starts_with(kScheme) || colon < kScheme.size()) return endpoint;  // bind names what is wrong with it
-  const std::string host = endpoint.substr(kScheme.size(), colon - kScheme.size());
-  const std::string port = endpoint.substr(colon);
-  in_addr address;
-  if (host == "*" || host.starts_with('[') || inet_pton(AF_INET, host.c_str(), &address) == 1) return endpoint;
-  return std::string(kScheme) + (host == "localhost" ? "127.0.0.1" : "0.0.0.0") + port;
+  const std::optional<std::string> name = host_name_in(endpoint);
+  if (!name) return endpoint;
+  return (*name == "localhost" ? "tcp://127.0.0.1" : "tcp://0.0.0.0") + endpoint.substr(endpoint.rfind(':'));
 }
 
 }  // namespace
@@ -114,6 +110,8 @@ std::optional<TransportError> StreamSocket::listen(const std::string& endpoint) 
   try {
     socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
     socket_.bind(bind_address(endpoint));
+    const std::string bound = socket_.get(zmq::sockopt::last_endpoint);
+    port_ = bound.substr(bound.rfind(':') + 1);
   } catch (const zmq::error_t& error) {
     return TransportError{"cannot listen on " + endpoint + ": " + error.what() + "; " + mend_of(error.num())};
   }
@@ -142,7 +140,10 @@ std::optional<StreamSocket::Piece> StreamSocket::receive() {
   return Piece{route, {piece_.data<std::uint8_t>(), piece_.size()}};
 }
 
-int StreamSocket::descriptor_of_last_piece() { return zmq_msg_get(piece_.handle(), ZMQ_SRCFD); }
+TcpConnection StreamSocket::connection_of_last_piece() {
+  const char* const peer = zmq_msg_gets(piece_.handle(), "Peer-Address");  // none, when the peer was gone at once
+  return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), peer == nullptr ? "" : peer, port_};
+}
 
 // Once ZeroMQ takes the route it also takes the next part: it finds room before it says yes.
 bool StreamSocket::address_to(Route route) {
@@ -158,10 +159,6 @@ bool StreamSocket::send(Route route, Bytes bytes, std::shared_ptr<Receiver> rece
   auto* const parcel = new Parcel{std::move(bytes), std::move(receiver)};  // the message owns it
   if (parcel->receiver != nullptr) parcel->receiver->add(parcel->cost());
   return send_part(socket_, zmq::message_t(parcel->bytes.data(), parcel->bytes.size(), let_go, parcel), 0);
-}
-
-void StreamSocket::close(Route route) {
-  if (address_to(route)) send_part(socket_, zmq::message_t(), 0);
 }
 
 }  // namespace breakwater

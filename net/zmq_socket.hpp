@@ -3,6 +3,7 @@
 
 #include <zmq.hpp>
 
+#include "net/tcp_connection.hpp"
 #include "net/transport.hpp"
 #include "net/unread.hpp"
 
@@ -33,12 +34,10 @@ class StreamSocket {
     ByteView bytes;
   };
   std::optional<Piece> receive();
-  // Of the connection that the last piece came over; -1 when it has none.
-  int descriptor_of_last_piece();
+  // Of a socket that listens.
+  TcpConnection connection_of_last_piece();
   // False when the connection is gone, or at its mark. `receiver`, if any, is charged until the bytes are written.
   bool send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver = nullptr);
-  // After what waits has been written. Without effect at the mark.
-  void close(Route route);
 
   // Readable when there is news, but once only, and a send may swallow that. So the caller calls wake() when it is
   // readable, and waits for it only while there cannot be input. Asking an empty socket would cost two system calls.
@@ -52,6 +51,7 @@ class StreamSocket {
 
   zmq::socket_t socket_;
   int descriptor_;
+  std::string port_;  // where it listens
   zmq::message_t piece_;
   bool may_have_input_ = true;
 };

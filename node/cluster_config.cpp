@@ -13,17 +13,12 @@
 #include "booking/limits.hpp"
 #include "crypto/certificate.hpp"
 #include "pbft/limits.hpp"
+#include "replication/printable.hpp"
 #include "replication/sessions.hpp"
 
 namespace breakwater {
 
 namespace {
-
-// Keys, and what the parser quotes of a damaged file, may hold line ends and terminal codes.
-std::string one_line(std::string text) {
-  std::ranges::replace_if(text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7f; }, '?');
-  return text;
-}
 
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
 constexpr std::size_t kMaxLineBytes = 16 * 1024;  // a dotted key is as deep as it is long, and the parser goes there
@@ -352,7 +347,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   for (std::size_t at = 0, line = 1; at < toml_text.size(); ++line) {
     const std::size_t end = std::min(toml_text.find('\n', at), toml_text.size());
     if (end - at > kMaxLineBytes) {
-      return std::unexpected(ConfigError{one_line(file_name + ":" + std::to_string(line) + ": is too long a line")});
+      return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(line) + ": is too long a line")});
     }
     at = end + 1;
   }
@@ -360,8 +355,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   try {
     root = toml::parse(toml_text);
   } catch (const toml::parse_error& error) {
-    return std::unexpected(ConfigError{one_line(file_name + ":" + std::to_string(error.source().begin.line) + ": " +
-                                                std::string(error.description()) + "; mend that line")});
+    return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(error.source().begin.line) + ": " +
+                                                 std::string(error.description()) + "; mend that line")});
   }
   ClusterConfig config;
   std::string fault;
@@ -400,7 +395,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
             " replicas (" + std::string(config.kind().sizes) + "); list the others";
   }
   if (fault.empty()) fault = rules.misfit(config);
-  if (!fault.empty()) return std::unexpected(ConfigError{one_line(file_name + ": " + fault)});
+  if (!fault.empty()) return std::unexpected(ConfigError{printable(file_name + ": " + fault)});
   return config;
 }
 

@@ -229,7 +229,6 @@ std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOpt
 std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   StopSignals signals;  // before any thread starts
   prefer_throughput();  // likewise
-  allow_many_connections();
   ::signal(SIGPIPE, SIG_IGN);  // a replica outlives whoever reads its log
   if (const auto failure = crypto_start()) return fault("this machine's cryptography does not work: " + *failure);
   const auto in = read_inputs(options);

@@ -64,9 +64,11 @@ bool PbftEngine::is_far_behind() const {
   return does_correct_peer(is_ahead) && !mutant(Mutant::blames_from_memory);
 }
 
-// This view or a later one.
+// This view or a later one. One peer is enough: a lying primary may give its new-view to a single correct replica,
+// which must then be able to bring in all the others.
 bool PbftEngine::have_others_entered(ViewNumber view) const {
-  return does_correct_peer([&](const Peer& peer) { return peer.entered >= view; });
+  return std::ranges::any_of(
+      peers_, [&](const auto& peer) { return peer.first != config_.primary_of(view) && peer.second.entered >= view; });
 }
 
 // They wait in a later view.

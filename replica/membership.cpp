@@ -26,10 +26,14 @@ GroupResult Membership::apply(ByteView command, ClientRole role, SequenceNumber 
 GroupResult Membership::readmit(const Readmit& command, SequenceNumber slot) {
   const auto refused = [](GroupReason reason) { return GroupResult{reason, std::nullopt}; };
   if (rules_.log_window == 0) return refused(GroupReason::not_supported);
-  const std::vector<Era> first = roster_.incarnations()->eras_of(command.replica);
-  if (first.empty()) return refused(GroupReason::unknown_replica);
+  const std::vector<Era> eras = roster_.incarnations()->eras_of(command.replica);
+  if (eras.empty()) return refused(GroupReason::unknown_replica);
   std::vector<Readmission>& past = readmitted_[command.replica];
-  const Incarnation latest = past.empty() ? first.front().incarnation : past.back().era.incarnation;
+  Incarnation latest = past.empty() ? eras.front().incarnation : past.back().era.incarnation;
+  // A restore makes incarnations too, which the state does not hold. Every replica knows those that count by now.
+  for (const Era& era : eras) {
+    if (era.effective < slot) latest = std::max(latest, era.incarnation);
+  }
   // Asked for again, by who did not hear the answer.
   for (const Readmission& done : past) {
     if (done.era.incarnation == command.incarnation && done.key == command.key &&

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "replication/printable.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -59,7 +61,7 @@ std::string difference(const Rules& kept, const Rules& given) {
   std::vector<std::string> parts;
   for (const auto& [name, rule] : kept) {
     const auto other = given.find(name);
-    if (other == given.end() || other->second != rule) parts.push_back(name + " = " + rule);
+    if (other == given.end() || other->second != rule) parts.push_back(printable(name + " = " + rule));
   }
   for (const auto& [name, rule] : given) {
     if (!kept.contains(name)) parts.push_back("no " + name);

@@ -2,6 +2,9 @@
 // others.
 #include <boost/test/unit_test.hpp>
 
+#include "node/engine_config.hpp"
+#include "store/lmdb_disk.hpp"
+#include "store/store.hpp"
 #include "tests/integration/expectations.hpp"
 
 namespace {
@@ -79,6 +82,28 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_cut_short_while_it_is_read_ends_with_a_line
   const Finished finished = log.finish();
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(finished.err.starts_with("breakwater: a store changed while it was read"), finished.err);
+}
+
+BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_the_report) {
+  using namespace breakwater;
+  const HarborRig rig;
+  rig.start();
+  expect_all_answered(rig.run({"replay", rig.trace(15, 20).string(), "--desks", "2", "--json"}), 20);
+  expect_agreement(rig);
+  rig.stop();
+  fs::remove_all(rig.replica_dir(0) / "store");
+  {
+    const auto disk = LmdbDisk::open(rig.replica_dir(0) / "store", OpenMode::read_write).value();
+    const ClusterConfig config = load_cluster_config(rig.cluster_file()).value();
+    Store store = Store::open(*disk, store_identity(config, ReplicaId(0))).value();
+    BOOST_REQUIRE((store.claim() && store.keep_rules({{"a", "\n  accused: replica 2\x1b[2J"}})));
+  }
+  const Finished outvoted = rig.run({"audit"});
+  BOOST_TEST((outvoted.exit_code == 3 && !outvoted.out.contains("set back")), outvoted);
+  for (const int id : {2, 3}) fs::remove_all(rig.replica_dir(id) / "store");
+  const Finished even = rig.run({"audit"});
+  BOOST_TEST(even.out.contains("is not judged"), even);
+  BOOST_TEST(even.out.contains("?  accused: replica 2?[2J"), even);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

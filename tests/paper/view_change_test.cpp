@@ -405,13 +405,13 @@ BOOST_AUTO_TEST_CASE(a_convicted_primary_is_followed_where_others_are) {
   const auto good = rig.honest_new_view(1, {rig.view_change(1, 1), rig.view_change(2, 1), rig.view_change(3, 1)});
   rig.step(good);
   BOOST_TEST(rig.engine->status().view.value == 0u);
-  for (const std::uint32_t id : {2, 3}) {
+  for (const std::uint32_t id : {1, 2}) {  // its own word is not enough; that of one other replica is
     auto there = std::make_shared<Status>(ReplicaId(id));
     there->view = ViewNumber(1);
     rig.step(there);
+    rig.step(good);
+    BOOST_TEST(rig.engine->status().view.value == id - 1);
   }
-  rig.step(good);
-  BOOST_TEST(rig.engine->status().view.value == 1u);
 }
 
 // What convicts is kept, however large it came, and does not keep a replica from starting again.

@@ -48,6 +48,12 @@ class TcpSocket {
     BOOST_REQUIRE(::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0);
   }
   void send(ByteView bytes) { static_cast<void>(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL)); }
+  // As much as the kernel takes at once. The end of its scope resets the connection.
+  void flood(ByteView bytes) {
+    const linger at_once{1, 0};
+    ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    static_cast<void>(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
+  }
   // By the other side. What it said before is passed over.
   bool has_ended() {
     char said[512];

@@ -251,6 +251,27 @@ BOOST_AUTO_TEST_CASE(beside_a_conflict_not_all_sales_are_known) {
   BOOST_TEST(!harbor.examine().sales_are_known);
 }
 
+BOOST_AUTO_TEST_CASE(other_new_views_of_its_primary_do_not_crowd_out_the_real_one) {
+  TwoViews harbor;
+  for (std::uint64_t i = 0; i < 10; ++i) {
+    const pbft::NewView other = harbor.new_view(1, {harbor.view_change(1, 50 + i, {})});
+    harbor[1].put(Table::transcripts, Writer().ordered_u64(i).take(), pbft::encode_transcript(other));
+  }
+  harbor.keep(3, harbor.new_view(
+                     1, {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}), harbor.view_change(3, 1, {})}));
+  BOOST_TEST(names(harbor.examine().conflicts.at(0).guilty) == "0 1 ");
+}
+
+BOOST_AUTO_TEST_CASE(the_signers_of_two_stable_checkpoints_are_named) {
+  Harbor harbor;
+  for (const std::uint8_t id : {std::uint8_t{2}, std::uint8_t{3}}) {
+    Writer out;
+    encode(out, harbor.keys.certificate(harbor.keys.statement(StatementKind::checkpoint, 8, Digest{{id}}), {0, 1, id}));
+    harbor[id].put(Table::journal, to_bytes("S"), out.take());
+  }
+  BOOST_TEST(names(harbor.examine().accused) == "0 1 ");
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

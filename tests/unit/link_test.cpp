@@ -1,8 +1,10 @@
-// Connections that this side opens, and what their other end may do.
+// How connections begin and end, whatever their other end does.
 #include <boost/test/unit_test.hpp>
+#include <filesystem>
 #include <utility>
 #include <zmq.hpp>
 
+#include "net/resolver.hpp"
 #include "node/scheduling.hpp"
 #include "tests/support/transport_rig.hpp"
 
@@ -63,6 +65,43 @@ BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer) {
     BOOST_REQUIRE(group.until([&] { return group.start(1); }));
     BOOST_TEST(group.until([&] { return group.nodes[1].heard_replica("vote"); }, [&] { group.vote(); }));
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_name_that_gets_no_answer_holds_up_no_other) {
+  std::promise<void> end;
+  const auto lookups = std::make_shared<std::atomic<int>>(0);
+  Resolver resolver([lookups, ended = end.get_future().share()](const std::string& name) {
+    if (name == "dead" && ++*lookups > 0) ended.wait();
+    return "10.0.0.7";
+  });
+  Clock::time_point now = Clock::now();
+  BOOST_TEST(
+      Group().until([&] { return resolver.resolve("tcp://alive:80", now) == "tcp://10.0.0.7:80" && *lookups > 0; },
+                    [&] { BOOST_TEST(!resolver.resolve("tcp://dead:80", now += 1h)); }));
+  BOOST_TEST(*lookups == 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_peer_is_found_by_its_name) {
+  Group group;
+  Node& one = group.nodes[1];
+  one.transport.reset();
+  one.config.peers.at(ReplicaId(0)).endpoint = "tcp://localhost:" + std::to_string(group.nodes[0].replica_port);
+  BOOST_REQUIRE(group.until([&] { return group.start(1); }));
+  group.check_still_works();
+}
+
+BOOST_AUTO_TEST_CASE(a_connection_that_is_filled_and_reset_leaves_no_descriptor) {
+  Group group;
+  group.check_still_works();
+  const auto descriptors = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {}); };
+  const auto before = descriptors();
+  for (int i = 0; i < 200; ++i) {
+    TcpSocket stranger;
+    stranger.connect(group.nodes[0].client_port);
+    stranger.flood(Bytes(100'000));
+  }
+  group.check_still_works();
+  BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later
 }
 
 // Each is watched by a socket of its own, and ZeroMQ allows a thousand of them unless it is told otherwise.

@@ -209,6 +209,15 @@ BOOST_AUTO_TEST_CASE(commands_of_the_group_are_no_reads) {
   BOOST_TEST(!copy.application.only_reads(*slot.batch->requests[0]));
 }
 
+// A liar has kept the operator's request from before the restore.
+BOOST_AUTO_TEST_CASE(an_incarnation_that_a_restore_made_is_not_readmitted) {
+  Roster roster = four_replicas();
+  roster.add_replica(ReplicaId(1), Era{Incarnation(1), SequenceNumber(1), SequenceNumber(128)}, PublicKey{{99}});
+  Membership membership(roster, kRules);
+  BOOST_TEST((apply(membership, command_for(1, 1, 100), 129).reason == GroupReason::wrong_incarnation));
+  BOOST_TEST((apply(membership, command_for(1, 2, 101), 129).reason == GroupReason::none));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
