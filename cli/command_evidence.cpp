@@ -69,8 +69,9 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     print_json(json);
   } else if (judged) {
     std::cout << "convicts replica " << judged->accused.value << ": " << judged->why << "\n";
-    if (evidence->kind == pbft::EvidenceKind::forged_request) {
-      std::cout << "  this verdict needs the clients' keys in the roster to be those that the group uses\n";
+    if (!evidence->second) {
+      std::cout
+          << "  this verdict rests on the other keys and the settings in the roster too: they must be the group's\n";
     }
     if (key_was_replaced) {
       std::cout << "  it signed that as incarnation " << judged->incarnation.value

@@ -10,6 +10,7 @@
 #include "cli/commands.hpp"
 #include "cli/file_lock.hpp"
 #include "cli/group_status.hpp"
+#include "cli/hosts.hpp"
 #include "cli/init_harbor.hpp"
 #include "cli/interrupts.hpp"
 #include "cli/output.hpp"
@@ -60,7 +61,7 @@ class Started {
   Started(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine) : harbor_(harbor) {
     std::set<std::string> elsewhere;
     for (const auto& [id, replica] : harbor.config.replicas) {
-      if (!is_local(replica)) elsewhere.insert(replica.host);
+      if (!is_local(replica.host)) elsewhere.insert(replica.host);
       else local_.insert(id);
     }
     if (local_.empty()) {
@@ -155,17 +156,16 @@ class Started {
 
 constexpr auto kSettling = std::chrono::seconds(3);  // of what was started, once a quorum answers
 
-GroupStatus look_at(const Harbor& harbor) { return ask_group(harbor, std::chrono::milliseconds(200), false); }
-
 // Until each replica that runs takes part or has ended, and somebody leads if the engine needs that: one that
 // must refuse to start takes a moment to know, and a new Raft group needs all its members until its first election.
 void settle(const Harbor& harbor, Started& started, std::vector<std::string>& falls) {
   const auto deadline = Client::Clock::now() + kSettling;
   std::set<ReplicaId> there;
+  GroupWatch watch(harbor);
   while (Client::Clock::now() < deadline && !was_interrupted()) {
     started.start_who_went();
     for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
-    const GroupStatus group = look_at(harbor);
+    const GroupStatus group = watch.look();
     there = group.joined();
     const bool all = std::ranges::all_of(harbor.config.replicas, [&](const auto& replica) {
       return !started.runs(replica.first) || there.contains(replica.first);
@@ -182,6 +182,7 @@ bool wait_for_quorum(const Harbor& harbor, Started& started, std::chrono::millis
                      std::vector<std::string>& falls) {
   const Quorums quorums = harbor.quorums();
   const auto deadline = Client::Clock::now() + timeout;
+  GroupWatch watch(harbor);
   while (Client::Clock::now() < deadline && !was_interrupted()) {
     started.start_who_went();
     for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
@@ -189,7 +190,7 @@ bool wait_for_quorum(const Harbor& harbor, Started& started, std::chrono::millis
       started.stop();
       throw UserError(falls[0]);
     }
-    if (look_at(harbor).voting().size() >= quorums.quorum) return true;
+    if (watch.look().voting().size() >= quorums.quorum) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return false;

@@ -241,8 +241,11 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
     keep_former_config(before, id, file.sequence);
     renew_key(id, file.sequence, harbor);
   }
-  if (replace_lost_key(id, harbor) || are_keys_newer || is_renewed) {
+  const bool has_new_key = replace_lost_key(id, harbor) || is_renewed;
+  if (has_new_key || are_keys_newer) {
     if (const auto saved = save_cluster_config(harbor.cluster_file(), harbor.config); !saved) {
+      if (has_new_key)
+        std::filesystem::remove(harbor.replica_dir(id) / "key");  // nobody knows it: the next try makes one
       throw UserError(saved.error().message);
     }
     static_cast<void>(give_to_owner_of(harbor.dir, harbor.cluster_file()));

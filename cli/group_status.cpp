@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "cli/hosts.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater::cli {
@@ -93,10 +94,11 @@ std::uint64_t counter(const StatusReport& report, std::string_view name) {
 
 // Of a replica that lives in another directory, nobody here knows whether it runs.
 ReplicaProcess process_of(const Harbor& harbor, const ReplicaEntry& replica) {
-  if (!std::filesystem::exists(harbor.replica_dir(replica.id)) || !is_local(replica)) return ReplicaProcess::elsewhere;
+  if (!std::filesystem::exists(harbor.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
   const std::optional<pid_t> pid = running_replica(harbor.dir, replica.id.value);
-  if (!pid) return is_listening(replica) ? ReplicaProcess::hidden : ReplicaProcess::gone;
-  return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
+  if (pid) return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
+  if (!is_known_to_be_local(replica.host)) return ReplicaProcess::elsewhere;
+  return is_listening(replica) ? ReplicaProcess::hidden : ReplicaProcess::gone;
 }
 
 bool is_stopped(const Harbor& harbor) {
@@ -251,6 +253,12 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
   group.follows_any_clock = harbor.config.kind().needs_a_leader;
   if (!harbor.config.kind().needs_a_leader) group.find_apart(harbor.quorums());  // else only the leader talks to all
   group.quorum_healthy = is_healthy(harbor, group);
+  return group;
+}
+
+GroupStatus GroupWatch::look() {
+  GroupStatus group = ask_group(harbor_, patience_, false);
+  if (group.reports.size() < harbor_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
   return group;
 }
 

@@ -68,4 +68,17 @@ struct GroupStatus {
 // (local, no pid) or suspended is not waited for.
 GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest);
 
+// Asks again and again. Each look connects anew, which takes four round trips: so it waits longer after a look that no
+// quorum answered. `harbor` must outlive it.
+class GroupWatch {
+ public:
+  explicit GroupWatch(const Harbor& harbor) : harbor_(harbor) {}
+  GroupStatus look();
+
+ private:
+  static constexpr std::chrono::milliseconds kLongest{2000};
+  const Harbor& harbor_;
+  std::chrono::milliseconds patience_{250};
+};
+
 }  // namespace breakwater::cli

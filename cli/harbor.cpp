@@ -1,9 +1,5 @@
 #include "cli/harbor.hpp"
 
-#include <ifaddrs.h>
-#include <netdb.h>
-#include <netinet/in.h>
-
 #include <algorithm>
 
 #include "cli/engine_tools.hpp"
@@ -36,44 +32,6 @@ Harbor open_harbor(const GlobalOptions& options) {
 }
 
 std::string start_command(const Harbor& harbor) { return command_for(harbor.dir, "start --detach"); }
-
-namespace {
-
-// As comparable bytes; empty for what is no address of the internet.
-std::string address_of(const sockaddr* address) {
-  if (address == nullptr) return {};
-  if (address->sa_family == AF_INET) {
-    const auto& v4 = reinterpret_cast<const sockaddr_in*>(address)->sin_addr;
-    return {reinterpret_cast<const char*>(&v4), sizeof v4};
-  }
-  if (address->sa_family != AF_INET6) return {};
-  const auto& v6 = reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr;
-  return {reinterpret_cast<const char*>(&v6), sizeof v6};
-}
-
-std::set<std::string> addresses_of(const std::string& host) {
-  std::set<std::string> found;
-  addrinfo hints{}, *all = nullptr;
-  hints.ai_socktype = SOCK_STREAM;  // each address once
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &all) != 0) return found;
-  for (const addrinfo* i = all; i != nullptr; i = i->ai_next) found.insert(address_of(i->ai_addr));
-  ::freeaddrinfo(all);
-  return found;
-}
-
-}  // namespace
-
-bool is_local(const ReplicaEntry& replica) {
-  if (replica.host == "localhost" || replica.host.starts_with("127.")) return true;
-  const std::set<std::string> addresses = addresses_of(replica.host);
-  ifaddrs* all = nullptr;
-  if (::getifaddrs(&all) != 0) return false;
-  bool found = false;
-  for (const ifaddrs* i = all; i != nullptr && !found; i = i->ifa_next)
-    found = addresses.contains(address_of(i->ifa_addr));
-  ::freeifaddrs(all);
-  return found;
-}
 
 HarborClient::HarborClient(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io,
                            std::uint64_t numbers)

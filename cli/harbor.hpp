@@ -30,10 +30,6 @@ Harbor open_harbor(const GlobalOptions& options);
 // What a user types to start it.
 std::string start_command(const Harbor& harbor);
 
-// Is this replica's host this machine's? Loopback, or a name or address of one of its interfaces. A name may take as
-// long as the resolver does.
-bool is_local(const ReplicaEntry& replica);
-
 // A client of the group with its keys and connections. Not movable: parts refer to each other.
 class HarborClient {
  public:

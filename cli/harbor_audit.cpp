@@ -20,7 +20,7 @@ struct Place {
   SequenceNumber given_up_at = {};  // node/former_stores.hpp
   // Found there. Neither a file nor a problem: there is no store, or its replica has not begun yet.
   bool can_be_read = false;
-  bool has_other_rules = false;  // than cluster.toml; of present stores only
+  bool has_other_rules = false;  // than cluster.toml
   std::vector<std::string> problems = {};
   std::string unread = {};  // why this process cannot look at it; whoever can may find anything there
   std::unique_ptr<StoreFile> file = nullptr;
@@ -72,25 +72,27 @@ void open(const Harbor& harbor, Place& place) {
     place.unread = error.what();
   } catch (const OtherRules& error) {
     place.problems.emplace_back(error.what());
-    place.has_other_rules = !place.is_former;
+    place.has_other_rules = true;
   } catch (const UserError& error) {
     place.problems.emplace_back(error.what());
   }
 }
 
 // A store keeps the group's rules, the clients' keys among them, and is refused under other ones. Then either that
-// store or cluster.toml is wrong, and a wrong cluster.toml would convict the innocent. It takes f+1 stores to vouch for
-// it.
+// store or cluster.toml is wrong, and a wrong cluster.toml would convict the innocent. It takes f+1 members to vouch
+// for it.
 void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
-  if (std::ranges::none_of(places, &Place::has_other_rules)) return;
-  const auto fitting = std::ranges::count_if(places, [](const Place& p) {
-    return !p.is_former && p.file != nullptr && !p.file->store().identity().rules.empty();
-  });
-  const bool is_vouched_for = static_cast<std::size_t>(fitting) > harbor.quorums().f;
+  const bool is_disputed =
+      std::ranges::any_of(places, [](const Place& p) { return p.has_other_rules && !p.is_former; });
+  std::set<ReplicaId> vouching;
+  for (const Place& place : places) {
+    if (place.file != nullptr && !place.file->store().identity().rules.empty()) vouching.insert(place.replica);
+  }
+  const bool is_vouched_for = vouching.size() > harbor.quorums().f;
   for (Place& place : places) {
     if (is_vouched_for && place.has_other_rules) {
       place.problems.back() = place.directory.string() + " names other rules than cluster.toml and the other stores";
-    } else if (!is_vouched_for && place.file != nullptr) {
+    } else if (is_disputed && !is_vouched_for && place.file != nullptr) {
       place.file.reset();
       place.unread =
           place.directory.string() + " is not judged: too few stores show that cluster.toml has the right rules";

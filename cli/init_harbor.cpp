@@ -180,6 +180,9 @@ ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) 
   if (taken == std::errc::directory_not_empty || taken == std::errc::file_exists) {
     throw UserError(wanted.string() + " has come into being meanwhile; name another --dir, or remove it");
   }
+  if (taken == std::errc::device_or_resource_busy) {
+    throw UserError(wanted.string() + " is a mount point; name a directory inside it");
+  }
   if (taken) throw std::filesystem::filesystem_error("cannot rename", fresh, dir, taken);
   sync_directory(dir.parent_path());
   return config;

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "cli/file_lock.hpp"
+#include "cli/hosts.hpp"
 #include "cli/init_harbor.hpp"
 #include "cli/interrupts.hpp"
 #include "cli/process.hpp"
@@ -74,7 +75,7 @@ Rejoin::Rejoin(Harbor harbor, ReplicaId id, std::function<void(const std::string
                     " promised from what the lost one did; the group goes on without it, until it is made anew from a " +
                     "checkpoint (docs/operations.md, A lost disk)");
   }
-  if (!is_local(entry())) {
+  if (!is_local(entry().host)) {
     throw UserError(name() + " runs on host " + entry().host + "; run 'breakwater rejoin' there");
   }
   struct stat harbor_info{};
@@ -324,12 +325,14 @@ void Rejoin::start_replica() {
 // such slots alone. False when time runs out.
 bool Rejoin::carry(Clock::time_point deadline) {
   HarborClient client(harbor_, "operator");
+  GroupWatch watch(harbor_);
   Clock::time_point next_look{};
   SequenceNumber reached, told;
   outcome_.waits_for = "checkpoint " + text_of(entry().effective) + ", from where its new incarnation counts";
   while (Clock::now() < deadline && !was_interrupted()) {
     if (Clock::now() >= next_look) {
-      const GroupStatus group = ask_group(harbor_, std::chrono::milliseconds(300), false);
+      const Clock::time_point asked = Clock::now();
+      const GroupStatus group = watch.look();
       reached = std::max(reached, group.reached(harbor_.quorums(), &StatusReport::chosen, id_));
       if (const auto mine = group.reports.find(id_); mine != group.reports.end()) {
         const StatusReport& report = mine->second;
@@ -349,7 +352,8 @@ bool Rejoin::carry(Clock::time_point deadline) {
         say_("slot " + text_of(reached) + " of " + text_of(entry().effective));
         told = reached;
       }
-      next_look = Clock::now() + kLook;
+      next_look =
+          Clock::now() + std::max<Clock::duration>(kLook, 4 * (Clock::now() - asked));  // most time is for slots
     }
     while (reached <= entry().effective && client.outstanding() < kAdvancesAtOnce) {
       ++outcome_.advances;

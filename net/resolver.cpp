@@ -40,7 +40,11 @@ std::optional<std::string> Resolver::resolve(const std::string& endpoint, Clock:
     host.next_lookup = now + std::chrono::seconds(1);
     std::packaged_task<std::optional<std::string>(const std::string&)> lookup(look_up_);
     host.lookup = lookup.get_future();
-    std::thread(std::move(lookup), *name).detach();
+    try {
+      std::thread(std::move(lookup), *name).detach();
+    } catch (const std::system_error&) {
+      host.lookup = {};  // no thread is to be had now: like a lookup that failed
+    }
   }
   if (!host.address) return std::nullopt;
   return "tcp://" + *host.address + endpoint.substr(endpoint.rfind(':'));

@@ -527,8 +527,9 @@ std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& 
   const bool written =
       fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
   if (fd >= 0) ::close(fd);
-  if (!written) return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
-  return {};
+  if (written) return {};
+  if (fd >= 0) ::unlink(file.c_str());
+  return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
 }
 
 }  // namespace breakwater

@@ -52,8 +52,7 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                  {"max_hold_seconds", std::to_string(p.service.max_hold_seconds)},
                  {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
   for (const auto& [id, client] : cluster.clients) {
-    rules["client " + std::to_string(id.value)] =
-        std::string(name_of(client.role)) + " " + to_hex(client.key.view()).substr(0, 16);
+    rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
   }
   return {cluster.cluster, self, cluster.replicas.at(self).incarnation, std::move(rules)};
 }

@@ -207,8 +207,10 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
   progress.match = std::max(progress.match, m.committed);
   if (m.success) {
     if (progress.in_flight > 0) --progress.in_flight;
-    // Of a bare heartbeat: says that it is there, and nothing of its log.
-    if (m.index.value == 0) return;
+    // The answer to a bare heartbeat tells only what is committed there. That may be the one sign that it has caught
+    // up.
+    const bool has_caught_up = progress.match.value != 0 && log_.term_at(progress.match);
+    if (m.index.value == 0 && !has_caught_up) return;
     progress.match = std::max(progress.match, m.index);
     progress.next = std::max(progress.next, progress.match.next());
     const bool far_behind = !log_.term_at(progress.match);

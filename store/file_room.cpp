@@ -1,6 +1,7 @@
 #include "store/file_room.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,10 +27,12 @@ int FileRoom::cut_at_hole(std::size_t used) {
 }
 
 std::expected<bool, int> FileRoom::reach(std::size_t bytes) {
-  if (may_have_holes_) {
-    const std::expected<bool, int> filled = take(0, bytes_);
+  // In steps: XFS wants as much free space as is asked for, even if the file has all of it.
+  while (without_holes_ < bytes_) {
+    const std::size_t step = std::min(kStep, bytes_ - without_holes_);
+    const std::expected<bool, int> filled = take(without_holes_, step);
     if (!filled || !*filled) return filled;
-    may_have_holes_ = false;
+    without_holes_ += step;
   }
   while (bytes_ < bytes) {
     const std::expected<bool, int> taken = take_step();
@@ -39,7 +42,6 @@ std::expected<bool, int> FileRoom::reach(std::size_t bytes) {
 }
 
 std::expected<bool, int> FileRoom::take(std::size_t from, std::size_t bytes) {
-  if (bytes == 0) return true;
   int error = 0;
   do {
     error = ::fallocate(file_, 0, static_cast<off_t>(from), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
@@ -62,8 +64,18 @@ std::expected<bool, int> FileRoom::take_step() {
     else if (written == 0 || says_full(errno)) return false;
     else if (errno != EINTR) return std::unexpected(errno);
   }
-  bytes_ += kStep;
+  without_holes_ = bytes_ += kStep;
   return true;
+}
+
+int take_room_for_lock_file(const std::filesystem::path& file) {
+  constexpr off_t kLockFileBytes = 8192;  // with LMDB's usual 126 readers
+  struct stat found{};
+  if (::lstat(file.c_str(), &found) == 0 && found.st_blocks > 0) return 0;  // to close it would drop its locks
+  const int lock = ::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  const int error = lock < 0 ? errno : ::posix_fallocate(lock, 0, kLockFileBytes);
+  if (lock >= 0) ::close(lock);
+  return says_full(error) ? ENOSPC : 0;
 }
 
 }  // namespace breakwater

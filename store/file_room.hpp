@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <expected>
+#include <filesystem>
 
 namespace breakwater {
 
@@ -29,7 +30,11 @@ class FileRoom {
 
   int file_ = -1;
   std::size_t bytes_ = 0;
-  bool may_have_holes_ = true;  // where a copy left out zeros, nothing is taken yet
+  std::size_t without_holes_ = 0;  // up to here; where a copy left out zeros, nothing is taken yet
 };
+
+// LMDB writes its lock file through a map, which ends the process on a full disk. This takes the space of a new one
+// first. Returns 0, or ENOSPC; LMDB reports any other failure.
+int take_room_for_lock_file(const std::filesystem::path& file);
 
 }  // namespace breakwater

@@ -353,10 +353,12 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   int status = writes && !std::filesystem::exists(directory / "data.mdb") ? make_file(directory) : 0;
   // Default durability. NOTLS: read transactions belong to their object, not to the thread.
   const unsigned flags = MDB_NOTLS | (writes ? 0u : MDB_RDONLY);
-  if (status == 0) status = writes || may_write_lock_file(directory) ? open_environment(writes, flags) : EACCES;
+  if (!writes && !may_write_lock_file(directory)) status = EACCES;
+  if (status == 0) status = take_room_for_lock_file(directory / "lock.mdb");
+  if (status == 0) status = open_environment(writes, flags);
   // LMDB's own lock file must be written, also by who only reads. Where that may not be, as in a copy that is kept
   // read-only, the lock on the directory keeps writers out.
-  if (status == EACCES && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
+  if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
     status = open_environment(writes, flags | MDB_NOLOCK);
   }
   if (status != 0) return std::unexpected(error("cannot open", status));

@@ -55,13 +55,19 @@ std::string describe(const StoreIdentity& identity) {
          std::to_string(identity.incarnation.value) + ") of cluster " + to_hex(identity.cluster.view()).substr(0, 16);
 }
 
+// Older stores keep only the first 16 of the 64 digits of each client's key.
+bool is_same_rule(const Rules::value_type& kept, const Rules::value_type& given) {
+  const bool is_shortened = kept.first.starts_with("client ") && kept.second.size() + 48 == given.second.size();
+  return kept.first == given.first && (is_shortened ? given.second.starts_with(kept.second) : kept == given);
+}
+
 // What `kept` has and `given` has not, the other way round too; the first few of it.
 std::string difference(const Rules& kept, const Rules& given) {
   constexpr std::size_t kShown = 5;
   std::vector<std::string> parts;
   for (const auto& [name, rule] : kept) {
     const auto other = given.find(name);
-    if (other == given.end() || other->second != rule) parts.push_back(printable(name + " = " + rule));
+    if (other == given.end() || !is_same_rule({name, rule}, *other)) parts.push_back(printable(name + " = " + rule));
   }
   for (const auto& [name, rule] : given) {
     if (!kept.contains(name)) parts.push_back("no " + name);
@@ -127,7 +133,10 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   if (store && earliest && store->identity_.incarnation >= *earliest) {
     accepted.incarnation = std::min(accepted.incarnation, store->identity_.incarnation);
   }
-  if (store && store->identity_.rules.empty()) accepted.rules.clear();
+  if (store &&
+      (store->identity_.rules.empty() || std::ranges::equal(store->identity_.rules, identity.rules, is_same_rule))) {
+    accepted.rules = store->identity_.rules;
+  }
   if (store && store->identity_ != accepted) {
     accepted.rules = store->identity_.rules;
     if (store->identity_ == accepted) {
@@ -161,7 +170,9 @@ std::expected<void, StoreError> Store::claim(std::vector<Record> besides) {
 std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
   if (!identity_.rules.empty()) return {};
   identity_.rules = rules;
-  return write_identity();
+  auto written = write_identity();
+  if (!written) identity_.rules.clear();  // so that the next try writes them
+  return written;
 }
 
 std::expected<void, StoreError> Store::write_identity(std::vector<Record> besides) {

@@ -145,6 +145,19 @@ BOOST_AUTO_TEST_CASE(a_file_takes_the_space_that_it_needs_not_its_length) {
   }
 }
 
+// XFS refuses to set aside more than is free, even if the file has all of that space already.
+BOOST_AUTO_TEST_CASE(a_store_that_is_larger_than_the_free_space_grows_after_a_restart) {
+  Scratch scratch;
+  on_disk_call = [](const DiskCall& call) {
+    return call.kind == Kind::allocate && call.length > (8 << 20) ? ENOSPC : 0;
+  };
+  for (std::uint8_t life = 0; life < 4; ++life) {
+    const auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write).value();
+    BOOST_TEST(disk->commit(std::array{Record{Table::meta, Bytes{life}, Bytes(6 << 20)}}).has_value());
+  }
+  on_disk_call = nullptr;
+}
+
 // However large a transaction is: no write of LMDB's extends the file.
 BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
   Scratch scratch;

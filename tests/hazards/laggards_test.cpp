@@ -124,6 +124,28 @@ BOOST_AUTO_TEST_CASE(the_correct_replicas_go_on_when_the_liars_fall_silent) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) run_world(seed);
 }
 
+BOOST_AUTO_TEST_CASE(a_raft_follower_is_seen_to_have_caught_up_though_its_answers_were_lost) {
+  sim::ClusterOptions options = group_of(3);
+  options.engine = sim::Engines::raft;
+  options.snapshot_lag = 40;
+  Stage stage(options);
+  stage.open(250);
+  std::uint32_t leader = 0;
+  while (stage.status(leader).role != "leader") ++leader;
+  stage.run_for(200);
+  stage.crash((leader + 1) % 3);
+  book(stage, 64 - stage.status(leader).executed.value);  // it ends on a checkpoint
+  stage.run_for(200);
+  int results = 0;
+  stage.rule(
+      [&](ReplicaId, ReplicaId, const Message& m) { return m.name() != "install-snapshot-result" || ++results > 2; });
+  stage.restart((leader + 1) % 3);
+  stage.crash((leader + 2) % 3);
+  stage.reserve(1, 1);
+  BOOST_TEST(stage.answered());
+  BOOST_TEST(results > 0);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
