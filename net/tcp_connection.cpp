@@ -79,4 +79,14 @@ void TcpConnection::keep_waiting(bool waits) const {
   });
 }
 
+// Only packets with SYN: connections inherit the filter.
+void keep_newcomers_waiting(int listener, bool waits) {
+  constexpr std::uint32_t kPlaceOfFlags = 13, kSyn = 2;  // in TCP's header
+  sock_filter steps[] = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kPlaceOfFlags),
+                         BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, kSyn, 0, 1), BPF_STMT(BPF_RET | BPF_K, 0),
+                         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
+  const sock_fprog filter{std::size(steps), steps};
+  ::setsockopt(listener, SOL_SOCKET, waits ? SO_ATTACH_FILTER : SO_DETACH_FILTER, &filter, sizeof filter);
+}
+
 }  // namespace breakwater

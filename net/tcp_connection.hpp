@@ -28,4 +28,8 @@ class TcpConnection {
   std::uint64_t cookie_;
 };
 
+// While `waits`, the kernel drops each attempt to connect to this listener. The sender's kernel tries again a second
+// later.
+void keep_newcomers_waiting(int listener, bool waits);
+
 }  // namespace breakwater

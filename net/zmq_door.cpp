@@ -6,6 +6,7 @@ namespace breakwater {
 
 namespace {
 constexpr int kStepsAtOnce = 16;  // of handshakes: votes wait for them
+constexpr std::size_t kOtherPiecesForOne = 16;          // nothing in them is decrypted
 constexpr auto kLongestEnd = std::chrono::seconds(10);  // after it ZeroMQ will not tell of that end any more
 // ZeroMQ numbers connections in 32 bits, and ends the process when a number comes again that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
@@ -29,7 +30,7 @@ bool Door::change_key(std::uint32_t owner, const CurvePublicKey& key) {
 // --- what arrives
 
 std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
-  for (;; --pieces) {
+  for (;;) {
     if (reading_) {
       Connection& connection = by_id_.at(*reading_);
       if (const auto message = connection.channel.next_message(room_))
@@ -40,9 +41,14 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
       }
       reading_.reset();
     }
-    const std::optional<StreamSocket::Piece> piece = pieces == 0 ? std::nullopt : socket_.receive();
-    if (!piece) return std::nullopt;
+    if (pieces == 0) return std::nullopt;
+    const std::optional<StreamSocket::Piece> piece = socket_.receive();
+    if (!piece) {
+      newcomers_ = 0;
+      return std::nullopt;
+    }
     on_piece(*piece);
+    if (reading_ || ++other_pieces_ % kOtherPiecesForOne == 0) --pieces;
   }
 }
 
@@ -71,6 +77,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
 // --- who is let in
 
 void Door::accept(StreamSocket::Route route) {
+  ++newcomers_;
   const Id id = ++last_id_;
   const TcpConnection tcp = socket_.connection_of_last_piece();
   Channel channel = Channel::of_server(keys_, rules_.most_bytes);
@@ -114,10 +121,12 @@ void Door::tend(Clock::time_point now) {
     shake_hands(*id);
   }
   shut_down_ended(now);
+  pace_newcomers();
   if (now < next_look_) return;
   next_look_ = now + kBetweenLooks;
   if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
   arrived_.clear();
+  if (std::exchange(other_pieces_, 0) < kOtherPiecesForOne) newcomers_ = 0;  // owners keep the socket from being empty
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {
     if (connection.owner) keep_pace(connection);
@@ -128,6 +137,12 @@ void Door::tend(Clock::time_point now) {
   bound_memory();
   shut_down_ended(now);
   std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kLongestEnd; });
+}
+
+// ZeroMQ accepts and reads at its own speed, and keeps what came until it is received.
+void Door::pace_newcomers() {
+  const bool wait = newcomers_ > rules_.room.strangers / 2;
+  if (std::exchange(do_newcomers_wait_, wait) != wait) keep_newcomers_waiting(socket_.listener(), wait);
 }
 
 void Door::keep_pace(Connection& connection) {

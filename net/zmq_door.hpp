@@ -64,6 +64,7 @@ class Door {
   void accept(StreamSocket::Route route);
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
+  void pace_newcomers();
   void keep_pace(Connection& connection);
   void bound_memory();
   void displace(std::optional<Id> id);
@@ -82,6 +83,9 @@ class Door {
   std::map<StreamSocket::Route, TcpConnection> to_shut_down_;
   std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // and when
   Id last_id_ = 0;
+  std::size_t newcomers_ = 0;     // connections, since nothing of them was left to receive
+  std::size_t other_pieces_ = 0;  // than those of owners, since the last look
+  bool do_newcomers_wait_ = false;
   std::optional<Id> reading_;  // its channel may hold whole messages
   Bytes room_;                 // for the message that is looked at
   Connections connections_;

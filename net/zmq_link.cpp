@@ -14,26 +14,14 @@ constexpr int kPiecesPerTend = 64;
 
 Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer,
            const TransportLimits& limits, StreamSocket::Options options)
-    : resolver_(resolver),
-      keys_(keys),
-      peer_(std::move(peer)),
-      limits_(limits),
-      socket_(context, limits, options),
-      ends_(context, zmq::socket_type::pair) {
+    : resolver_(resolver), keys_(keys), peer_(std::move(peer)), limits_(limits), socket_(context, limits, options) {
   zmq::socket_t& socket = socket_.handle();
   // Each connection gets a route and queues of its own, so that no byte of one reaches the next.
   socket.set(zmq::sockopt::immediate, true);
   // ZeroMQ would connect again and again while nobody tends this link, and keep what each connection brings.
   socket.set(zmq::sockopt::reconnect_ivl, -1);
-  const std::string endpoint = "inproc://ends-" + to_hex(random_bytes(16));
-  ends_.set(zmq::sockopt::linger, 0);
-  ends_.set(zmq::sockopt::rcvhwm, 0);  // with a mark the I/O thread would wait for this one
-  if (zmq_socket_monitor(socket.handle(), endpoint.c_str(), ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED) != 0)
-    throw zmq::error_t();
-  ends_.connect(endpoint);
+  socket_.watch(ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED);
 }
-
-Link::~Link() { zmq_socket_monitor(socket_.handle().handle(), nullptr, 0); }
 
 std::optional<TransportError> Link::start() {
   const Clock::time_point now = Clock::now();
@@ -49,21 +37,15 @@ void Link::tend(Clock::time_point now) {
   const bool looks = now >= next_look_;
   if (looks) {
     next_look_ = now + (is_open() || connect_at_ ? kBetweenLooks : kBetweenLooksAtFirst);
-    if (has_ended() || talks_back()) hang_up();
+    if (socket_.has_ended() || talks_back()) hang_up();
   }
   for (int i = 0; i < kPiecesPerTend && !is_open() && read_piece(); ++i) {
   }
   if (looks && !is_open() && now >= handshake_until_) hang_up();
   if (!connect_at_ || now < *connect_at_) return;
-  has_ended();  // the connection before
+  socket_.has_ended();  // the connection before
   connect_at_.reset();
   if (start()) hang_up();
-}
-
-bool Link::has_ended() {
-  bool is_told = false;
-  for (zmq::message_t news; receive_part(ends_, news);) is_told = true;
-  return is_told;
 }
 
 // Nobody else reads such a link. With its queue full, ZeroMQ would not even notice its end.

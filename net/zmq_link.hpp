@@ -18,7 +18,6 @@ class Link {
   };
   Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
        StreamSocket::Options options);
-  ~Link();
 
   std::optional<TransportError> start();
   // Shakes hands, and connects again. Call it when socket() may have input, and after kBetweenLooks at the latest.
@@ -34,7 +33,6 @@ class Link {
 
  private:
   bool read_piece();
-  bool has_ended();
   bool talks_back();
   void hang_up();
 
@@ -44,7 +42,6 @@ class Link {
   std::string address_;  // the endpoint that ZeroMQ was given
   const TransportLimits limits_;
   StreamSocket socket_;
-  zmq::socket_t ends_;              // ZeroMQ tells here of each end, and of each failure to connect
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
   bool has_unread_ = false;  // in the channel, perhaps

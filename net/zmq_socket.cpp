@@ -32,6 +32,10 @@ bool send_part(zmq::socket_t& socket, zmq::message_t part, int flags) {
   return uninterrupted([&] { return zmq_msg_send(part.handle(), socket.handle(), ZMQ_DONTWAIT | flags); }) >= 0;
 }
 
+bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
+  return uninterrupted([&] { return zmq_msg_recv(part.handle(), socket.handle(), ZMQ_DONTWAIT); }) >= 0;
+}
+
 struct Parcel {
   Bytes bytes;
   std::shared_ptr<Receiver> receiver;
@@ -88,12 +92,10 @@ std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
   return "tcp://" + (is_bare_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
-bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
-  return uninterrupted([&] { return zmq_msg_recv(part.handle(), socket.handle(), ZMQ_DONTWAIT); }) >= 0;
-}
-
 StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options)
-    : socket_(context, zmq::socket_type::stream), descriptor_(socket_.get(zmq::sockopt::fd)) {
+    : socket_(context, zmq::socket_type::stream),
+      events_(context, zmq::socket_type::pair),
+      descriptor_(socket_.get(zmq::sockopt::fd)) {
   socket_.set(zmq::sockopt::affinity, options.io_thread);
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
   socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kLeastMark));
@@ -106,10 +108,30 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
   socket_.set(zmq::sockopt::backlog, kBacklog);
 }
 
+StreamSocket::~StreamSocket() { zmq_socket_monitor(socket_.handle(), nullptr, 0); }
+
+void StreamSocket::watch(int events) {
+  const std::string endpoint = "inproc://events-" + to_hex(random_bytes(16));
+  events_.set(zmq::sockopt::linger, 0);
+  events_.set(zmq::sockopt::rcvhwm, 0);  // with a mark the I/O thread would wait for this one
+  if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), events) != 0) throw zmq::error_t();
+  events_.connect(endpoint);
+}
+
+bool StreamSocket::has_ended() {
+  bool is_told = false;
+  for (zmq::message_t event; receive_part(events_, event);) is_told = true;
+  return is_told;
+}
+
 std::optional<TransportError> StreamSocket::listen(const std::string& endpoint) {
   try {
     socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
+    watch(ZMQ_EVENT_LISTENING);
     socket_.bind(bind_address(endpoint));
+    zmq::message_t event;  // its kind u16, then the descriptor; bind() has sent it
+    BW_ASSERT(receive_part(events_, event) && event.size() == 2 + sizeof listener_);
+    std::memcpy(&listener_, event.data<std::uint8_t>() + 2, sizeof listener_);
     const std::string bound = socket_.get(zmq::sockopt::last_endpoint);
     port_ = bound.substr(bound.rfind(':') + 1);
   } catch (const zmq::error_t& error) {

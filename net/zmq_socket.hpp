@@ -24,9 +24,15 @@ class StreamSocket {
     std::uint64_t io_thread;  // as a mask; 0: any
   };
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
+  ~StreamSocket();
 
   std::optional<TransportError> listen(const std::string& endpoint);
   std::optional<TransportError> connect(const std::string& endpoint);
+
+  // Which of ZeroMQ's events has_ended() tells of. Once, before connect().
+  void watch(int events);
+  // Since the last call: the connection that connect() made has ended, or could not be made.
+  bool has_ended();
 
   // Up to 8 KiB, valid until the next call. No bytes: the connection begins, or ends. Not every end is told.
   struct Piece {
@@ -36,6 +42,7 @@ class StreamSocket {
   std::optional<Piece> receive();
   // Of a socket that listens.
   TcpConnection connection_of_last_piece();
+  int listener() const { return listener_; }
   // False when the connection is gone, or at its mark. `receiver`, if any, is charged until the bytes are written.
   bool send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver = nullptr);
 
@@ -50,13 +57,12 @@ class StreamSocket {
   bool address_to(Route route);
 
   zmq::socket_t socket_;
+  zmq::socket_t events_;
   int descriptor_;
+  int listener_ = -1;
   std::string port_;  // where it listens
   zmq::message_t piece_;
   bool may_have_input_ = true;
 };
-
-// One part, if one is there. Never blocks, never throws; a signal does not interrupt it.
-bool receive_part(zmq::socket_t& socket, zmq::message_t& part);
 
 }  // namespace breakwater

@@ -47,6 +47,13 @@ class TcpSocket {
     const sockaddr_in address = loopback(port);
     BOOST_REQUIRE(::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0);
   }
+  // False when the other side does not take it at once.
+  bool try_to_connect(int port) {
+    const timeval patience{0, 200'000};
+    ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    const sockaddr_in address = loopback(port);
+    return ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
+  }
   void send(ByteView bytes) { static_cast<void>(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL)); }
   // As much as the kernel takes at once. The end of its scope resets the connection.
   void flood(ByteView bytes) {

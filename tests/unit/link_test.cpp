@@ -5,6 +5,7 @@
 #include <zmq.hpp>
 
 #include "net/resolver.hpp"
+#include "net/zmq_door.hpp"
 #include "node/scheduling.hpp"
 #include "tests/support/transport_rig.hpp"
 
@@ -102,6 +103,30 @@ BOOST_AUTO_TEST_CASE(a_connection_that_is_filled_and_reset_leaves_no_descriptor)
   }
   group.check_still_works();
   BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later
+}
+
+BOOST_AUTO_TEST_CASE(a_door_that_falls_behind_takes_no_connections_until_it_has_caught_up) {
+  zmq::context_t context;
+  const CurveKeyPair keys = new_curve_key_pair();
+  TransportCounters counters;
+  Door door(context, keys, {}, {{}, kRoomForReplicas, 1000, false, {kPiecesAheadOfClient, 0}}, counters);
+  const int port = free_ports(1).front();
+  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  const Clock::time_point now = Clock::now();
+  const auto serve = [&](std::size_t pieces) {
+    door.socket().wake();
+    door.receive(pieces);
+    door.tend(now);
+  };
+  int taken = 0;
+  for (; taken < 2000; ++taken) {
+    TcpSocket stranger;
+    if (!stranger.try_to_connect(port)) break;
+    stranger.send(Bytes(50'000));
+    if (taken % 16 == 0) serve(1);
+  }
+  BOOST_TEST(taken < 2000);
+  BOOST_TEST(Group().until([&] { return TcpSocket().try_to_connect(port); }, [&] { serve(10'000); }));
 }
 
 // Each is watched by a socket of its own, and ZeroMQ allows a thousand of them unless it is told otherwise.
