@@ -328,7 +328,11 @@ BOOST_AUTO_TEST_CASE(a_number_with_zeros_before_it_is_that_number) {
 
 // Whoever stops it is told of every command that was sent: those without an answer may have run.
 BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
-  for (const int number : {SIGINT, SIGTERM}) {
+  // One slot may answer all that is under way just when the signal comes. Then that signal is tried again.
+  std::vector<int> signals = {SIGINT, SIGTERM};
+  for (int tries = 0; !signals.empty(); ++tries) {
+    BOOST_TEST_REQUIRE(tries < 12, "no command is ever told as unknown");
+    const int number = signals.back();
     const HarborRig rig;
     rig.start();
     Process replay =
@@ -338,7 +342,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
     const Finished interrupted = replay.finish(std::chrono::seconds(30));
     BOOST_TEST(interrupted.exit_code == 3, interrupted);
     const Json summary = interrupted.json();
-    BOOST_TEST(summary["unknown"] > 0);
+    if (summary["unknown"] > 0) signals.pop_back();
     rig.stop();
     std::uint64_t ran = 0;
     const Json log = rig.ask({"log", "--replica", "1"});

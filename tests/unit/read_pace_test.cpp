@@ -4,8 +4,10 @@
 #include <boost/test/unit_test.hpp>
 #include <cstring>
 #include <set>
+#include <thread>
 #include <utility>
 
+#include "net/zmq_door.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater {
@@ -86,7 +88,8 @@ BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
   BOOST_TEST(waited > 10);
 }
 
-// Over sockets: what is sent too fast comes late, and nothing of it is lost.
+// Over sockets: what has to wait comes late, and nothing of it is lost. A busy machine may not carry enough bytes for
+// that, so the frames count as wasted, too.
 BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
   Group group;
   Node& zero = group.nodes[0];
@@ -107,6 +110,7 @@ BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
   };
   const auto send_more = [&] {
     take();
+    for (std::uint64_t i = 0; i < kWastedAhead && !arrived.empty(); ++i) zero.transport->wasted(ClientId(10));
     for (; sent < arrived.size() + 200; ++sent) {  // there is room for so many at the client
       std::memcpy(frame.data(), &sent, sizeof sent);
       greedy->send(ReplicaId(0), frame);
@@ -158,24 +162,31 @@ BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
   BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
 }
 
-// Each connection ends before it is weighed.
+// Each connection ends before the door looks. The door's clock stands still, so the machine's speed does not matter.
 BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
-  Group group;
-  Node& zero = group.nodes[0];
-  const Bytes frame(60'000, 1);
-  std::size_t heard = 0;
-  const auto come_and_go = [&] {
-    const auto greedy = group.client(group.client_keys[0], zero.client_port);
-    for (int i = 0; i < 200; ++i) {
-      greedy->send(ReplicaId(0), frame);
-      let_go(*greedy);
+  zmq::context_t context;
+  const CurveKeyPair keys = new_curve_key_pair(), desk = new_curve_key_pair();
+  const std::string message(1 << 20, 'x');
+  TransportCounters counters;
+  Door door(context, keys, {}, {{{desk.public_key, kGreedy}}, kRoomForClients, message.size(), true, {128, 0}},
+            counters);
+  const int port = free_ports(1).front();
+  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  const Clock::time_point now = Clock::now();
+  for (std::uint64_t sent = 0; sent < kReadAhead * 5 / 8; sent += message.size()) {
+    RawDealer greedy;
+    greedy.use_curve(desk, keys.public_key);
+    greedy.connect(port);
+    greedy.send({message});
+    const Clock::time_point deadline = Clock::now() + kPatience;
+    for (std::size_t pieces = SIZE_MAX; !door.receive(pieces); door.socket().wake()) {
+      if (Clock::now() > deadline) BOOST_FAIL("a message did not come");
+      door.tend(now);
+      std::this_thread::yield();
     }
-    const std::size_t before = heard;
-    const auto end = Clock::now() + 60ms;
-    group.until([&] { return heard > before + 150 || Clock::now() > end; },
-                [&] { heard += std::exchange(zero.from_clients, {}).size(); });
-  };
-  BOOST_TEST(group.until([&] { return zero.transport->counters().slowed_clients > 0; }, come_and_go));
+  }
+  door.tend(now + kBetweenLooks);
+  BOOST_TEST(counters.slowed_clients == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
