@@ -49,7 +49,7 @@ endfunction()
 
 breakwater_library(replication)
 breakwater_library(crypto bw_replication PkgConfig::SODIUM)
-breakwater_library(booking bw_replication)
+breakwater_library(booking bw_replication bw_crypto)
 breakwater_library(pbft bw_replication bw_crypto)
 breakwater_library(raft bw_replication bw_crypto)
 breakwater_library(store bw_replication bw_crypto PkgConfig::LMDB)

@@ -209,7 +209,10 @@ Result BookingMachine::take(const Target& target, BookingNumber number, const Gu
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
     if (holds >= context.rules.max_holds_per_client) return refused(Reason::too_many_holds);
   }
+  booking.bucket = bucket_of(number);
+  if (!spread_.has_room(booking.owner, booking.bucket)) return refused(Reason::crowded_number);
   if (known != nullptr) forget(number);
+  spread_.add(booking.owner, booking.bucket);
   voyage.occupy(*index, number);
   booking.voyage = *at;
   booking.suite = *index;
@@ -303,6 +306,7 @@ void BookingMachine::forget(BookingNumber number) {
   expired_.erase({booking.expires_us, number});
   if (booking.change != Change::none) --changes_;
   if (booking.change != Change::created) gone_.insert(number);
+  spread_.remove(booking.owner, booking.bucket);
   bookings_.erase(number);
 }
 

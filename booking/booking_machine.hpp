@@ -10,6 +10,7 @@
 #include "booking/control_plane.hpp"
 #include "booking/inventory.hpp"
 #include "booking/names.hpp"
+#include "booking/spread.hpp"
 #include "replication/look_up.hpp"
 #include "replication/state_machine.hpp"
 
@@ -55,6 +56,9 @@ class BookingMachine final : public StateMachine {
 
   Result apply_command(const Command& command, const CommandContext& context);
 
+  // Where the state tree has that booking.
+  static std::uint16_t bucket_of(BookingNumber number);
+
   struct Occupied {
     std::string voyage, suite;
     BookingNumber booking;
@@ -72,6 +76,7 @@ class BookingMachine final : public StateMachine {
     ClientId owner;
     BookingState state = BookingState::reserved;
     Change change = Change::none;
+    std::uint16_t bucket = 0;      // of its leaf
     std::uint64_t expires_us = 0;  // of a hold, current or expired
   };
   using ByExpiry = std::set<std::pair<std::uint64_t, BookingNumber>>;
@@ -115,6 +120,7 @@ class BookingMachine final : public StateMachine {
   ByExpiry holds_;                              // current holds
   std::map<ClientId, std::uint64_t> holds_of_;  // how many of them, by owner; never zero
   ByExpiry expired_;                            // at most kExpiredHoldsKept
+  Spread spread_;
   ControlPlane control_;
   // Since the last take_changed(): every booking that has a Change, among others and more than once; how many have one;
   // and those that were there then and are gone.

@@ -15,6 +15,10 @@ Bytes booking_key(BookingNumber number) {
 
 }  // namespace
 
+std::uint16_t BookingMachine::bucket_of(BookingNumber number) {
+  return static_cast<std::uint16_t>(state_bucket(booking_key(number)));
+}
+
 std::vector<Bytes> BookingMachine::take_changed() {
   changed_.merge(control_.take_changed());
   sweep_noted();
@@ -108,6 +112,8 @@ bool BookingMachine::load_booking(ByteView key, ByteView value) {
     voyage.occupy(booking.suite, number);
     if (booking.state == BookingState::held) begin_hold(number, booking);
   }
+  booking.bucket = bucket_of(number);
+  spread_.add(booking.owner, booking.bucket);
   bookings_[number] = booking;
   return true;
 }

@@ -33,8 +33,9 @@ enum class Reason : std::uint8_t {
   stale_epoch,
   too_many_holds,
   too_much_at_once,
+  crowded_number,
 };
-inline constexpr std::size_t kReasonCount = 18;
+inline constexpr std::size_t kReasonCount = 19;
 std::string_view name_of(Reason reason);
 
 enum class SuiteState : std::uint8_t { free = 0, held = 1, reserved = 2, confirmed = 3 };

@@ -158,11 +158,14 @@ std::string limits_of(const booking::Command& command, const Harbor& harbor) {
   if (std::holds_alternative<booking::Open>(command)) {
     return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
            std::to_string(booking::kMaxSuitesPerVoyage) + "; --names takes " +
-           std::to_string(booking::kMaxNamesPerOpen) + " at a time, none twice; " + names;
+           std::to_string(booking::kMaxNamesPerOpen) + " at a time, none twice in a voyage; " + names;
   }
   if (std::holds_alternative<booking::Hold>(command)) {
     return "a hold lasts 1 to " + std::to_string(harbor.config.protocol.service.max_hold_seconds) + " seconds; " +
            names;
+  }
+  if (std::holds_alternative<booking::Acquire>(command) || std::holds_alternative<booking::Renew>(command)) {
+    return "a lease lasts 1 to " + std::to_string(booking::kMaxTtlSeconds) + " seconds; " + names;
   }
   return names;
 }

@@ -159,7 +159,11 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
   } else if (!report.sales_are_known) {
     std::cout << "  no store here has all slots from slot 1 on, so who bought what is not recomputed\n";
   } else if (report.double_sold.empty()) {
-    std::cout << "  no suite was sold twice" << (report.to.value < report.slots ? " in these slots\n" : "\n");
+    const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
+    std::cout << "  no suite was sold twice"
+              << (!report.doubts.empty() ? " in these stores\n"
+                  : is_a_part            ? " in these slots\n"
+                                         : "\n");
   }
   if (tools_of(harbor.config).signs) {
     std::cout << "  " << counts.certificates_checked << " commit certificates checked, " << counts.certificates_invalid

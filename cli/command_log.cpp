@@ -99,13 +99,13 @@ void print_slot(const Json& slot) {
     std::cout << "  " << command["client"].get<std::string>() << " #" << command["request"] << " ";
     for (const auto& [key, value] : command["command"].items()) {
       if (key == "kind") std::cout << " " << value.get<std::string>();
-      else std::cout << " " << key << "=" << (value.is_string() ? value.get<std::string>() : value.dump());
+      else std::cout << " " << key << "=" << as_word(value);
     }
     if (slot["results"].is_array()) {
       const Json& result = slot["results"][i];
       std::cout << "  -> " << (result["reason"].is_null() ? result["outcome"] : result["reason"]).get<std::string>();
       if (result["result"].is_object() && result["result"].contains("suite")) {
-        std::cout << " " << result["result"]["suite"].get<std::string>();
+        std::cout << " " << as_word(result["result"]["suite"]);
       }
       for (const char* granted : {"token", "epoch"}) {
         if (result["result"].is_object() && result["result"].contains(granted)) {

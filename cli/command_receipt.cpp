@@ -52,7 +52,7 @@ std::string words(const Json& json) {
   for (const auto& [key, value] : json.items()) {
     if (!out.empty()) out += ", ";
     if (key != "kind") out += key + " ";
-    out += value.is_string() ? value.get<std::string>() : value.dump(-1, ' ', false, Json::error_handler_t::replace);
+    out += as_word(value);
   }
   return out;
 }

@@ -180,7 +180,10 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
   ReplicaEntry& replica = harbor.config.replicas.at(id);
   const std::filesystem::path key = harbor.replica_dir(id) / "key";
   const std::filesystem::path kept = key.string() + "." + std::to_string(replica.incarnation.value);
-  if (std::filesystem::exists(kept)) std::filesystem::remove(key);
+  // After a restore that was given up, either file may hold a key that cluster.toml does not know.
+  const auto present = load_secret_keys(key);
+  const bool is_known = present && SigningKey::from_seed(present->seed).public_key() == replica.key;
+  if (!is_known && std::filesystem::exists(kept)) std::filesystem::remove(key);
   else if (std::filesystem::exists(key)) std::filesystem::rename(key, kept);
   const NewKeys keys = new_keys();
   if (const auto written = write_secret_keys(key, keys.secret); !written) throw UserError(written.error().message);

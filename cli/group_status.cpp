@@ -258,7 +258,7 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
 
 GroupStatus GroupWatch::look() {
   GroupStatus group = ask_group(harbor_, patience_, false);
-  if (group.reports.size() < harbor_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
+  if (group.voting().size() < harbor_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
   return group;
 }
 

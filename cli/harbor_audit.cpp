@@ -64,7 +64,7 @@ void look_at(const Harbor& harbor, Place& place) {
   for (const std::string& problem : file.problems()) place.problems.push_back(directory.string() + ": " + problem);
 }
 
-void open(const Harbor& harbor, Place& place) {
+void open_store(const Harbor& harbor, Place& place) {
   if (!place.can_be_read) return;
   try {
     place.file = StoreFile::open(harbor, place.replica, place.directory);
@@ -131,8 +131,15 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   }
   audit::Unread unread;
   std::vector<Place> places = places_of(harbor, unread);
-  for (Place& place : places) look_at(harbor, place);
-  for (Place& place : places) open(harbor, place);
+  for (const auto step : {look_at, open_store}) {
+    for (Place& place : places) {
+      try {
+        step(harbor, place);
+      } catch (const std::filesystem::filesystem_error& error) {  // a liar's directory may hold anything
+        place.unread = place.directory.string() + " cannot be read: " + error.code().message();
+      }
+    }
+  }
   settle_whose_rules_hold(harbor, places);
   for (Place& place : places) {
     if (place.unread.empty()) continue;
@@ -169,6 +176,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
         examine(history.config != nullptr ? *history.config : harbor.config, {}, progress, stores, {});
     if (!before.violated()) continue;
     before.missing = report.missing;
+    std::ranges::move(report.evidence, std::back_inserter(before.evidence));
     before.slots = report.slots;
     before.given_up = report.given_up;
     before.former_damage = report.former_damage;

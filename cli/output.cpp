@@ -1,5 +1,6 @@
 #include "cli/output.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <iostream>
 
@@ -34,6 +35,12 @@ Json suite_json(const booking::SuiteView& suite) {
 
 Json rounded(double value) { return std::round(value * 1000) / 1000; }
 Json rounded(const std::optional<double>& value) { return value ? rounded(*value) : Json(nullptr); }
+
+std::string as_word(const Json& value) {
+  const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != ',' && c != '=' && c != '"'; };
+  if (value.is_string() && std::ranges::all_of(value.get<std::string>(), is_plain)) return value.get<std::string>();
+  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
 
 void print_json(const Json& json) {
   // Names are free text within limits; anything that is no UTF-8 was refused as malformed long before.

@@ -14,6 +14,9 @@ using Json = nlohmann::ordered_json;
 // One document on one line of stdout.
 void print_json(const Json& json);
 
+// A value in a line for people. A name that could pass for several fields gets quotes.
+std::string as_word(const Json& value);
+
 // Three digits after the point: more are not measured. Null for what was not measured at all.
 Json rounded(double value);
 Json rounded(const std::optional<double>& value);

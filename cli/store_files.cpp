@@ -11,9 +11,10 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id) {
 
 std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory) {
   if (!std::filesystem::exists(directory / "data.mdb")) return nullptr;
+  const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
   auto disk = LmdbDisk::open(directory, OpenMode::read_only);
   // LMDB makes its lock file where there is none, and whoever makes it owns it.
-  static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
+  if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);
   StoreIdentity identity = store_identity(harbor.config, id);
   auto store = Store::open(**disk, identity, Incarnation(0));

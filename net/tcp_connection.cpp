@@ -1,11 +1,14 @@
 #include "net/tcp_connection.hpp"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include <vector>
 
 namespace breakwater {
 
@@ -44,6 +47,19 @@ End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
   return end;
 }
 
+constexpr sock_filter kPass = BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), kDrop = BPF_STMT(BPF_RET | BPF_K, 0);
+
+// Compares the sender's address in the IP header, byte by byte. At the first difference it jumps behind these steps.
+void drop_from(const std::string& address, std::vector<sock_filter>& steps) {
+  const std::uint32_t first = static_cast<std::uint32_t>(SKF_NET_OFF) + (address.size() == 4 ? 12 : 8);
+  for (std::uint32_t i = 0; i < address.size(); ++i) {
+    const auto steps_left = static_cast<std::uint8_t>(2 * (address.size() - i) - 1);
+    steps.push_back(BPF_STMT(BPF_LD | BPF_B | BPF_ABS, first + i));
+    steps.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, static_cast<std::uint8_t>(address[i]), 0, steps_left));
+  }
+  steps.push_back(kDrop);
+}
+
 }  // namespace
 
 TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port)
@@ -52,41 +68,36 @@ TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::st
     cookie_ = 0;
 }
 
-std::string TcpConnection::address() const {
-  sockaddr_storage peer{};
-  socklen_t size = sizeof peer;
-  if (cookie_ == 0 || ::getpeername(descriptor_, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return {};
-  const auto bytes = [](const auto& address) {
-    return std::string(reinterpret_cast<const char*>(&address), sizeof address);
-  };
-  if (peer.ss_family == AF_INET) return bytes(reinterpret_cast<const sockaddr_in&>(peer).sin_addr);
-  if (peer.ss_family == AF_INET6) {
-    const in6_addr& address = reinterpret_cast<const sockaddr_in6&>(peer).sin6_addr;
-    return bytes(address).substr(IN6_IS_ADDR_V4MAPPED(&address) ? 12 : 0, IN6_IS_ADDR_V4MAPPED(&address) ? 4 : 8);
-  }
-  return {};
-}
-
 void TcpConnection::shut_down() const {
   to_socket(descriptor_, cookie_, [](int socket) { ::shutdown(socket, SHUT_RDWR); });
 }
 
 void TcpConnection::keep_waiting(bool waits) const {
   to_socket(descriptor_, cookie_, [&](int socket) {
-    sock_filter nothing_passes = BPF_STMT(BPF_RET | BPF_K, 0);
+    sock_filter nothing_passes = kDrop;
     const sock_fprog filter{1, &nothing_passes};
     ::setsockopt(socket, SOL_SOCKET, waits ? SO_ATTACH_FILTER : SO_DETACH_FILTER, &filter, sizeof filter);
   });
 }
 
+std::string address_of(std::string_view host) {
+  const std::string text(host.substr(0, host.find('%')));  // %: an interface
+  in6_addr address{};
+  const auto* const bytes = reinterpret_cast<const char*>(&address);
+  if (::inet_pton(AF_INET, text.c_str(), &address) == 1) return {bytes, 4};
+  if (::inet_pton(AF_INET6, text.c_str(), &address) != 1) return {};
+  return IN6_IS_ADDR_V4MAPPED(&address) ? std::string(bytes + 12, 4) : std::string(bytes, 8);
+}
+
 // Only packets with SYN: connections inherit the filter.
-void keep_newcomers_waiting(int listener, bool waits) {
+void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses) {
   constexpr std::uint32_t kPlaceOfFlags = 13, kSyn = 2;  // in TCP's header
-  sock_filter steps[] = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kPlaceOfFlags),
-                         BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, kSyn, 0, 1), BPF_STMT(BPF_RET | BPF_K, 0),
-                         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
-  const sock_fprog filter{std::size(steps), steps};
-  ::setsockopt(listener, SOL_SOCKET, waits ? SO_ATTACH_FILTER : SO_DETACH_FILTER, &filter, sizeof filter);
+  std::vector<sock_filter> steps = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kPlaceOfFlags),
+                                    BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, kSyn, 1, 0), kPass};
+  for (const std::string& address : addresses) drop_from(address, steps);
+  steps.push_back(kPass);
+  const sock_fprog filter{static_cast<unsigned short>(steps.size()), steps.data()};
+  ::setsockopt(listener, SOL_SOCKET, addresses.empty() ? SO_DETACH_FILTER : SO_ATTACH_FILTER, &filter, sizeof filter);
 }
 
 }  // namespace breakwater

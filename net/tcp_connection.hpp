@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 namespace breakwater {
@@ -13,9 +14,6 @@ class TcpConnection {
   // The number may be a later connection's already. Unless that one has the same ends, nothing is ever done to it.
   TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port);
 
-  // What tells strangers apart. It leaves out the port, which anybody can change. Of an IPv6 address it is the network
-  // alone, since a host has millions of addresses there.
-  std::string address() const;
   // ZeroMQ cleans up once its last pieces are received. Its own call to close waits until the peer has read everything,
   // and leaks the descriptor if the peer resets a connection whose queue is full.
   void shut_down() const;
@@ -28,8 +26,12 @@ class TcpConnection {
   std::uint64_t cookie_;
 };
 
-// While `waits`, the kernel drops each attempt to connect to this listener. The sender's kernel tries again a second
-// later.
-void keep_newcomers_waiting(int listener, bool waits);
+// What tells strangers apart: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address, since a host has
+// millions of addresses there. Empty when `host` is neither.
+std::string address_of(std::string_view host);
+
+// Until the next call, the kernel drops each attempt of these addresses to connect to this listener. The empty address
+// stands for all. The sender's kernel tries again a second later.
+void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses);
 
 }  // namespace breakwater

@@ -6,7 +6,6 @@ namespace breakwater {
 
 namespace {
 constexpr int kStepsAtOnce = 16;  // of handshakes: votes wait for them
-constexpr std::size_t kOtherPiecesForOne = 16;          // nothing in them is decrypted
 constexpr auto kLongestEnd = std::chrono::seconds(10);  // after it ZeroMQ will not tell of that end any more
 // ZeroMQ numbers connections in 32 bits, and ends the process when a number comes again that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
@@ -19,6 +18,7 @@ Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLim
       rules_(std::move(rules)),
       counters_(counters),
       socket_(context, limits, rules_.socket),
+      backlog_(rules_.room.strangers / 2),
       connections_(rules_.room) {}
 
 bool Door::change_key(std::uint32_t owner, const CurvePublicKey& key) {
@@ -44,7 +44,7 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
     if (pieces == 0) return std::nullopt;
     const std::optional<StreamSocket::Piece> piece = socket_.receive();
     if (!piece) {
-      newcomers_ = 0;
+      backlog_.socket_was_empty();
       return std::nullopt;
     }
     on_piece(*piece);
@@ -59,12 +59,13 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
     if (to_shut_down_.erase(piece.route) + shut_down_.erase(piece.route) == 0) accept(piece.route);
     return;
   }
-  if (known == ids_.end()) return;
+  if (known == ids_.end()) return backlog_.piece_of_new_or_ended(address_of(socket_.host_of_last_piece()));
   const Id id = known->second;
   Connection& connection = by_id_.at(id);
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
     arrived_[*connection.owner] += std::max(piece.bytes.size(), kLeastReadBytes);
+    backlog_.piece_of_owner();
     reading_ = id;
   } else if (connection.channel.has_step()) {
     handshakes_.add(connection.lane(), id);
@@ -77,12 +78,12 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
 // --- who is let in
 
 void Door::accept(StreamSocket::Route route) {
-  ++newcomers_;
   const Id id = ++last_id_;
   const TcpConnection tcp = socket_.connection_of_last_piece();
+  const std::string address = address_of(socket_.host_of_last_piece());
+  backlog_.piece_of_new_or_ended(address);
   Channel channel = Channel::of_server(keys_, rules_.most_bytes);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
-  const std::string address = tcp.address();
   by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
   displace(connections_.came(id, address));
@@ -126,7 +127,6 @@ void Door::tend(Clock::time_point now) {
   next_look_ = now + kBetweenLooks;
   if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
   arrived_.clear();
-  if (std::exchange(other_pieces_, 0) < kOtherPiecesForOne) newcomers_ = 0;  // owners keep the socket from being empty
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {
     if (connection.owner) keep_pace(connection);
@@ -139,10 +139,10 @@ void Door::tend(Clock::time_point now) {
   std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kLongestEnd; });
 }
 
-// ZeroMQ accepts and reads at its own speed, and keeps what came until it is received.
 void Door::pace_newcomers() {
-  const bool wait = newcomers_ > rules_.room.strangers / 2;
-  if (std::exchange(do_newcomers_wait_, wait) != wait) keep_newcomers_waiting(socket_.listener(), wait);
+  std::set<std::string> culprits = backlog_.culprits();
+  if (culprits != kept_waiting_) keep_newcomers_waiting(socket_.listener(), culprits);
+  kept_waiting_ = std::move(culprits);
 }
 
 void Door::keep_pace(Connection& connection) {

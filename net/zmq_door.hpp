@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/channel.hpp"
+#include "net/door_backlog.hpp"
 #include "net/handshake_queue.hpp"
 #include "net/read_pace.hpp"
 #include "net/tcp_connection.hpp"
@@ -83,9 +84,9 @@ class Door {
   std::map<StreamSocket::Route, TcpConnection> to_shut_down_;
   std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // and when
   Id last_id_ = 0;
-  std::size_t newcomers_ = 0;     // connections, since nothing of them was left to receive
-  std::size_t other_pieces_ = 0;  // than those of owners, since the last look
-  bool do_newcomers_wait_ = false;
+  std::size_t other_pieces_ = 0;  // than those of owners
+  DoorBacklog backlog_;
+  std::set<std::string> kept_waiting_;  // addresses
   std::optional<Id> reading_;  // its channel may hold whole messages
   Bytes room_;                 // for the message that is looked at
   Connections connections_;

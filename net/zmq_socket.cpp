@@ -162,9 +162,13 @@ std::optional<StreamSocket::Piece> StreamSocket::receive() {
   return Piece{route, {piece_.data<std::uint8_t>(), piece_.size()}};
 }
 
+std::string_view StreamSocket::host_of_last_piece() {
+  const char* const peer = zmq_msg_gets(piece_.handle(), "Peer-Address");
+  return peer == nullptr ? "" : peer;
+}
+
 TcpConnection StreamSocket::connection_of_last_piece() {
-  const char* const peer = zmq_msg_gets(piece_.handle(), "Peer-Address");  // none, when the peer was gone at once
-  return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), peer == nullptr ? "" : peer, port_};
+  return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), host_of_last_piece(), port_};
 }
 
 // Once ZeroMQ takes the route it also takes the next part: it finds room before it says yes.

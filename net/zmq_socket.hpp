@@ -41,6 +41,7 @@ class StreamSocket {
   };
   std::optional<Piece> receive();
   // Of a socket that listens.
+  std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();
   int listener() const { return listener_; }
   // False when the connection is gone, or at its mark. `receiver`, if any, is charged until the bytes are written.

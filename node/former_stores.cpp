@@ -36,7 +36,7 @@ FormerStores former_stores(const fs::path& replica_directory) {
   std::error_code error;
   FormerStores stores{all_former_stores(replica_directory, error), {}};
   std::vector<FormerDirectory>& found = stores.found;
-  if (error && fs::exists(replica_directory)) {
+  if (error && error != std::errc::no_such_file_or_directory) {
     stores.incomplete = replica_directory.string() + " cannot be read: " + error.message() + "; run this as its owner";
   }
   if (found.size() > FormerStores::kMost) {

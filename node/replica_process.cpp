@@ -166,6 +166,12 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
   const auto replica = Replica::recover(lying);
   if (!replica) return fault(replica.error().message);
   if (const auto error = transport.listen()) return fault(error->message);
+  // Only now: the store's lock and the ports say that no other process runs this replica.
+  const PidFile pid_file(in.home / "pid");
+  if (!pid_file.is_written()) {
+    log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
+             (in.home / "pid").string());
+  }
   announce(log, in, **replica);
   const ReportSources report{in.entry.id,
                              in.entry.incarnation,
@@ -190,12 +196,6 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
 std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
   const auto transport = ReplicaTransport::prepare(transport_config(in));
   if (!transport) return fault(transport.error().message);
-  // Only now: the store's lock says that no other process runs this replica.
-  const PidFile pid_file(in.home / "pid");
-  if (!pid_file.is_written()) {
-    log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
-             (in.home / "pid").string());
-  }
   SequenceNumber decided;
   for (const auto& [id, replica] : in.cluster.replicas) decided = std::max(decided, replica.effective);
   if (const auto begun = begin_incarnation(in.home / "store", store, decided); !begun) return fault(begun.error());

@@ -114,6 +114,8 @@ class PbftEngine final : public Engine {
   bool note_who_asks(const StatementMessage& m);
   void join_if_weak_quorum_left();
   void consider_view_changes();
+  void note_missing_bodies();
+  std::vector<ViewChangePtr> choose_quorum(std::vector<ViewChangePtr> view_changes) const;
   void send_new_view(std::vector<ViewChangePtr> view_changes);
   void on_new_view(std::shared_ptr<const NewView> m);
   void enter_view(std::shared_ptr<const NewView> m);
@@ -121,8 +123,6 @@ class PbftEngine final : public Engine {
   void adopt_proposal(const SignedStatement& pre_prepare);
   void resume_requests();
   bool is_next_in_flight() const;
-  template <class Says>
-  bool does_correct_peer(const Says& says) const;
   bool is_far_behind() const;
   bool have_others_entered(ViewNumber view) const;
   bool owes_word_of_primary() const;
@@ -253,6 +253,8 @@ class PbftEngine final : public Engine {
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
   std::uint32_t failed_views_ = 0;                   // back-off exponent; progress resets it
   bool has_decided_ = false;                         // something, in this view
+  // The last view that waited in vain for a batch which this peer said it had prepared. Progress clears it.
+  std::map<ReplicaId, ViewNumber> owed_body_in_;
 
   // The log window (stable_, stable_ + L].
   std::map<SequenceNumber, Slot> log_;

@@ -261,6 +261,7 @@ void PbftEngine::deliver() {
     if (!view_changing_ && decision.commits.statement.view == view_) {
       failed_views_ = 0;  // progress ends the back-off
       has_decided_ = true;
+      owed_body_in_.clear();
     }
   }
   if (next_sequence_ <= delivered_) next_sequence_ = delivered_.next();

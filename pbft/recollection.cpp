@@ -24,6 +24,8 @@ std::optional<RejectReason> PbftEngine::admit_own(const PbftMessage& m) const {
 bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
   const Statement& s = m.header.statement;
   if (s.signer.incarnation < config_.remembered) return false;  // an earlier incarnation's, which need not be known
+  // A key that was replaced proves nothing: a liar may have it.
+  if (s.signer.incarnation < config_.incarnations->at(config_.self, stable_.next())) return false;
   switch (s.kind) {
     case StatementKind::checkpoint: return s.sequence > executed_;
     case StatementKind::view_change:

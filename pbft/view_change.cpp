@@ -50,18 +50,11 @@ bool PbftEngine::owes_word_of_primary() const {
   return !has_voted && votes.size() + 1 >= config_.quorums.quorum;
 }
 
-// f+1 say so: one of them at least is correct.
-template <class Says>
-bool PbftEngine::does_correct_peer(const Says& says) const {
-  const auto saying = std::ranges::count_if(peers_, [&](const auto& peer) { return says(peer.second); });
-  return static_cast<std::size_t>(saying) >= config_.quorums.weak;
-}
-
 // After it stood still, or was cut off, a replica hears what is long past. f+1 others tell of it, so a correct one
 // does. A lying primary cannot keep a backup in that state: it gets from the others what they have decided.
 bool PbftEngine::is_far_behind() const {
-  const auto is_ahead = [&](const Peer& peer) { return peer.decided > delivered_.plus(kFarBehindSlots); };
-  return does_correct_peer(is_ahead) && !mutant(Mutant::blames_from_memory);
+  const auto is_ahead = [&](const auto& peer) { return peer.second.decided > delivered_.plus(kFarBehindSlots); };
+  return std::ranges::count_if(peers_, is_ahead) >= config_.quorums.weak && !mutant(Mutant::blames_from_memory);
 }
 
 // This view or a later one. One peer is enough: a lying primary may give its new-view to a single correct replica,
@@ -130,6 +123,7 @@ void PbftEngine::leave_if_others_doubt() {
 void PbftEngine::start_view_change(ViewNumber next, std::string_view why) {
   BW_ASSERT(next > view_);
   if (!may_ask_for_views()) return;
+  note_missing_bodies();
   why_left_ = why;
   view_ = next;
   view_changing_ = true;
@@ -229,9 +223,37 @@ void PbftEngine::consider_view_changes() {
     if (view_change->view() == view_) for_this_view.push_back(view_change);
   }
   keep_those_that_count(for_this_view, config_);
-  if (for_this_view.size() < config_.quorums.quorum) return;
-  for_this_view.resize(config_.quorums.quorum);
-  send_new_view(std::move(for_this_view));
+  if (auto quorum = choose_quorum(std::move(for_this_view)); !quorum.empty()) send_new_view(std::move(quorum));
+}
+
+// On leaving a view. A correct replica has the body of each batch that it prepared. A liar can show a certificate so
+// old that all voters have dropped the body, and a view that is built on it decides nothing.
+void PbftEngine::note_missing_bodies() {
+  if (new_view_ == nullptr) return;
+  for (const ViewChangePtr& view_change : new_view_->body.view_changes) {
+    for (const PreparedCertificate& prepared : view_change->body.prepared) {
+      const Slot* const slot = find_slot(prepared.sequence());
+      const SignedStatement* const lacking = slot == nullptr ? nullptr : slot->without_body();
+      if (lacking != nullptr && lacking->statement.digest == prepared.digest()) {
+        owed_body_in_[view_change->sender()] = view_;
+      }
+    }
+  }
+}
+
+// Any quorum is safe. This one leaves out the replicas that owed a body most recently. Empty: wait for more.
+std::vector<ViewChangePtr> PbftEngine::choose_quorum(std::vector<ViewChangePtr> view_changes) const {
+  if (view_changes.size() < config_.quorums.quorum) return {};
+  const auto owed_in = [&](const ViewChangePtr& view_change) {
+    const auto owed = owed_body_in_.find(view_change->sender());
+    return owed == owed_body_in_.end() ? ViewNumber(0) : owed->second;
+  };
+  const bool more_may_come = view_changes.size() < config_.quorums.n && !is_new_view_late();
+  std::ranges::stable_sort(view_changes, {}, owed_in);
+  view_changes.resize(config_.quorums.quorum);
+  if (more_may_come && owed_in(view_changes.back()) > ViewNumber(0)) return {};
+  std::ranges::sort(view_changes, {}, &ViewChange::sender);
+  return view_changes;
 }
 
 void PbftEngine::send_new_view(std::vector<ViewChangePtr> view_changes) {
@@ -283,6 +305,7 @@ void PbftEngine::judge_view_changes_in(const NewView& m) {
 // Valid and at or beyond view_: the group works in its view.
 void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
+  note_missing_bodies();
   for (auto& [n, slot] : log_) slot.leave_view();
   if (!view_changing_) judge_.left_view();
   view_ = m->view();

@@ -177,7 +177,7 @@ EngineStatus RaftEngine::status() const {
 }
 
 std::vector<Held> RaftEngine::held() const {
-  return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + kMaxUncommittedEntries},
+  return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + most_uncommitted_entries(term_)},
           {"requests", requests_.size(), kMaxWaitingRequests},
           {"work of requests", requests_.work(), kMaxWaitingWork + kLeastRequestWork + kMaxRequestBodyBytes},
           {"reads", reads_.size() + new_reads_.size(), kMaxWaitingReads},

@@ -2,6 +2,7 @@
 // theory and practice", 2014). It trusts its members: whatever a member says is believed.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -19,9 +20,11 @@
 
 namespace breakwater::raft {
 
-// Entries beyond what is known to be committed: a leader's pipeline, one for each election that came to nothing, and
-// what a restart forgot to be committed. More come from no correct leader.
-inline constexpr std::size_t kMaxUncommittedEntries = 4096;
+// Entries beyond what is known to be committed: a leader's pipeline, what a restart forgot to be committed, and one
+// for each leader that was replaced before it could commit. No correct leader sends more.
+constexpr std::uint64_t most_uncommitted_entries(ViewNumber term) {
+  return 4096 + std::min<std::uint64_t>(term.value, UINT32_MAX);
+}
 inline constexpr std::size_t kMaxWaitingReads = 4096;   // of a leader
 // Nobody takes turns here. What a client asks beyond that gets entries, where all do.
 inline constexpr std::size_t kMaxReadsOfClient = 8;

@@ -68,10 +68,10 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
   auto answer = std::make_shared<StateAnswer>(self_, request.id, request.checkpoint, request.part, held != nullptr);
   if (held == nullptr) return Answer{answer, 0};
   asked_[request.sender()] = {request.checkpoint, ticks_};
-  Room room{kStateChunkBytes, kMaxBytesRead};
+  Spent spent;
   for (const StateRequest::Want& want : request.wants) {
     StateAnswer::Given given{want.index, {}, {}};
-    const auto shown = give(held->checkpoint, request.part, want, given, room);
+    const auto shown = give(held->checkpoint, request.part, want, given, spent);
     if (!shown) return std::unexpected(shown.error());
     if (!*shown) {
       answer->held = false;
@@ -79,42 +79,41 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
       break;
     }
     answer->given.push_back(std::move(given));
-    if (room.to_give == 0 || room.to_read == 0) break;
+    if (spent.given >= kStateChunkBytes || spent.read >= kMaxBytesRead) break;
   }
-  return Answer{answer, (kStateChunkBytes - room.to_give) + (kMaxBytesRead - room.to_read)};
+  return Answer{answer, spent.given + spent.read};
 }
 
 // Of leaves as many as there is room for, one at least. False: the frozen disk is gone.
 std::expected<bool, StoreError> StateSource::give(const FrozenCheckpoint& from, StatePart part,
                                                   const StateRequest::Want& want, StateAnswer::Given& given,
-                                                  Room& room) {
-  const auto take = [](std::size_t& of, std::size_t bytes) { of -= std::min(of, bytes); };
+                                                  Spent& spent) {
   if (part == StatePart::nodes) {
     for (std::uint32_t i = 0; i < kStateNodesPerWant; ++i) {
       given.digests.push_back(from.nodes[want.index * kStateNodesPerWant + i]);
     }
-    take(room.to_give, kStateNodesPerWant * Digest::kSize);
+    spent.given += kStateNodesPerWant * Digest::kSize;
     return true;
   }
-  take(room.to_read, kSearchBytes);
+  spent.read += kSearchBytes;
   std::uint32_t place = 0;
   auto next = want.places.begin();
   return from.leaves.scan(bucket_prefix(want.index), [&](ByteView stored, ByteView value) {
     if (!is_in_bucket(stored, want.index)) return false;
     const ByteView key = leaf_key(stored);
-    take(room.to_read, key.size() + value.size());
+    spent.read += key.size() + value.size();
     if (part == StatePart::bucket) {
       given.digests.push_back(state_leaf(key, value));
-      take(room.to_give, Digest::kSize);
+      spent.given += Digest::kSize;
       return true;
     }
     if (next != want.places.end() && *next == place) {
       given.leaves.push_back({place, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
-      take(room.to_give, key.size() + value.size());
+      spent.given += key.size() + value.size();
       ++next;
     }
     ++place;
-    return room.to_give > 0 && next != want.places.end();
+    return spent.given < kStateChunkBytes && next != want.places.end();
   });
 }
 

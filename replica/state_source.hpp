@@ -61,11 +61,11 @@ class StateSource {
   bool is_wanted(const Held& held) const;
   void prune();
   Held* find(SequenceNumber sequence);
-  struct Room {
-    std::size_t to_give, to_read;
+  struct Spent {
+    std::size_t given = 0, read = 0;  // bytes
   };
   static std::expected<bool, StoreError> give(const FrozenCheckpoint& from, StatePart part,
-                                              const StateRequest::Want& want, StateAnswer::Given& given, Room& room);
+                                              const StateRequest::Want& want, StateAnswer::Given& given, Spent& spent);
 
   const ReplicaId self_;
   std::deque<std::unique_ptr<Held>> held_;  // by sequence

@@ -104,6 +104,10 @@ std::expected<PageFile, Fault> PageFile::open(ByteView file) {
     pages.metas_[number] = *meta;
   }
   pages.newest_ = pages.metas_[1].transaction > pages.metas_[0].transaction ? 1 : 0;
+  // LMDB takes the higher number, and then the page by its last bit. It must not read a tree that was never checked.
+  if (static_cast<int>(pages.newest().transaction % 2) != pages.newest_) {
+    return std::unexpected(fault_at(pages.newest_, "its transaction belongs on the other meta page"));
+  }
   return pages;
 }
 

@@ -5,7 +5,7 @@ import re
 ALLOWED = {
     "replication": set(),
     "crypto": {"replication"},
-    "booking": {"replication"},
+    "booking": {"replication", "crypto"},
     "pbft": {"replication", "crypto"},
     "raft": {"replication", "crypto"},
     "store": {"replication", "crypto"},

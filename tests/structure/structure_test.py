@@ -31,7 +31,7 @@ class Layering(unittest.TestCase):
         self.assertEqual(folders - {"tests"}, set(layering.ALLOWED))
 
     def test_it_objects(self):
-        for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "crypto/digest.hpp"'),
+        for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "pbft/engine.hpp"'),
                              ("pbft", "#include <thread>"), ("pbft", "#include <unordered_map>"),
                              ("node", "#include <lmdb.h>"), ("client", "#include <zmq.hpp>"),
                              ("net", '#include "pbft/engine.hpp"'), ("replication", '#include "crypto/digest.hpp"'),

@@ -35,8 +35,10 @@ class TcpSocket {
   TcpSocket(const TcpSocket&) = delete;
   TcpSocket& operator=(const TcpSocket&) = delete;
 
-  int bind_free_port() {
+  int descriptor() const { return fd_; }
+  int bind_free_port(const char* host = "127.0.0.1") {
     sockaddr_in address = loopback(0);
+    BOOST_REQUIRE(::inet_pton(AF_INET, host, &address.sin_addr) == 1);
     socklen_t size = sizeof(address);
     BOOST_REQUIRE(::bind(fd_, reinterpret_cast<sockaddr*>(&address), size) == 0);
     BOOST_REQUIRE(::getsockname(fd_, reinterpret_cast<sockaddr*>(&address), &size) == 0);

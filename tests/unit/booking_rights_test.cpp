@@ -99,6 +99,28 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
   BOOST_TEST(restored.tell(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
 }
 
+BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
+  Group group, restored;
+  group.tell(kOperator, Open{"W", "C", 100, {}});
+  BookingNumber number = 100;
+  const auto next_in_bucket = [&] {
+    while (BookingMachine::bucket_of(++number) != 0) {
+    }
+    return Reserve{{"W", std::nullopt, "C"}, number};
+  };
+  for (std::uint64_t i = 0; i < Spread::kLeastRoom; ++i) BOOST_TEST(group.tell(kOther, next_in_bucket()) == "accepted");
+  const Cancel last{number};
+  restored.machine.clear();
+  for (const Bytes& key : group.machine.take_changed())
+    restored.machine.load_leaf(key, group.machine.leaf(key).value());
+  for (Group* each : {&group, &restored}) {
+    BOOST_TEST(each->tell(kOther, next_in_bucket()) == "crowded_number");
+    BOOST_TEST(each->tell(kOwner, next_in_bucket()) == "accepted");
+    BOOST_TEST(each->tell(kOperator, last) == "accepted");
+    BOOST_TEST(each->tell(kOther, next_in_bucket()) == "accepted");
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
   Group group;
   group.rules.max_holds_per_client = 2;

@@ -4,7 +4,9 @@
 #include <utility>
 #include <zmq.hpp>
 
+#include "net/door_backlog.hpp"
 #include "net/resolver.hpp"
+#include "net/tcp_connection.hpp"
 #include "net/zmq_door.hpp"
 #include "node/scheduling.hpp"
 #include "tests/support/transport_rig.hpp"
@@ -138,6 +140,20 @@ BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_desks) {
   for (int i = 0; i < 400; ++i) {
     desks.push_back(group.client(group.client_keys[0], group.nodes[0].client_port, {}, io));
   }
+}
+
+BOOST_AUTO_TEST_CASE(only_the_addresses_that_caused_a_backlog_wait) {
+  DoorBacklog backlog(32);
+  for (int i = 0; i < 1000; ++i) backlog.piece_of_new_or_ended(address_of("127.0.0.9"));
+  TcpSocket listener, culprit, other;
+  const int port = listener.bind_free_port();
+  listener.listen();
+  keep_newcomers_waiting(listener.descriptor(), backlog.culprits());
+  culprit.bind_free_port("127.0.0.9");
+  BOOST_TEST(!culprit.try_to_connect(port));
+  BOOST_TEST(other.try_to_connect(port));
+  for (int i = 0; i < 2; ++i) backlog.piece_of_owner();  // the socket is never empty, but the backlog is gone
+  BOOST_TEST(backlog.culprits().empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -187,6 +187,9 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
     const Bytes whole = testing::content_of_file(scratch.path() / "data.mdb");
     BOOST_REQUIRE(check_file(whole).sound());
     const StoreHead head = check_file(whole).content.head.value();
+    Bytes swapped = whole;  // LMDB would read the older state then, which nobody checks
+    std::swap_ranges(&swapped[16], &swapped[kRead], &swapped[kPage + 16]);
+    BOOST_TEST(!check_file(swapped).sound());
     for (std::size_t bit = 0; bit < 8 * kRead; ++bit) {
       for (const std::size_t page : {0, 1}) {
         Bytes flipped = whole;

@@ -75,6 +75,11 @@ void add_messages(std::vector<Seed>& out) {
   FramePack pack(static_cast<std::int64_t>(kMaxPackedBytes));
   for (const auto& sample : samples::client_samples()) pack.add(sample.frame);
   out.push_back({"frame_pack", "client_samples", {pack.bytes().begin(), pack.bytes().end()}});
+  for (std::uint8_t steps = 0; steps < 6; ++steps) {
+    Bytes genuine{steps, 7};
+    genuine.resize(32);
+    out.push_back({"channel", "after_" + std::to_string(steps) + "_steps", genuine});
+  }
 }
 
 void add_state(std::vector<Seed>& out) {

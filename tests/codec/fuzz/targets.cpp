@@ -13,6 +13,7 @@ constexpr Target kTargets[] = {
     {"client_frame", client_frame},
     {"answer_frame", answer_frame},
     {"frame_pack", frame_pack},
+    {"channel", channel},
     {"batch", batch},
     {"view_change_body", view_change_body},
     {"new_view_body", new_view_body},

@@ -38,6 +38,7 @@ bool transfer_frame(ByteView bytes);
 bool client_frame(ByteView bytes);
 bool answer_frame(ByteView bytes);
 bool frame_pack(ByteView bytes);
+bool channel(ByteView bytes);
 bool batch(ByteView bytes);
 bool view_change_body(ByteView bytes);
 bool new_view_body(ByteView bytes);

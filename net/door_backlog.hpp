@@ -1,0 +1,48 @@
+// Whether a door falls behind with connections that come and go, and whose they are. Internal to net/.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <set>
+#include <string>
+
+namespace breakwater {
+
+// Pieces that are not decrypted are cheap: so many of them count as one piece of an admitted key.
+inline constexpr std::size_t kOtherPiecesForOne = 16;
+
+// ZeroMQ accepts and reads at its own speed, and does not tell how much it holds. But it hands over one piece of each
+// connection in turn. So the door is behind while the socket is never empty, and nearly all pieces are of connections
+// that are new or ended. No sockets; one thread.
+class DoorBacklog {
+ public:
+  // As address_of() gives it. It is empty when it is not known, and stands for all addresses then.
+  using Address = std::string;
+
+  explicit DoorBacklog(std::size_t most_pieces) : most_pieces_(most_pieces) {}
+
+  void piece_of_new_or_ended(const Address& address) {
+    pieces_.push_back(address);
+    if (pieces_.size() > 2 * most_pieces_) pieces_.pop_front();
+  }
+  void piece_of_owner() {
+    for (std::size_t i = 0; i < kOtherPiecesForOne && !pieces_.empty(); ++i) pieces_.pop_front();
+  }
+  void socket_was_empty() { pieces_.clear(); }
+
+  // Their new connections have to wait. If all had to, a liar could keep a restarted replica out.
+  std::set<Address> culprits() const {
+    constexpr std::size_t kMostAddresses = 16;
+    if (pieces_.size() <= most_pieces_) return {};
+    std::set<Address> addresses(pieces_.begin(), pieces_.end());
+    addresses.erase(Address());
+    const bool are_unknown = 2 * std::ranges::count(pieces_, Address()) > std::ssize(pieces_);
+    return are_unknown || addresses.size() > kMostAddresses ? std::set{Address()} : addresses;
+  }
+
+ private:
+  std::size_t most_pieces_;
+  std::deque<Address> pieces_;  // the latest ones
+};
+
+}  // namespace breakwater
