@@ -303,7 +303,8 @@ void Rejoin::set_store_aside() {
 
 void Rejoin::keep_old_key() {
   const fs::path kept = home() / ("key." + std::to_string(entry().incarnation.value));
-  if (fs::exists(kept)) return;
+  if (fs::exists(kept) && (!fs::exists(home() / "key") || fs::equivalent(kept, home() / "key"))) return;
+  fs::remove(kept);  // of a restore that was given up
   fs::create_hard_link(home() / "key", kept);
   if (!sync_directory(home())) throw UserError(home().string() + ": cannot be synced; check its disk");
 }

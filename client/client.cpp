@@ -11,7 +11,7 @@ namespace breakwater {
 namespace {
 constexpr auto kFirstPause = std::chrono::milliseconds(250);
 // Once it is known what an outcome usually takes: who was to order it, or to answer, may have stopped.
-constexpr int kUsualLatencies = 4;
+constexpr int kUsualLatencies = 3;
 constexpr auto kShortestPause = std::chrono::milliseconds(50);
 // Where answers take long, the group is busy, and to tell all replicas of each request would make it slower still.
 constexpr auto kBusyPause = std::chrono::milliseconds(500);
@@ -171,6 +171,7 @@ void Client::learn_from(const Pending& pending, Clock::time_point now, bool wait
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
   if (pending.was_for_one) confidence_.judge(!has_helped);
+  if (pending.was_for_one && !pending.told_all) last_served_ = {pending.request.number, now};
   if (has_helped || waited_for_one) return;  // a pause of this client's own, a new view, or a liar: nothing is usual
   const int weight = took > usual_latency_ ? 8 : 32;  // many are answered at one blow, and some of them were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
@@ -201,6 +202,14 @@ void Client::ask_everybody(Pending& pending, Clock::time_point now) {
   pending.pause = std::min<Clock::duration>(pending.pause * 2, kLongestPause);
   pending.next_send = now + pending.pause;
   note_due(pending);
+}
+
+// Lower numbers are ordered first. While they are answered, this one is not late, and to tell all replicas would only
+// slow the group. A liar gains kBusyPause at most.
+void Client::wait_while_line_moves(Pending& pending) const {
+  const auto& [number, at] = last_served_;
+  if (pending.told_all || pending.first_reply || number > pending.request.number) return;
+  pending.next_send = std::max(pending.next_send, std::min(at + pending.pause, pending.started + kBusyPause));
 }
 
 // For drive(), which has nothing to do before.
@@ -235,6 +244,7 @@ void Client::drive(Clock::time_point now) {
   next_due_ = Clock::time_point::max();
   std::vector<RequestNumber> given_up;
   for (auto& [number, pending] : pending_) {
+    wait_while_line_moves(pending);
     if (now >= pending.deadline) {
       given_up.push_back(number);
     } else if (now >= pending.next_send) {

@@ -105,6 +105,7 @@ class Client {
   void look_for_receipt(Pending& pending) const;
   void judge_respondents(const Pending& pending, bool waited_for_one);
   void ask_everybody(Pending& pending, Clock::time_point now);
+  void wait_while_line_moves(Pending& pending) const;
   void note_due(const Pending& pending);
   void tell_respondents();
   template <class Number>
@@ -118,6 +119,7 @@ class Client {
   Respondents respondents_;
   Confidence confidence_;
   Clock::duration usual_latency_{};  // smoothed, of outcomes; 0 before the first
+  std::pair<RequestNumber, Clock::time_point> last_served_;  // without the help of the others, and when
   ClientTransport& transport_;
   Signer& signer_;
   std::optional<ReceiptsWanted> receipts_wanted_;

@@ -55,6 +55,7 @@ Node::Node(NodeParts parts)
     for (const Application::Answer& a : answers) {
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
     }
+    if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   parts_.replica.on_read = [this](const Request& read, const Application::Done& done) {
     intake_.charge(Payer::of(read.client), done.work * kNanosecondsPerWork);
@@ -99,13 +100,13 @@ std::expected<int, ConfigError> Node::run() {
 // True when nothing that arrived is left for another round.
 bool Node::take_input() {
   peer_was_heard_ = false;
-  const Clock::duration share = std::exchange(effects_time_, {});
+  serving_time_.begin_round(std::exchange(effects_time_, {}));
   std::size_t taken = read_sockets();
   const Clock::time_point end = Clock::now() + kLongestRound;
   for (;;) {
     charged_to_ = Clock::now();
     pool_.collect();
-    serve(share);
+    serve();
     if (intake_.empty() || peer_was_heard_ || Clock::now() >= end) break;
     taken = read_sockets();
   }
@@ -122,16 +123,17 @@ std::size_t Node::read_sockets() {
       [this](const FromClient& from, ByteView frame) { on_arrival(Payer::of(from.client), frame, from.route); });
 }
 
-void Node::serve(Clock::duration share) {
-  const Clock::time_point end = charged_to_ + std::clamp<Clock::duration>(share, kServingTime, kLongestRound);
+void Node::serve() {
+  const Clock::time_point begun = charged_to_, end = begun + serving_time_.allowed();
   while (charged_to_ < end) {
     const auto input = intake_.take();
-    if (!input) return;
+    if (!input) break;
     const Payer& payer = input->key;
     if (payer.is_replica) on_replica_frame(ReplicaId(payer.id), input->item.frame);
     else on_client_frame({ClientId(payer.id), input->item.route}, input->item.frame);
     charge(payer);
   }
+  serving_time_.served_for(charged_to_ - begun);
 }
 
 // What an input costs is charged to who sent it: to take it in, and later what it comes to once it is checked. On a busy

@@ -11,6 +11,7 @@
 #include "node/cluster_config.hpp"
 #include "node/event_log.hpp"
 #include "node/outlet.hpp"
+#include "node/serving_time.hpp"
 #include "node/status_report.hpp"
 #include "node/stop_signals.hpp"
 #include "node/verification_pool.hpp"
@@ -47,10 +48,7 @@ struct NodeParts {
 class Node {
  public:
   static constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before any is served
-  // After this the sockets are read again: a vote that arrives waits no longer for what clients ask for.
-  // Where effects take longer than that, inputs get as much time as they took, or inputs would pile up.
-  static constexpr std::chrono::milliseconds kServingTime{2};
-  static constexpr std::chrono::milliseconds kLongestRound{10};
+  static constexpr std::chrono::milliseconds kLongestRound{10};  // after it the sockets are not read again
 
   explicit Node(NodeParts parts);
 
@@ -83,7 +81,7 @@ class Node {
 
   bool take_input();
   std::size_t read_sockets();
-  void serve(Clock::duration share);
+  void serve();
   void charge(const Payer& payer);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
@@ -109,6 +107,7 @@ class Node {
   bool are_rules_kept_ = false;
   Clock::time_point charged_to_;    // time up to then has been charged to somebody, or is nobody's
   Clock::duration effects_time_{};  // what they took since inputs were served
+  ServingTime serving_time_;
   bool peer_was_heard_ = false;  // in this round, with something that may have effects
   VerificationPool pool_;
 };
