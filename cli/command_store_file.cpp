@@ -3,6 +3,7 @@
 #include <cstring>
 #include <iostream>
 #include <memory>
+#include <utility>
 
 #include "audit/checkpoint_file.hpp"
 #include "cli/commands.hpp"
@@ -193,6 +194,15 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
             << " to the host where you import next, and at last to every host and client\n";
 }
 
+// Or a liar could have an old request executed again. Nobody knows how far the clients had counted, and this
+// cluster.toml may be from before an earlier restore. But clients count more slowly than the clock's microseconds.
+void retire_request_numbers(ProtocolSettings& protocol) {
+  constexpr std::uint64_t kDayUs = 86'400'000'000;
+  const auto now_us = std::chrono::system_clock::now().time_since_epoch() / std::chrono::microseconds(1);
+  const bool is_clock_behind = std::cmp_less_equal(now_us, protocol.lowest_request);
+  protocol.lowest_request = is_clock_behind ? protocol.lowest_request + kDayUs : static_cast<std::uint64_t>(now_us);
+}
+
 // Throws UserError where others begin anew from this checkpoint, with new keys, and this replica would not.
 void expect_same_way(ReplicaId id, SequenceNumber checkpoint, const Harbor& harbor) {
   const auto begins_anew = [&](const ReplicaEntry& replica) {
@@ -243,6 +253,7 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   if (is_renewed) {
     keep_former_config(before, id, file.sequence);
     renew_key(id, file.sequence, harbor);
+    retire_request_numbers(harbor.config.protocol);
   }
   const bool has_new_key = replace_lost_key(id, harbor) || is_renewed;
   if (has_new_key || are_keys_newer) {

@@ -17,7 +17,7 @@ namespace breakwater::cli {
 namespace {
 
 [[noreturn]] void become(const std::vector<std::string>& words, const std::string& log, int input,
-                         std::size_t most_files) {
+                         std::size_t most_files) noexcept {
   ::setsid();
   const rlimit files{most_files, most_files};
   if (most_files != 0 && ::setrlimit(RLIMIT_NOFILE, &files) != 0) ::_exit(127);

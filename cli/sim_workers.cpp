@@ -40,7 +40,7 @@ struct Worker {
   std::string pending;
 };
 
-[[noreturn]] void work(int out, std::uint64_t seed, std::uint64_t left, const sim::PlanOptions& options) {
+[[noreturn]] void work(int out, std::uint64_t seed, std::uint64_t left, const sim::PlanOptions& options) noexcept {
   ::signal(SIGPIPE, SIG_DFL);  // without a reader there is nothing to do
   for (; left > 0; ++seed, --left) {
     const std::string line = report_of(seed, options);

@@ -97,6 +97,7 @@ void read_pbft_protocol(Section& s, ProtocolSettings& p) {
   read_u32(s, "view_change_timeout_ms", p.view_change_timeout_ms, 50, 600000);
   read_u32(s, "view_change_timeout_cap_ms", p.view_change_timeout_cap_ms, 50, 3600000);
   read_u32(s, "verify_threads", p.verify_threads, 0, 64);
+  p.lowest_request = s.number("lowest_request", 0, INT64_MAX / 2, 0);
   if (p.view_change_timeout_cap_ms < p.view_change_timeout_ms) {
     s.complain("view_change_timeout_cap_ms", "must not be below view_change_timeout_ms");
   }
@@ -118,6 +119,7 @@ void write_pbft_protocol(std::ostream& out, const ProtocolSettings& p) {
   out << "view_change_timeout_ms = " << p.view_change_timeout_ms
       << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms << "\nverify_threads = " << p.verify_threads
       << "  # 0: signatures are checked on the event loop\n";
+  if (p.lowest_request > 0) out << "lowest_request = " << p.lowest_request << "  # set by a restore; never lower it\n";
 }
 
 void write_raft_protocol(std::ostream& out, const ProtocolSettings& p) {

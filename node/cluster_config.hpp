@@ -69,6 +69,7 @@ struct ProtocolSettings {
   std::uint32_t view_change_timeout_cap_ms = 30000;
   std::uint32_t max_clock_skew_ms = 5000;
   std::uint32_t verify_threads = 0;  // 0: inline
+  std::uint64_t lowest_request = 0;  // of every client; a restore raises it
   // Raft's
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;

@@ -10,6 +10,7 @@ pbft::Config pbft_config(const ClusterConfig& cluster, const Roster& roster, Rep
   config.quorums = Quorums::byzantine(static_cast<std::uint32_t>(cluster.replicas.size()));
   config.self = self;
   config.cluster = cluster.cluster;
+  config.lowest_request = RequestNumber(p.lowest_request);
   config.incarnations = roster.incarnations();
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;

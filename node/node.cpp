@@ -353,7 +353,8 @@ void Node::on_partition_order(const FromClient& from, PartitionOrder order) {
 void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   parts_.routes.wants_silence(from.client, from.route, query.silence);
   StatusReport& report = report_of_this_tick(query.with_state_digest);
-  report.last_request = parts_.replica.last_request(from.client);
+  report.last_request =
+      std::max(parts_.replica.last_request(from.client), RequestNumber(parts_.protocol.lowest_request));
   parts_.transport.reply(from.route, encode_frame(report));
 }
 

@@ -83,7 +83,8 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   if (::fstat(file.get(), &status) != 0) return cannot("read");
   const Mapped bytes(file.get(), static_cast<std::size_t>(status.st_size));
   if (!bytes.good()) return cannot("read");
-  verdict.check = check_file(bytes.view(), std::filesystem::exists(doubt_mark(directory)));
+  std::error_code no_mark;
+  verdict.check = check_file(bytes.view(), std::filesystem::exists(doubt_mark(directory), no_mark));
   return verdict;
 }
 
@@ -110,7 +111,8 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   return verdict;
 }
 
-[[noreturn]] void check_and_tell(Check check, const std::filesystem::path& directory, int to, pid_t parent) {
+// In the child. No exception may carry it back into its parent's code.
+[[noreturn]] void check_and_tell(Check check, const std::filesystem::path& directory, int to, pid_t parent) noexcept {
   ::prctl(PR_SET_NAME, kStoreCheckName);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
@@ -118,7 +120,12 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   for (const int fatal : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::signal(fatal, SIG_DFL);
   const rlimit no_core{0, 0};
   ::setrlimit(RLIMIT_CORE, &no_core);
-  const Bytes answer = answer_of(check(directory));
+  Bytes answer;
+  try {
+    answer = answer_of(check(directory));
+  } catch (const std::exception& error) {
+    answer = answer_of(std::unexpected(StoreError{directory.string() + " cannot be checked: " + error.what()}));
+  }
   for (std::size_t at = 0; at < answer.size();) {
     const ssize_t n = ::write(to, answer.data() + at, answer.size() - at);
     if (n <= 0) ::_exit(1);
@@ -165,6 +172,10 @@ std::expected<GuardVerdict, StoreError> run_apart(Check check, const std::filesy
   if (!patient) return std::unexpected(StoreError{directory.string() + ": the check of the store was called off"});
   if (WIFEXITED(ended) && WEXITSTATUS(ended) == 0) {
     if (auto answer = read_answer(said)) return *answer;
+  }
+  if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // which says nothing about the store
+    return std::unexpected(
+        StoreError{directory.string() + ": the process that checked it was killed; free memory and try again"});
   }
   GuardVerdict verdict;
   verdict.exists = true;

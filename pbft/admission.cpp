@@ -12,7 +12,10 @@ bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header
 
 }  // namespace
 
-std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const { return requests_.refusal(request); }
+std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const {
+  if (request.number < config_.lowest_request) return RejectReason::already_executed;
+  return requests_.refusal(request);
+}
 
 std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
   const auto* m = dynamic_cast<const PbftMessage*>(&message);

@@ -19,6 +19,8 @@ struct Config {
   // False for who judges evidence: a replica that is behind does not know yet whose word counts no more, and must not
   // be convicted of that.
   bool judges_incarnations = true;
+  // A restored group has forgotten which of the requests below this number it executed, so it orders none of them.
+  RequestNumber lowest_request{0};
 
   std::uint64_t checkpoint_interval = 128;    // K, slots
   std::uint64_t log_window = 512;             // L, slots: a multiple of K, at least 2K, at most kMaxLogWindow

@@ -253,7 +253,7 @@ class PbftEngine final : public Engine {
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
   std::uint32_t failed_views_ = 0;                   // back-off exponent; progress resets it
   bool has_decided_ = false;                         // something, in this view
-  // The last view that waited in vain for a batch which this peer said it had prepared. Progress clears it.
+  // The last view that began without the body of a batch which this peer had prepared. Progress clears it.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
 
   // The log window (stable_, stable_ + L].

@@ -123,7 +123,6 @@ void PbftEngine::leave_if_others_doubt() {
 void PbftEngine::start_view_change(ViewNumber next, std::string_view why) {
   BW_ASSERT(next > view_);
   if (!may_ask_for_views()) return;
-  note_missing_bodies();
   why_left_ = why;
   view_ = next;
   view_changing_ = true;
@@ -226,10 +225,10 @@ void PbftEngine::consider_view_changes() {
   if (auto quorum = choose_quorum(std::move(for_this_view)); !quorum.empty()) send_new_view(std::move(quorum));
 }
 
-// On leaving a view. A correct replica has the body of each batch that it prepared. A liar can show a certificate so
-// old that all voters have dropped the body, and a view that is built on it decides nothing.
+// A correct replica has the body of each batch that it prepared. A liar can show a certificate so
+// old that all voters have dropped the body, and a view that is built on it decides nothing. Noted on
+// entering the view: the liar could give the body just before the view is left.
 void PbftEngine::note_missing_bodies() {
-  if (new_view_ == nullptr) return;
   for (const ViewChangePtr& view_change : new_view_->body.view_changes) {
     for (const PreparedCertificate& prepared : view_change->body.prepared) {
       const Slot* const slot = find_slot(prepared.sequence());
@@ -305,7 +304,6 @@ void PbftEngine::judge_view_changes_in(const NewView& m) {
 // Valid and at or beyond view_: the group works in its view.
 void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
-  note_missing_bodies();
   for (auto& [n, slot] : log_) slot.leave_view();
   if (!view_changing_) judge_.left_view();
   view_ = m->view();
@@ -327,6 +325,7 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   for (const SignedStatement& pre_prepare : m->body.pre_prepares) {
     if (in_window(pre_prepare.statement.sequence)) adopt_proposal(pre_prepare);
   }
+  note_missing_bodies();
   resume_requests();
   next_status_tick_ = ticks_;  // tell the others at once what is missing here
 }

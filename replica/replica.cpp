@@ -48,7 +48,8 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   const std::optional<RejectReason> refusal = engine_->admit(request);
   // A client has no more in flight than its window, unless it floods: then a check would be wasted as well. Whatever
   // else the engine refuses is checked, since its client is told so, or had it executed before.
-  const bool is_wasted = refusal == RejectReason::already_pending || refusal == RejectReason::client_window_full;
+  const bool is_wasted = refusal == RejectReason::already_pending || refusal == RejectReason::client_window_full ||
+                         refusal == RejectReason::already_executed;
   return is_wasted ? refusal : std::nullopt;
 }
 

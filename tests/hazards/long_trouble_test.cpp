@@ -9,50 +9,99 @@
 namespace breakwater::hazards {
 namespace {
 
-// Of what the backups have answered to the first primary.
-pbft::PreparedCertificate certificate_of(Stage& stage, std::uint64_t slot, const Digest& digest) {
-  pbft::Slot::Votes votes;
-  for (const auto& prepare : stage.wire_of<pbft::Prepare>()) {
-    if (prepare->digest() == digest && votes.size() < 2) votes[prepare->sender()] = prepare->header;
+// Replica 0 lies. While all prepares are lost, it collects a certificate for slot 2 from each view. Later it is the
+// first in each view change, and shows the one that the others have not seen for longest.
+class Collector {
+ public:
+  // `gives_late`: the body of that certificate, just before its view is left.
+  Collector(Stage& stage, bool gives_late) : stage_(stage), gives_late_(gives_late) {}
+
+  bool passes(ReplicaId from, ReplicaId to, const Message& m) {
+    if (from == ReplicaId(0) || delayed_.contains(&m)) return true;
+    if (loses_prepares) collect(m);
+    if (const auto* prepare = dynamic_cast<const pbft::Prepare*>(&m))
+      return !loses_prepares && delay(from, to, *prepare, 50);
+    if (const auto* asking = dynamic_cast<const pbft::ViewChange*>(&m))
+      return shown.empty() || delay(from, to, *asking, 10);
+    const auto* status = dynamic_cast<const pbft::Status*>(&m);
+    if (status == nullptr || !status->doubts || status->view.value <= 2 * pbft::kMaxBodiesPerSlot) return true;
+    leave(status->view.value);
+    return delay(from, to, *status, 20);
   }
-  BOOST_REQUIRE(votes.size() == 2);
-  return {stage.sign(StatementKind::pre_prepare, 0, 0, slot, digest),
-          {without_signer(votes.begin()->second.statement), pbft::matching(votes, ViewNumber(0), digest)}};
-}
+
+  bool loses_prepares = true;
+  std::map<std::uint64_t, BatchPtr> shown;  // by view
+
+ private:
+  struct Proposal {
+    SignedStatement header;
+    BatchPtr batch;
+    pbft::Slot::Votes prepares = {};
+  };
+
+  void collect(const Message& m) {
+    if (const auto* asking = dynamic_cast<const pbft::ViewChange*>(&m)) of_slot_one_ = asking->body.prepared;
+    if (const auto* p = dynamic_cast<const pbft::PrePrepare*>(&m); p != nullptr && p->sequence().value == 2) {
+      proposals_.emplace(p->view(), Proposal{p->header, p->batch});
+    }
+    if (const auto* p = dynamic_cast<const pbft::Prepare*>(&m); p != nullptr && p->sequence().value == 2) {
+      if (proposals_.contains(p->view())) proposals_.at(p->view()).prepares[p->sender()] = p->header;
+    }
+  }
+
+  void leave(std::uint64_t view) {
+    const std::uint64_t next = view + (view % 4 == 3 ? 2 : 1);  // the others skip the liar's views
+    if (shown.contains(next)) return;
+    std::erase_if(proposals_, [](const auto& entry) { return entry.second.prepares.size() < 2; });
+    const auto& [old_view, old] = *std::next(proposals_.begin(), shown.size() % proposals_.size());
+    shown[next] = old.batch;
+    pbft::ViewChange::Body body{std::nullopt, of_slot_one_};
+    const Statement vote = without_signer(old.prepares.begin()->second.statement);
+    body.prepared.push_back({old.header, {vote, pbft::matching(old.prepares, old_view, old.batch->digest)}});
+    const Bytes encoded = encode_body(body);
+    const auto header = stage_.sign(StatementKind::view_change, 0, next, 0, pbft::view_change_body_digest(encoded));
+    const auto lie = std::make_shared<pbft::ViewChange>(header, body, encoded);
+    for (const std::uint32_t to : stage_.correct()) {
+      if (gives_late_ && shown.contains(view)) {
+        stage_.inject(ReplicaId(0), ReplicaId(to), std::make_shared<pbft::BatchBody>(ReplicaId(0), shown[view]), 0);
+      }
+      for (std::uint32_t ms = 3; ms < 20; ++ms) stage_.inject(ReplicaId(0), ReplicaId(to), lie, ms);
+    }
+  }
+
+  // False: a copy takes the place of the message.
+  template <class M>
+  bool delay(ReplicaId from, ReplicaId to, const M& m, std::uint32_t ms) {
+    const MessagePtr copy = std::make_shared<M>(m);
+    delayed_.emplace(copy.get(), copy);
+    stage_.inject(from, to, copy, ms);
+    return false;
+  }
+
+  Stage& stage_;
+  const bool gives_late_;
+  std::map<ViewNumber, Proposal> proposals_;
+  std::vector<pbft::PreparedCertificate> of_slot_one_;
+  std::map<const Message*, MessagePtr> delayed_;
+};
 
 BOOST_AUTO_TEST_SUITE(long_trouble)
 
 BOOST_AUTO_TEST_CASE(a_liar_shows_a_certificate_whose_body_all_have_dropped) {
-  Stage stage(group_of(4, {{0, kPuppet}}));
-  stage.open();
-  stage.run_for(200);
-  stage.crash(0);
-  stage.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "prepare"; });
-  const BatchPtr batch = stage.batch({stage.call(stage.reserve(1, 1)).request});
-  stage.say_to_all(0, stage.pre_prepare(0, 0, 2, batch));
-  stage.run_for(50);
-  const pbft::PreparedCertificate old = certificate_of(stage, 2, batch->digest);
-  BOOST_REQUIRE(stage.run_until([&] { return stage.highest_view() >= 2 * pbft::kMaxBodiesPerSlot - 1; }, 2'000'000));
-
-  stage.reunite();
-  ViewNumber joined;
-  stage.rule([&](ReplicaId, ReplicaId, const Message& m) {  // the liar is among the first in each view change
-    const auto* honest = dynamic_cast<const pbft::ViewChange*>(&m);
-    if (honest == nullptr || honest->view() <= joined) return true;
-    joined = honest->view();
-    const pbft::ViewChange::Body body{std::nullopt, {honest->body.prepared.front(), old}};
-    const Bytes encoded = encode_body(body);
-    const auto lie = std::make_shared<pbft::ViewChange>(
-        stage.sign(StatementKind::view_change, 0, joined.value, 0, pbft::view_change_body_digest(encoded)), body,
-        encoded);
-    for (std::uint32_t delay_ms = 0; delay_ms < 12; ++delay_ms) {
-      for (const std::uint32_t to : stage.correct()) stage.inject(ReplicaId(0), ReplicaId(to), lie, delay_ms);
-    }
-    return true;
-  });
-  BOOST_TEST(stage.answered(120'000));
-  BOOST_TEST(joined.value > 0);
-  BOOST_TEST(stage.violation() == "");
+  for (const bool gives_late : {false, true}) {
+    Stage stage(group_of(4, {{0, kPuppet}}));
+    stage.open();
+    stage.run_for(200);
+    stage.crash(0);
+    Collector liar(stage, gives_late);
+    stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) { return liar.passes(from, to, m); });
+    stage.reserve(1, 1);
+    BOOST_REQUIRE(stage.run_until([&] { return !liar.shown.empty(); }, 3'000'000));
+    stage.run_for(1000);
+    liar.loses_prepares = false;
+    BOOST_TEST(stage.answered(60'000), "gives late: " << gives_late);
+    BOOST_TEST(stage.violation() == "");
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_replaced_key_cannot_make_a_store_look_like_an_old_copy) {

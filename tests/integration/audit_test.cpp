@@ -57,6 +57,13 @@ BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
     fs::copy_file(rig.beside("sound"), file, fs::copy_options::overwrite_existing);
   }
   expect_safe(rig);
+
+  // To look for their marks fails: one name is too long, and one link is a loop. There is one report all the same.
+  const fs::path long_name = rig.replica_dir(0) / ("store.incarnation-" + std::string(230, '0'));
+  fs::create_directory(long_name);
+  fs::copy_file(rig.replica_dir(0) / "store/data.mdb", long_name / "data.mdb");
+  fs::create_symlink("store.doubtful", rig.replica_dir(0) / "store.doubtful");
+  expect_safe(rig);
 }
 
 BOOST_AUTO_TEST_CASE(the_log_names_signers_whose_signatures_it_checked) {

@@ -9,6 +9,7 @@
 
 #include "cli/harbor.hpp"
 #include "cli/partition.hpp"
+#include "node/cluster_config.hpp"
 #include "node/former_stores.hpp"
 #include "replication/engine.hpp"
 #include "store/lmdb_check.hpp"
@@ -41,6 +42,8 @@ void restore(const HarborRig& rig, const std::string& file) {
     const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
     BOOST_TEST(imported.exit_code == 0, imported);
   }
+  const auto config = breakwater::load_cluster_config(rig.replica_dir(0) / "../cluster.toml").value();
+  BOOST_TEST((config.protocol.lowest_request > UINT32_MAX) == config.kind().readmits);
 }
 
 Finished check(const HarborRig& rig, int id) {

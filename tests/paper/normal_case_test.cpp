@@ -194,6 +194,18 @@ BOOST_AUTO_TEST_CASE(empty_and_repetitive_batches_are_refused) {
   BOOST_TEST(rig.sent_of<Prepare>().empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_restored_group_orders_no_request_from_before) {
+  EngineRig rig(1);
+  rig.config.lowest_request = RequestNumber(1000);
+  rig.restart();
+  BOOST_TEST((rig.engine->admit(*rig.request(1, 999)) == RejectReason::already_executed));
+  const AgreedTime now(EngineRig::kNowUs);
+  rig.step(rig.pre_prepare(0, 1, make_batch(now, {rig.request(1, 1000), rig.request(2, 999)})));
+  BOOST_TEST(rig.sent_of<Prepare>().empty());
+  rig.step(rig.pre_prepare(0, 2, make_batch(now, {rig.request(1, 1000)})));
+  BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
+}
+
 // Found by the simulator: a clock that was ahead once spoiled every later proposal of its replica.
 BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_when_it_is_mended) {
   EngineRig rig(0);

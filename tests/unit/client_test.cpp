@@ -223,6 +223,19 @@ BOOST_AUTO_TEST_CASE(the_same_bytes_go_to_all_after_a_pause_that_grows) {
   BOOST_TEST(sent_at_ms == expected, boost::test_tools::per_element());
 }
 
+BOOST_AUTO_TEST_CASE(a_request_waits_while_lower_numbers_are_answered_but_not_for_ever) {
+  Desk desk;
+  for (std::uint64_t number = 1; number <= 30; ++number) desk.submit(number);
+  desk.transport.sent.clear();
+  for (std::uint64_t number = 1; number <= 24; ++number) {
+    desk.after(20ms);
+    for (const std::uint32_t from : {0, 1}) desk.hear(Desk::reply(from, number));
+  }
+  BOOST_TEST(desk.transport.sent.empty());
+  desk.after(20ms);
+  BOOST_TEST(desk.transport.sent.size() == 6u * 4);
+}
+
 BOOST_AUTO_TEST_CASE(the_deadline_gives_an_outcome_without_a_status) {
   Desk desk;
   desk.submit(3, 900ms);
