@@ -83,7 +83,8 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const Digest& 
   if (!file.slot.empty()) {
     const std::optional<DecidedSlot> slot = group.reading.decode(file.slot);
     if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
-    if (group.signatures && !certifies(*group.signatures, *slot)) return "its last slot was not decided";
+    if (group.signatures && !certifies(*group.signatures, *slot))
+      return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
   } else if (!group.signatures) {
     return "it lacks its last slot, without which a log cannot go on from it";
   }

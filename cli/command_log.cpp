@@ -55,9 +55,12 @@ Json results_json(const Answers& answers) {
         results.push_back(result_line({false, booking::Reason::expired_request, {}}));
       } else if (answer.verdict == SessionVerdict::number_reused) {
         results.push_back(result_line({false, booking::Reason::number_reused, {}}));
-      } else {
+      } else if (i < answer.results.size()) {
         results.push_back(outcome_json(answer.results[i]));
+      } else {  // a long answer is not copied for a repeated request
+        results.push_back({{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}});
       }
+      if (answer.verdict == SessionVerdict::duplicate) results.back()["repeated"] = true;
     }
   }
   return results;
@@ -101,7 +104,9 @@ void print_slot(const Json& slot) {
       if (key == "kind") std::cout << " " << value.get<std::string>();
       else std::cout << " " << key << "=" << as_word(value);
     }
-    if (slot["results"].is_array()) {
+    if (slot["results"].is_array() && slot["results"][i].contains("repeated")) {
+      std::cout << "  -> repeats an earlier request, executes nothing";
+    } else if (slot["results"].is_array()) {
       const Json& result = slot["results"][i];
       std::cout << "  -> " << (result["reason"].is_null() ? result["outcome"] : result["reason"]).get<std::string>();
       if (result["result"].is_object() && result["result"].contains("suite")) {

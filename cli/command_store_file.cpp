@@ -1,9 +1,10 @@
 // store export, import, verify: a checkpoint as a portable file.
 #include <CLI/CLI.hpp>
 #include <cstring>
+#include <fstream>
 #include <iostream>
 #include <memory>
-#include <utility>
+#include <thread>
 
 #include "audit/checkpoint_file.hpp"
 #include "cli/commands.hpp"
@@ -189,18 +190,35 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
   const NewKeys keys = new_keys();
   if (const auto written = write_secret_keys(key, keys.secret); !written) throw UserError(written.error().message);
   static_cast<void>(give_to_owner_of(harbor.dir, harbor.replica_dir(id)));
+  std::uint32_t began_empty = 0;
+  std::ifstream(harbor.replica_dir(id) / "began-empty") >> began_empty;  // perhaps in a history that was given up
+  if (began_empty > replica.incarnation.value) std::filesystem::remove(harbor.replica_dir(id) / "began-empty");
   replica.succeed({replica.incarnation.next(), kBeforeAnyCheckpoint, checkpoint}, keys.key, keys.curve_key);
   std::cerr << "breakwater: replica " << id.value << " has a new key; copy " << harbor.cluster_file().string()
             << " to the host where you import next, and at last to every host and client\n";
 }
 
-// Or a liar could have an old request executed again. Nobody knows how far the clients had counted, and this
-// cluster.toml may be from before an earlier restore. But clients count more slowly than the clock's microseconds.
-void retire_request_numbers(ProtocolSettings& protocol) {
-  constexpr std::uint64_t kDayUs = 86'400'000'000;
-  const auto now_us = std::chrono::system_clock::now().time_since_epoch() / std::chrono::microseconds(1);
-  const bool is_clock_behind = std::cmp_less_equal(now_us, protocol.lowest_request);
-  protocol.lowest_request = is_clock_behind ? protocol.lowest_request + kDayUs : static_cast<std::uint64_t>(now_us);
+// Or a liar could have an old request executed again. Nobody knows how far the clients had counted, but they count more
+// slowly than the clock's microseconds. The host keeps the number too, since an older cluster.toml may be put back.
+void retire_request_numbers(ReplicaId id, Harbor& harbor) {
+  using std::chrono::microseconds, std::chrono::system_clock;
+  ProtocolSettings& protocol = harbor.config.protocol;
+  const std::filesystem::path file = harbor.replica_dir(id) / "lowest-request";
+  std::uint64_t kept = 0;
+  std::ifstream(file) >> kept;
+  const microseconds before(std::max(kept, protocol.lowest_request));
+  const auto now = [] { return std::chrono::duration_cast<microseconds>(system_clock::now().time_since_epoch()); };
+  const bool is_far_behind = before > now() + std::chrono::milliseconds(protocol.max_clock_skew_ms);
+  if (is_far_behind) {
+    std::cerr << "breakwater: this host's clock is behind the time of an earlier import; check the clocks, and never "
+                 "restore from a cluster.toml with a lower lowest_request than the new one\n";
+  } else {
+    std::this_thread::sleep_for(before - now());
+  }
+  protocol.lowest_request = (is_far_behind ? before + std::chrono::hours(24) : now()).count();
+  std::filesystem::remove(file);
+  const auto written = write_new_file(file, to_bytes(std::to_string(protocol.lowest_request) + "\n"), harbor.dir);
+  if (!written) throw UserError(written.error());
 }
 
 // Throws UserError where others begin anew from this checkpoint, with new keys, and this replica would not.
@@ -235,6 +253,7 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   Harbor harbor = open_harbor(options);
   const ReplicaId id = stopped_replica(harbor, a.replica);
   const CheckpointFile file = believed(a.file, harbor);
+  expect_whole_membership(file, harbor, harbor.config.roster());
   if (a.whole_group) expect_all_stopped(harbor);
   const Harbor before = harbor;
   const bool are_keys_newer = count_keys_from(file.sequence, harbor, a.whole_group);
@@ -252,8 +271,8 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   const bool is_renewed = harbor.config.kind().readmits && a.whole_group;
   if (is_renewed) {
     keep_former_config(before, id, file.sequence);
+    retire_request_numbers(id, harbor);
     renew_key(id, file.sequence, harbor);
-    retire_request_numbers(harbor.config.protocol);
   }
   const bool has_new_key = replace_lost_key(id, harbor) || is_renewed;
   if (has_new_key || are_keys_newer) {

@@ -34,6 +34,11 @@ std::string mend_of_a_lost_store(const NodeParts& parts) {
 
 std::uint64_t nanoseconds(std::chrono::nanoseconds duration) { return static_cast<std::uint64_t>(duration.count()); }
 
+bool is_operator(const Roster& roster, ClientId id) {
+  const ClientEntry* const client = roster.client(id);
+  return client != nullptr && client->role == ClientRole::operator_role;
+}
+
 AgreedTime wall_clock() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return AgreedTime(
@@ -335,8 +340,7 @@ void Node::on_fault(const Payer& payer) {
 
 // The status report that answers it says whom the replica is cut off from.
 void Node::on_partition_order(const FromClient& from, PartitionOrder order) {
-  const ClientEntry* client = parts_.roster.client(from.client);
-  if (parts_.partition == nullptr || client == nullptr || client->role != ClientRole::operator_role) {
+  if (parts_.partition == nullptr || !is_operator(parts_.roster, from.client)) {
     return parts_.replica.count_rejected(RejectReason::not_permitted);
   }
   if (order.cut_off != parts_.partition->peers()) {
@@ -352,10 +356,20 @@ void Node::on_partition_order(const FromClient& from, PartitionOrder order) {
 
 void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   parts_.routes.wants_silence(from.client, from.route, query.silence);
-  StatusReport& report = report_of_this_tick(query.with_state_digest);
+  const bool is_paced = query.with_state_digest && !is_operator(parts_.roster, from.client);
+  StatusReport& report = is_paced ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
   report.last_request =
       std::max(parts_.replica.last_request(from.client), RequestNumber(parts_.protocol.lowest_request));
   parts_.transport.reply(from.route, encode_frame(report));
+}
+
+// A digest hashes all leaves that have changed. Desks may keep a replica busy with that for a twentieth of its time.
+StatusReport& Node::recent_report_with_digest() {
+  const Clock::time_point begun = Clock::now();
+  if (begun < next_digest_) return digest_report_;
+  digest_report_ = report_of_this_tick(true);
+  next_digest_ = begun + std::min<Clock::duration>(20 * (Clock::now() - begun), std::chrono::seconds(1));
+  return digest_report_;
 }
 
 StatusReport& Node::report_of_this_tick(bool with_state_digest) {

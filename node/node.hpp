@@ -74,6 +74,7 @@ class Node {
   void on_partition_order(const FromClient& from, PartitionOrder order);
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
+  StatusReport& recent_report_with_digest();
   void on_checked(const Payer& payer, VerificationPool::Result result);
   void step(const Payer& payer, VerificationPool::Result result);
   void on_fault(const Payer& payer);
@@ -101,6 +102,8 @@ class Node {
   std::uint64_t ticks_waited_ = 0;      // for that
   EventLog events_;
   std::optional<StatusReport> report_;  // of this tick: to make one costs more than to send it to all who ask
+  StatusReport digest_report_;          // for desks
+  Clock::time_point next_digest_;
   Intake<Input> intake_;
   std::map<ReplicaId, Clock::time_point> last_heard_;  // of those that ever were
   std::set<ReplicaId> under_other_rules_;  // of whom it was told

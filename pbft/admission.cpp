@@ -174,6 +174,7 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
   // Even a liar's may be good: others have followed it then.
   if (has_said_enough(m.header, m.encoded_body) && !have_others_entered(m.view())) return RejectReason::known_evidence;
   if (!knows_signers_in(m, config_)) return RejectReason::unknown_incarnation;
+  if (!config_.asks(m.header.statement.signer, m.sequence(), m.sequence())) return RejectReason::wrong_incarnation;
   if (m.view() == view_ && !view_changing_) {
     if (new_view_ == nullptr || new_view_->header.statement == m.header.statement) return RejectReason::duplicate;
     if (is_known(EvidenceKind::conflicting_new_views, m.header)) return RejectReason::known_evidence;

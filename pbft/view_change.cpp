@@ -80,7 +80,7 @@ PrimaryJudge::Sight PbftEngine::look_at_primary() const {
       std::ranges::any_of(others_ahead(), [&](const Signatory& other) { return !evidence_.contains(other); });
   return {.passed = passed_ticks_,
           .counts = clock_runs_ && follows,
-          .follows = follows,
+          .follows = follows && failed_views_ == 0,  // a turn must not end before a doubled timeout does
           .may_propose = delivered_ < last_to_propose(),
           .in_flight = is_next_in_flight(),
           .owes_word = owes_word_of_primary(),
@@ -94,7 +94,7 @@ bool PbftEngine::is_doubt_shared() const {
   std::set<ReplicaId> others;
   for (const Signatory& other : others_ahead()) others.insert(ReplicaId(other.id));
   for (const auto& [id, peer] : peers_) {
-    if (peer.doubted == view_) others.insert(id);
+    if (peer.doubted == view_ || peer.entered > view_) others.insert(id);
   }
   others.erase(config_.primary_of(view_));
   return others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone);

@@ -5,6 +5,7 @@
 #include "replica/leaf_keys.hpp"
 #include "replication/assert.hpp"
 #include "replication/mutant.hpp"
+#include "replication/shares.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {
@@ -45,8 +46,10 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
   }
   std::map<ClientId, std::uint64_t> extra_work;  // in this slot
   for (const RequestPtr& request : slot.batch->requests) {
-    if (std::optional<Answer> known = answered(request)) {
-      answers.push_back(std::move(*known));
+    if (const std::optional<std::size_t> bytes = knows_answer(*request)) {
+      // A lying primary may repeat old requests in every slot. Long results are only for a client that asks again.
+      const Answer without_results{request, SessionVerdict::duplicate, SequenceNumber(0), {}};
+      answers.push_back(*bytes > kShortAnswerBytes ? without_results : *answered(request));
       continue;
     }
     CommandContext context = context_of(request->client);
@@ -126,10 +129,10 @@ Application::Done Application::read(const Request& request, AgreedTime time) con
 std::optional<Application::Answer> Application::answered(const RequestPtr& request) const {
   const SessionVerdict verdict = sessions_.judge(request->client, request->number, request->digest);
   if (verdict == SessionVerdict::fresh) return std::nullopt;
-  if (verdict == SessionVerdict::expired) return Answer{request, verdict, SequenceNumber(0), {}};
+  if (verdict != SessionVerdict::duplicate) return Answer{request, verdict, SequenceNumber(0), {}};
   const std::optional<CachedResult> cached = sessions_.find(request->client, request->number);
   BW_ASSERT(cached.has_value());  // of a number that executed, and is within the window
-  return Answer{request, verdict, cached->sequence, verdict == SessionVerdict::duplicate ? cached->results : Results()};
+  return Answer{request, verdict, cached->sequence, cached->results};
 }
 
 std::optional<std::size_t> Application::knows_answer(const Request& request) const {

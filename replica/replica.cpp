@@ -314,7 +314,9 @@ void Replica::reply_to(const std::vector<Application::Answer>& answers, Sequence
   const EngineStatus status = engine_->status();
   if (status.quarantined || status.silent || !status.answers) return;
   if (parts_.signer != nullptr) sign_results(answers, sequence);
-  for (const Application::Answer& a : answers) answer(a, status.view);
+  for (const Application::Answer& a : answers) {
+    if (a.verdict != SessionVerdict::duplicate || a.results.size() > 0) answer(a, status.view);
+  }
 }
 
 void Replica::sign_results(const std::vector<Application::Answer>& answers, SequenceNumber sequence) {

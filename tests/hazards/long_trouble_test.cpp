@@ -146,6 +146,25 @@ BOOST_AUTO_TEST_CASE(thousands_of_leaders_were_replaced_before_they_could_commit
   BOOST_TEST(stage.violation() == "");
 }
 
+BOOST_AUTO_TEST_CASE(a_liar_cannot_end_each_turn_before_a_slow_network_has_decided) {
+  sim::ClusterOptions options = group_of(4, {{0, kPuppet}});
+  options.view_change_timeout_ticks = 20;
+  options.min_delay_ms = options.max_delay_ms = 1800;
+  Stage stage(options);
+  stage.crash(0);
+  stage.reserve(1, 1);
+  while (!stage.all_answered() && stage.now_ms() < 600'000) {
+    stage.run_for(50);
+    for (const std::uint32_t to : stage.correct()) {
+      auto status = std::make_shared<pbft::Status>(ReplicaId(0));
+      status->view = stage.status(to).view;
+      status->doubts = true;
+      stage.inject(ReplicaId(0), ReplicaId(to), status, 1);
+    }
+  }
+  BOOST_TEST(stage.all_answered());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -151,6 +151,16 @@ BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   BOOST_TEST((booking::decode_result(again->results[2])->reason == booking::Reason::too_much_at_once));
 }
 
+BOOST_AUTO_TEST_CASE(a_long_answer_is_not_copied_for_a_primary_that_repeats_its_request) {
+  Copy copy;
+  const Bytes body = encode_commands({booking::encode(booking::Show{"V", std::nullopt, std::nullopt})});
+  const auto request = std::make_shared<const Request>(make_request(ClientId(0), RequestNumber(7), body, {}));
+  const BatchPtr batch = make_batch(AgreedTime(2), {request});
+  BOOST_TEST(copy.application.apply({SequenceNumber(2), ViewNumber(0), batch, false}).at(0).results.size() == 1u);
+  BOOST_TEST(copy.application.apply({SequenceNumber(3), ViewNumber(0), batch, false}).at(0).results.size() == 0u);
+  BOOST_TEST(copy.application.answered(request)->results.size() == 1u);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
