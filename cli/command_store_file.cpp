@@ -22,6 +22,7 @@
 #include "node/engine_config.hpp"
 #include "node/first_start.hpp"
 #include "node/former_stores.hpp"
+#include "node/lowest_request.hpp"
 #include "replica/membership.hpp"
 
 namespace breakwater::cli {
@@ -86,7 +87,8 @@ CheckpointFile believed(const std::string& path, const Harbor& harbor) {
   if (its_time == former.end()) throw UserError(path + ": " + *refusal);
   throw UserError(path + ": it is of the time before the group began anew from checkpoint " +
                   std::to_string(its_time->given_up_at.value) + "; if the group is to go on from this file instead, " +
-                  "put the cluster.toml of that time back on every host: it is kept as " + its_time->file.string());
+                  "save the present cluster.toml, and put the one of that time back on every host: it is kept as " +
+                  its_time->file.string());
 }
 
 // Throws UserError while it waits for a later checkpoint, which a group that begins anew from this one never reaches.
@@ -199,14 +201,11 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
 }
 
 // Or a liar could have an old request executed again. Nobody knows how far the clients had counted, but they count more
-// slowly than the clock's microseconds. The host keeps the number too, since an older cluster.toml may be put back.
+// slowly than the clock's microseconds.
 void retire_request_numbers(ReplicaId id, Harbor& harbor) {
   using std::chrono::microseconds, std::chrono::system_clock;
   ProtocolSettings& protocol = harbor.config.protocol;
-  const std::filesystem::path file = harbor.replica_dir(id) / "lowest-request";
-  std::uint64_t kept = 0;
-  std::ifstream(file) >> kept;
-  const microseconds before(std::max(kept, protocol.lowest_request));
+  const microseconds before(std::max(kept_lowest_request(harbor.replica_dir(id)), protocol.lowest_request));
   const auto now = [] { return std::chrono::duration_cast<microseconds>(system_clock::now().time_since_epoch()); };
   const bool is_far_behind = before > now() + std::chrono::milliseconds(protocol.max_clock_skew_ms);
   if (is_far_behind) {
@@ -216,9 +215,6 @@ void retire_request_numbers(ReplicaId id, Harbor& harbor) {
     std::this_thread::sleep_for(before - now());
   }
   protocol.lowest_request = (is_far_behind ? before + std::chrono::hours(24) : now()).count();
-  std::filesystem::remove(file);
-  const auto written = write_new_file(file, to_bytes(std::to_string(protocol.lowest_request) + "\n"), harbor.dir);
-  if (!written) throw UserError(written.error());
 }
 
 // Throws UserError where others begin anew from this checkpoint, with new keys, and this replica would not.

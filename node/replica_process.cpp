@@ -11,6 +11,7 @@
 #include "node/engine_kit.hpp"
 #include "node/first_start.hpp"
 #include "node/log.hpp"
+#include "node/lowest_request.hpp"
 #include "node/node.hpp"
 #include "node/pid_file.hpp"
 #include "node/process_table.hpp"
@@ -196,6 +197,9 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
 std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
   const auto transport = ReplicaTransport::prepare(transport_config(in));
   if (!transport) return fault(transport.error().message);
+  if (!keep_lowest_request(in.home, in.cluster.protocol.lowest_request)) {
+    log.warn("{} cannot be written; keep this cluster.toml for the next restore", in.home.string());
+  }
   SequenceNumber decided;
   for (const auto& [id, replica] : in.cluster.replicas) decided = std::max(decided, replica.effective);
   if (const auto begun = begin_incarnation(in.home / "store", store, decided); !begun) return fault(begun.error());

@@ -115,7 +115,7 @@ ViewNumber PbftEngine::next_led_view() const {
 
 void PbftEngine::leave_if_others_doubt() {
   if (!judge_.doubts() || !may_ask_for_views() || !is_doubt_shared()) return;
-  if (!judge_.is_turn_over()) ++failed_views_;
+  if (!judge_.is_turn_over() || !has_decided_) ++failed_views_;
   start_view_change(next_led_view(), judge_.why());
 }
 
@@ -248,7 +248,7 @@ std::vector<ViewChangePtr> PbftEngine::choose_quorum(std::vector<ViewChangePtr> 
     return owed == owed_body_in_.end() ? ViewNumber(0) : owed->second;
   };
   const bool more_may_come = view_changes.size() < config_.quorums.n && !is_new_view_late();
-  std::ranges::stable_sort(view_changes, {}, owed_in);
+  std::ranges::sort(view_changes, {}, [&](const ViewChangePtr& m) { return std::pair(owed_in(m), m->sender()); });
   view_changes.resize(config_.quorums.quorum);
   if (more_may_come && owed_in(view_changes.back()) > ViewNumber(0)) return {};
   std::ranges::sort(view_changes, {}, &ViewChange::sender);

@@ -165,6 +165,21 @@ BOOST_AUTO_TEST_CASE(a_liar_cannot_end_each_turn_before_a_slow_network_has_decid
   BOOST_TEST(stage.all_answered());
 }
 
+BOOST_AUTO_TEST_CASE(timeouts_double_where_only_view_changes_are_quick) {
+  sim::ClusterOptions options = group_of(4);
+  options.view_change_timeout_ticks = 20;
+  options.min_delay_ms = options.max_delay_ms = 1800;
+  Stage stage(options);
+  stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
+    if (m.name() != "view-change" && m.name() != "new-view") return true;
+    stage.inject(from, to, Stage::copy_of(m), 20);
+    return false;
+  });
+  stage.run_for(30'000);
+  stage.reserve(1, 1);
+  BOOST_TEST(stage.answered(300'000));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

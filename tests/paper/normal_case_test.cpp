@@ -209,7 +209,7 @@ BOOST_AUTO_TEST_CASE(a_restored_group_orders_no_request_from_before) {
 BOOST_AUTO_TEST_CASE(a_restored_group_enters_no_view_from_before) {
   for (const bool is_restored : {false, true}) {
     EngineRig rig(2);
-    const auto old = rig.new_view(1, {rig.view_change(0, 1), rig.view_change(1, 1), rig.view_change(3, 1)});
+    const auto old = rig.new_view(1, {{rig.view_change(0, 1), rig.view_change(1, 1), rig.view_change(3, 1)}, {}});
     rig.incarnations->add(ReplicaId(1), {Incarnation(1), SequenceNumber(1), SequenceNumber(128)});
     rig.config.lowest_request = RequestNumber(is_restored ? 1000 : 0);
     rig.restart();

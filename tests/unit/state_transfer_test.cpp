@@ -420,7 +420,9 @@ BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
   BOOST_REQUIRE(!StateSource::admit(nothing));
   const auto answer = home.source.answer(nothing);
   BOOST_REQUIRE(answer.has_value());
-  BOOST_TEST(answer->cost == StateSource::kMaxBytesRead);  // and no more was read than that, but for the last bucket
+  BOOST_TEST(answer->cost > StateSource::kMaxBytesRead);  // the last bucket is read to its end, and paid for
+  BOOST_TEST(answer->cost <
+             StateSource::kMaxBytesRead * 5 / 4);  // and no more was read than that, but for the last bucket
   BOOST_TEST(dynamic_cast<const StateAnswer&>(*answer->message).given.size() < kMaxStateWants / 2);
 }
 
