@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <unistd.h>
+#include <span>
 
 #include <CLI/CLI.hpp>
 #include <charconv>
@@ -137,6 +138,11 @@ int run(int argc, char** argv) {
     return kDone;
   }
   try {
+    for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would take the next option for the value
+      if (word.starts_with("--") && word.find('=') == word.size() - 1) {
+        throw UserError(one_line(std::string(word)) + " has no value; give one, or leave the option out");
+      }
+    }
     app.parse(argc, argv);
     if (app.get_subcommands().empty()) throw UserError("no command given; 'breakwater --help' lists them");
   } catch (const CLI::Success& help) {

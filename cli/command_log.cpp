@@ -117,6 +117,8 @@ void print_slot(const Json& slot) {
           std::cout << " " << granted << " " << result["result"][granted];
         }
       }
+    } else {
+      std::cout << "  -> this store cannot tell the outcome";
     }
     std::cout << "\n";
   }

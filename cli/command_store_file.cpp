@@ -1,7 +1,6 @@
 // store export, import, verify: a checkpoint as a portable file.
 #include <CLI/CLI.hpp>
 #include <cstring>
-#include <fstream>
 #include <iostream>
 #include <memory>
 #include <thread>
@@ -192,9 +191,11 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
   const NewKeys keys = new_keys();
   if (const auto written = write_secret_keys(key, keys.secret); !written) throw UserError(written.error().message);
   static_cast<void>(give_to_owner_of(harbor.dir, harbor.replica_dir(id)));
-  std::uint32_t began_empty = 0;
-  std::ifstream(harbor.replica_dir(id) / "began-empty") >> began_empty;  // perhaps in a history that was given up
-  if (began_empty > replica.incarnation.value) std::filesystem::remove(harbor.replica_dir(id) / "began-empty");
+  // The new store needs no earlier key, and no earlier store may be put back.
+  const std::filesystem::path mark = harbor.replica_dir(id) / "began-empty";
+  std::filesystem::remove(mark);
+  const Bytes incarnation = to_bytes(std::to_string(replica.incarnation.next().value) + "\n");
+  if (const auto written = write_new_file(mark, incarnation, harbor.dir); !written) throw UserError(written.error());
   replica.succeed({replica.incarnation.next(), kBeforeAnyCheckpoint, checkpoint}, keys.key, keys.curve_key);
   std::cerr << "breakwater: replica " << id.value << " has a new key; copy " << harbor.cluster_file().string()
             << " to the host where you import next, and at last to every host and client\n";

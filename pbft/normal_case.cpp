@@ -261,7 +261,10 @@ void PbftEngine::deliver() {
       requests_.arm_all(request_ticks_);
     }
     if (!view_changing_ && decision.commits.statement.view == view_) {
-      failed_views_ = 0;  // progress ends the back-off
+      // Progress ends the back-off. While others still wait, a view takes back one doubling only: a liar could decide
+      // one quick slot in each of its turns, and no correct primary would ever get enough time.
+      if (!requests_.oldest_armed()) failed_views_ = 0;
+      else if (!has_decided_ && failed_views_ > 0) --failed_views_;
       has_decided_ = true;
       owed_body_in_.clear();
     }

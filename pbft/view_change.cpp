@@ -80,7 +80,7 @@ PrimaryJudge::Sight PbftEngine::look_at_primary() const {
       std::ranges::any_of(others_ahead(), [&](const Signatory& other) { return !evidence_.contains(other); });
   return {.passed = passed_ticks_,
           .counts = clock_runs_ && follows,
-          .follows = follows && failed_views_ == 0,  // a turn must not end before a doubled timeout does
+          .follows = follows && (failed_views_ == 0 || has_decided_),  // else the doubled timeout ends the view
           .may_propose = delivered_ < last_to_propose(),
           .in_flight = is_next_in_flight(),
           .owes_word = owes_word_of_primary(),

@@ -102,8 +102,10 @@ void Replica::tick(AgreedTime wall_clock) {
 void Replica::request(Verified<RequestPtr> request) {
   if (is_paused()) return count_rejected(RejectReason::no_room);
   if (const std::optional<std::size_t> bytes = application_.knows_answer(**request)) {
-    if (*bytes <= kShortAnswerBytes) return answer_again(*request);
-    if (!repeated_.add(*request, *bytes)) count_rejected(RejectReason::throttled);
+    constexpr std::size_t kCostOfResult = 64;  // in bytes, however short it is
+    const std::size_t cost = *bytes + kCostOfResult * decode_commands((*request)->body).value().size();
+    if (cost <= kShortAnswerBytes) return answer_again(*request);
+    if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
     return;
   }
   const std::optional<RejectReason> refusal = engine_->admit(**request);

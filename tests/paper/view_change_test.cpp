@@ -366,6 +366,25 @@ BOOST_AUTO_TEST_CASE(a_quiet_view_ends_the_back_off) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(one_quick_slot_does_not_end_the_back_off_while_others_wait) {
+  EngineRig rig(3);
+  const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
+  rig.propose(rig.request(7, 1));
+  rig.tick(timeout + 1);
+  rig.step_all({rig.view_change(0, 1), rig.view_change(2, 1)});
+  rig.tick(2 * timeout + 1);
+  BOOST_TEST_REQUIRE(rig.engine->status().view.value == 2u);
+  rig.step(rig.honest_new_view(2, {rig.view_change(0, 2), rig.view_change(2, 2), rig.view_change(3, 2)}));
+  const BatchPtr batch = make_batch(AgreedTime(rig.now_us), {rig.request(1, 1)});
+  rig.step(rig.pre_prepare(2, 1, batch));
+  for (const std::uint32_t id : {0, 1, 2}) rig.step(rig.commit(id, 2, 1, batch->digest));
+  BOOST_TEST_REQUIRE(rig.engine->status().chosen.value == 1u);
+  rig.tick(timeout + 1);
+  BOOST_TEST(rig.engine->status().view.value == 2u);
+  rig.tick(timeout);
+  BOOST_TEST(rig.engine->status().view.value > 2u);
+}
+
 // While one is down, its turn would cost everybody a timeout.
 BOOST_AUTO_TEST_CASE(whoever_is_not_heard_has_no_turn_to_lead) {
   for (const bool is_heard : {true, false}) {
