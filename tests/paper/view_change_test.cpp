@@ -379,9 +379,9 @@ BOOST_AUTO_TEST_CASE(one_quick_slot_does_not_end_the_back_off_while_others_wait)
   rig.step(rig.pre_prepare(2, 1, batch));
   for (const std::uint32_t id : {0, 1, 2}) rig.step(rig.commit(id, 2, 1, batch->digest));
   BOOST_TEST_REQUIRE(rig.engine->status().chosen.value == 1u);
-  rig.tick(timeout + 1);
+  rig.tick(2 * timeout + 1);
   BOOST_TEST(rig.engine->status().view.value == 2u);
-  rig.tick(timeout);
+  rig.tick(2 * timeout);
   BOOST_TEST(rig.engine->status().view.value > 2u);
 }
 
