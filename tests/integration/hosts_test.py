@@ -34,8 +34,8 @@ def say(text):
 def wait_until(condition, what):
     deadline = time.monotonic() + PATIENCE_S
     while time.monotonic() < deadline:
-        if condition():
-            return
+        if found := condition():
+            return found
         time.sleep(0.2)
     raise AssertionError(f"in {PATIENCE_S} s not: {what}")
 
@@ -130,8 +130,7 @@ class Group:
         return None if newest is None else (newest["id"], newest["view"])
 
     def settled_leader(self):
-        wait_until(lambda: self.leader() is not None, "somebody leads")
-        return self.leader()
+        return wait_until(self.leader, "somebody leads")
 
     def load(self, seed):
         """Eight desks, each of whose bookings has a suite."""

@@ -55,6 +55,14 @@ const Case kCases[] = {
 // Their lies are told in a view change, which a silent primary brings about.
 const Case kCasesInViewChanges[] = {{1, "bad-new-view", true}, {2, "bad-view-change", true}};
 
+// A silent replica cannot ask for what it missed. With an empty log there, the audit could compare nothing.
+void let_the_silent_one_catch_up(const HarborRig& rig) {
+  const std::uint64_t last = highest_executed(rig.status());
+  rig.kill_replica(0);
+  rig.start();
+  BOOST_TEST(wait_until([&] { return executed(rig.status()["replicas"][0]) >= last; }));
+}
+
 void expect_only_liars_accused(const HarborRig& rig, int liar, bool convicted) {
   const Json accused = expect_safe(rig)["accused"];
   const Json the_liar = Json::array({liar});
@@ -80,18 +88,20 @@ BOOST_DATA_TEST_CASE(one_liar_of_four, boost::unit_test::data::make(kCases), c) 
   const std::string lie = std::to_string(c.liar) + "=" + c.strategy;
   rig.start({"--byzantine", lie});
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
-  expect_only_liars_accused(rig, c.liar, c.convicted);
   // The lie was told, and by this replica only.
   for (const Json& replica : rig.status()["replicas"]) {
     const Json expected = replica["id"] == c.liar ? Json(c.strategy) : Json(nullptr);
     BOOST_TEST(replica["byzantine"] == expected, replica.dump());
   }
+  if (lie == "0=silent") let_the_silent_one_catch_up(rig);
+  expect_only_liars_accused(rig, c.liar, c.convicted);
 }
 
 BOOST_DATA_TEST_CASE(two_liars_of_seven, boost::unit_test::data::make(kCasesInViewChanges), c) {
   const HarborRig rig({"--fault-injection", "--replicas", "7"});
   rig.start({"--byzantine", "0=silent", "--byzantine", std::to_string(c.liar) + "=" + c.strategy});
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
+  let_the_silent_one_catch_up(rig);
   expect_only_liars_accused(rig, c.liar, c.convicted);
   for (const Json& replica : rig.status()["replicas"]) {
     if (replica["up"] == true) BOOST_TEST(replica["view"] > 0, replica.dump());
