@@ -106,7 +106,7 @@ std::expected<PageFile, Fault> PageFile::open(ByteView file) {
   pages.newest_ = pages.metas_[1].transaction > pages.metas_[0].transaction ? 1 : 0;
   // LMDB takes the higher number, and then the page by its last bit. It must not read a tree that was never checked.
   if (static_cast<int>(pages.newest().transaction % 2) != pages.newest_) {
-    return std::unexpected(fault_at(pages.newest_, "its transaction belongs on the other meta page"));
+    return std::unexpected("the meta pages are in the wrong order: the newest transaction belongs on the other one");
   }
   return pages;
 }

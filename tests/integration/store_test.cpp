@@ -132,6 +132,7 @@ BOOST_AUTO_TEST_CASE(a_replica_does_not_start_on_a_damaged_store) {
   const HarborRig rig;
   work_and_stop(rig, 62);
   // A bit of the newer meta page's transaction number: LMDB by itself would go on from the transaction before.
+  // Which check finds it depends on whether that number is odd. Both name the meta pages.
   const breakwater::Bytes file = content_of_file(data_file(rig, 1));
   const std::uint64_t transaction = breakwater::check_file(file).transaction;
   flip(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8);
