@@ -126,7 +126,6 @@ void PbftEngine::convict(Verified<Spoiled> spoiled) {
 // A new-view that nobody correct can follow: on to the next primary at once.
 void PbftEngine::skip_view_of(const StatementMessage& bad_new_view) {
   if (bad_new_view.view() != view_ || bad_new_view.sender() == config_.self) return;
-  ++failed_views_;
   start_view_change(view_.next(), "nobody can follow its new-view");
 }
 

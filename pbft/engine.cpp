@@ -74,7 +74,6 @@ void PbftEngine::tick(AgreedTime wall_clock) {
     // Nobody would count what it asks for.
   } else if (view_changing_) {
     if (new_view_deadline_ && ticks_ >= *new_view_deadline_) {
-      ++failed_views_;
       start_view_change(view_.next(), "its new-view did not come in time");
     }
   } else if (!is_primary()) {
@@ -83,8 +82,7 @@ void PbftEngine::tick(AgreedTime wall_clock) {
     if (judge_.doubts() && !doubted) next_status_tick_ = ticks_;  // the others wait to hear of it
     leave_if_others_doubt();
   }
-  // Nothing waits in a view that works: whoever asks next must not pay for those that failed before.
-  if (active() && requests_.size() == 0) failed_views_ = 0;
+  if (active()) back_off_.tick_in_view(requests_);
   consider_fetch();
   const Slot* const next = find_slot(delivered_.next());
   if (next != nullptr && ticks_ == next->claimed_at + kProposalTicks && is_withheld(delivered_.next(), *next)) {

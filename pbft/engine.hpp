@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "crypto/signer.hpp"
+#include "pbft/back_off.hpp"
 #include "pbft/config.hpp"
 #include "pbft/evidence.hpp"
 #include "pbft/limits.hpp"
@@ -108,6 +109,7 @@ class PbftEngine final : public Engine {
 
   // --- view_change.cpp (section 4.4)
   void start_view_change(ViewNumber next, std::string_view why);
+  void close_view();
   void ask_for_view();
   void on_view_change_header(const ViewChangeHeader& m);
   void on_view_change(std::shared_ptr<const ViewChange> m);
@@ -133,7 +135,7 @@ class PbftEngine final : public Engine {
   PrimaryJudge::Sight look_at_primary() const;
   PrimaryJudge::Time judged_time() const { return {request_ticks_, timeout_ticks()}; }
   void judge_turns();
-  std::uint64_t timeout_ticks() const;
+  std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
 
   // --- retransmission.cpp
   void on_status(const Status& m);
@@ -251,7 +253,6 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, SignedStatement> asked_;  // per signer, the view-change to its highest view, without the body
   std::map<ReplicaId, ViewChangePtr> view_changes_;  // those whose body was checked as well
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
-  std::uint32_t failed_views_ = 0;                   // back-off exponent; progress resets it
   bool has_decided_ = false;                         // something, in this view
   // The last view that began without the body of a batch which this peer had prepared. Progress clears it.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
@@ -311,6 +312,7 @@ class PbftEngine final : public Engine {
   std::string_view why_left_ = "before this replica restarted";  // the last view
   PrimaryJudge judge_;
   SequenceNumber judged_;  // the last slot that it saw
+  BackOff back_off_{config_};
   Patience patience_;
   Recess recess_;
   // In this tick, for small requests and for great ones; below 0 when the last one sent too much.

@@ -253,7 +253,6 @@ void PbftEngine::deliver() {
     ready_.execute.push_back(
         {delivered_, decision.commits.statement.view, decision.batch, config_.is_checkpoint(delivered_)});
     if (decision.batch == nullptr) continue;
-    const std::optional<std::uint64_t> oldest = requests_.oldest_armed();
     for (const RequestPtr& request : decision.batch->requests) {
       requests_.decided({request->client, request->number});
     }
@@ -262,10 +261,6 @@ void PbftEngine::deliver() {
       requests_.arm_all(request_ticks_);
     }
     if (!view_changing_ && decision.commits.statement.view == view_) {
-      // Progress ends the back-off, but only progress for the requests that have waited longest. Else a liar could
-      // decide one quick slot in each of its turns, and no correct primary would ever get enough time.
-      if (!requests_.oldest_armed()) failed_views_ = 0;
-      else if (requests_.oldest_armed() != oldest && failed_views_ > 0) --failed_views_;
       has_decided_ = true;
       owed_body_in_.clear();
     }

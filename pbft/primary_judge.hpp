@@ -53,8 +53,9 @@ class PrimaryJudge {
   bool is_turn_over() const;
   // Another one should lead, if f others find so too: they need not find it in the same moment, so it holds for one
   // timeout; a lie for the whole view.
-  bool doubts() const { return doubt_ticks_ > 0 || lied_ || is_turn_over(); }
-  std::string_view why() const { return doubt_ticks_ > 0 || lied_ ? why_ : lead_.why(); }
+  bool doubts() const { return blames() || is_turn_over(); }
+  bool blames() const { return doubt_ticks_ > 0 || lied_; }
+  std::string_view why() const { return blames() ? why_ : lead_.why(); }
   // Of the view that follows nothing is known yet.
   void left_view();
 

@@ -9,12 +9,6 @@
 
 namespace breakwater::pbft {
 
-// Doubles with every view that failed, up to the cap; progress resets it.
-std::uint64_t PbftEngine::timeout_ticks() const {
-  const std::uint32_t doublings = mutant(Mutant::no_back_off) ? 0 : std::min<std::uint32_t>(failed_views_, 20);
-  return std::min(config_.view_change_timeout_ticks << doublings, config_.view_change_timeout_cap_ticks);
-}
-
 // Only the next slot counts: a primary that proposes one far ahead, and nothing before it, keeps everybody waiting.
 bool PbftEngine::is_next_in_flight() const {
   if (executed_ < delivered_) return true;
@@ -80,7 +74,7 @@ PrimaryJudge::Sight PbftEngine::look_at_primary() const {
       std::ranges::any_of(others_ahead(), [&](const Signatory& other) { return !evidence_.contains(other); });
   return {.passed = passed_ticks_,
           .counts = clock_runs_ && follows,
-          .follows = follows && (failed_views_ == 0 || has_decided_),  // else the doubled timeout ends the view
+          .follows = follows && !back_off_.shields_view(request_ticks_),
           .may_propose = delivered_ < last_to_propose(),
           .in_flight = is_next_in_flight(),
           .owes_word = owes_word_of_primary(),
@@ -115,21 +109,26 @@ ViewNumber PbftEngine::next_led_view() const {
 
 void PbftEngine::leave_if_others_doubt() {
   if (!judge_.doubts() || !may_ask_for_views() || !is_doubt_shared()) return;
-  if (!judge_.is_turn_over() || !has_decided_) ++failed_views_;
   start_view_change(next_led_view(), judge_.why());
+}
+
+// Every way out of a view passes through here.
+void PbftEngine::close_view() {
+  back_off_.leave_view(view_changing_ || judge_.blames(), request_ticks_);
+  judge_.left_view();
 }
 
 // Leaves the current view for `next`: from here on this replica votes in no view below it.
 void PbftEngine::start_view_change(ViewNumber next, std::string_view why) {
   BW_ASSERT(next > view_);
   if (!may_ask_for_views()) return;
+  close_view();
   why_left_ = why;
   view_ = next;
   view_changing_ = true;
   new_view_ = nullptr;
   new_view_deadline_.reset();
   requests_.disarm_all();
-  judge_.left_view();
   early_.clear();
   for (auto& [n, slot] : log_) {
     if (!mutant(Mutant::votes_after_asking) || !slot.has_body()) slot.leave_view();
@@ -305,7 +304,8 @@ void PbftEngine::judge_view_changes_in(const NewView& m) {
 void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
   for (auto& [n, slot] : log_) slot.leave_view();
-  if (!view_changing_) judge_.left_view();
+  if (m->view() > view_) close_view();
+  back_off_.enter_view(requests_, request_ticks_);
   view_ = m->view();
   view_changing_ = false;
   new_view_ = m;

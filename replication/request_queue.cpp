@@ -108,9 +108,10 @@ void RequestQueue::disarm_all() {
   }
 }
 
-std::optional<std::uint64_t> RequestQueue::oldest_armed() const {
-  if (armed_.empty()) return std::nullopt;
-  return armed_.begin()->first;
+std::vector<RequestKey> RequestQueue::first_of_each_client() const {
+  std::vector<Key> keys;
+  for (const auto& [client, held] : per_client_) keys.push_back(waiting_.lower_bound({client, RequestNumber(0)})->first);
+  return keys;
 }
 
 // --- relays

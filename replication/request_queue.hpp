@@ -49,7 +49,6 @@ class RequestQueue {
   void arm(const Key& key, std::uint64_t now_ticks);  // no effect when armed: a retransmission does not arm again
   void arm_all(std::uint64_t now_ticks);              // on entering a view, for what waits
   void disarm_all();
-  std::optional<std::uint64_t> oldest_armed() const;
 
   // For a backup: the primary is to hear of this request, or of all that wait.
   void relay(const Key& key);
@@ -113,6 +112,8 @@ class RequestQueue {
   bool takes_long(ClientId client) const { return expected_work_.contains(client); }
   // What it is charged when it is proposed.
   std::uint64_t cost_of(const Request& request) const;
+  bool holds(const Key& key) const { return waiting_.contains(key); }
+  std::vector<Key> first_of_each_client() const;
   void clear() { *this = RequestQueue(); }
   std::size_t size() const { return waiting_.size(); }
   std::uint64_t work() const { return work_; }

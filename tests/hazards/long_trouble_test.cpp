@@ -180,6 +180,27 @@ BOOST_AUTO_TEST_CASE(timeouts_double_where_only_view_changes_are_quick) {
   BOOST_TEST(stage.answered(300'000));
 }
 
+BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the_timeout) {
+  for (const std::uint32_t n : {4, 7}) {
+    for (const std::uint32_t delay_ms : {150, 600, 1800}) {
+      for (const std::string lie : {"silent", "censor:client=1", "equivocate", "slow:delay_ms=900"}) {
+        sim::ClusterOptions options = group_of(n, {{0, lie}});
+        if (n == 7) options.byzantine[1] = lie;
+        options.view_change_timeout_ticks = 20;
+        options.min_delay_ms = delay_ms / 10;
+        options.max_delay_ms = delay_ms;
+        Stage stage(options);
+        for (std::uint32_t booking = 1; booking <= 6; ++booking) {
+          stage.reserve(1 + booking % 3, booking);
+          stage.run_for(3 * delay_ms);
+        }
+        BOOST_TEST(stage.answered(600'000), n << " replicas, " << delay_ms << " ms, " << lie);
+        BOOST_TEST(stage.violation() == "");
+      }
+    }
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -364,7 +364,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_at_being_relayed_and_timers_start_then) 
   std::vector<RequestPtr> relayed;
   for (std::uint64_t now = 1; now <= 5; ++now) relayed.push_back(queue.take_relay(false, now));
   BOOST_TEST(order_of(relayed) == "1/1 2/1 2/2 2/3 1/2 ");
-  BOOST_TEST(queue.oldest_armed().value() == 1u);
+  BOOST_TEST(queue.has_waited_since(1));
   queue.decided(key(1, 3));
   BOOST_TEST(!queue.take_relay(false, 6));
 }
@@ -441,7 +441,7 @@ BOOST_AUTO_TEST_CASE(what_is_relayed_again_is_the_lowest_of_each_client) {
   BOOST_TEST(relayed(3) == "");
   BOOST_TEST(relayed(11) == "1/5 ");
   BOOST_TEST(relayed(22) == "2/4 ");
-  BOOST_TEST(queue.oldest_armed().value() == 1u);  // the timers run on
+  BOOST_TEST(queue.has_waited_since(1));  // the timers run on
 }
 
 BOOST_AUTO_TEST_CASE(no_timer_runs_for_what_its_client_has_given_up) {
@@ -471,7 +471,7 @@ BOOST_AUTO_TEST_CASE(what_ends_leaves_nothing_behind) {
   BOOST_TEST(queue.unproposed() == 1u);
   queue.executed(key(1, 6));
   BOOST_TEST(queue.unproposed() == 0u);
-  BOOST_TEST(!queue.oldest_armed());
+  BOOST_TEST(!queue.has_waited_since(UINT64_MAX));
   BOOST_TEST(!queue.oldest_unproposed());
   BOOST_TEST(queue.take_batch({1, kMaxBatchBytes}).empty());
 }

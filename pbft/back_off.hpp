@@ -1,0 +1,40 @@
+// How long a replica waits for a primary.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "pbft/config.hpp"
+#include "replication/request_queue.hpp"
+
+namespace breakwater::pbft {
+
+// The timeout doubles with each view that fails. It halves with each round in which every waiting client is served.
+// So it never shrinks while one client starves. The argument is in docs/protocol.md, "Why no client starves".
+// Time is in ticks of the request clock. One thread.
+class BackOff {
+ public:
+  explicit BackOff(const Config& config)
+      : shortest_(config.view_change_timeout_ticks), longest_(config.view_change_timeout_cap_ticks), timeout_(shortest_) {}
+
+  std::uint64_t timeout() const { return timeout_; }
+  // After a failure, the next view gets one whole timeout before its primary's turn starts to run out.
+  bool shields_view(std::uint64_t now) const { return timeout_ > shortest_ && needs_more_time(now); }
+
+  void enter_view(const RequestQueue& requests, std::uint64_t now);
+  void tick_in_view(const RequestQueue& requests);
+  // `has_failed`: the view never began here, or this replica blames its primary. A view that others end too early
+  // counts as failed too.
+  void leave_view(bool has_failed, std::uint64_t now);
+
+ private:
+  bool needs_more_time(std::uint64_t now) const { return !round_.empty() && now - entered_at_ <= timeout_; }
+  void forget_served(const RequestQueue& requests);
+
+  const std::uint64_t shortest_, longest_;
+  std::uint64_t timeout_;
+  std::uint64_t entered_at_ = 0;
+  std::vector<RequestKey> round_;  // not yet served; at most one for each client
+};
+
+}  // namespace breakwater::pbft
