@@ -14,6 +14,12 @@ endif()
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor
                     -Woverloaded-virtual)
+# The presets `release` and `mutants` compile the files of a folder in groups (a unity build), so that headers are read
+# once for each group. Two files of one folder must therefore not define the same name, even in unnamed namespaces.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_compile_options(-Wno-subobject-linkage)  # it mistakes the grouped files for headers
+endif()
 option(BREAKWATER_WERROR "Warnings are errors" ON)
 if(BREAKWATER_WERROR)
   add_compile_options(-Werror)
@@ -36,12 +42,14 @@ find_package(Boost 1.74 REQUIRED COMPONENTS unit_test_framework)
 find_program(FLATC flatc REQUIRED)
 
 # One library per folder. What it links is what it may include (docs/architecture.md); tests/structure checks the includes.
-function(breakwater_library name)
-  file(GLOB sources CONFIGURE_DEPENDS ${name}/*.cpp)
+function(breakwater_library folder)
+  string(REPLACE "/" "_" name ${folder})
+  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   add_library(bw_${name} STATIC ${sources})
   target_include_directories(bw_${name} PUBLIC ${CMAKE_SOURCE_DIR})
-  file(GLOB headers CONFIGURE_DEPENDS ${name}/*.hpp)
+  file(GLOB headers CONFIGURE_DEPENDS ${folder}/*.hpp)
   target_sources(bw_${name} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR} FILES ${headers})
+  set(libraries ${libraries} bw_${name} PARENT_SCOPE)
   if(ARGN)
     target_link_libraries(bw_${name} PUBLIC ${ARGN})
   endif()
@@ -62,7 +70,25 @@ breakwater_library(audit bw_replica bw_store bw_booking bw_pbft bw_raft bw_crypt
 breakwater_library(client bw_net bw_crypto bw_replication)
 breakwater_library(sim bw_replica bw_adversary bw_audit bw_booking bw_pbft bw_raft bw_store)
 breakwater_library(bench bw_sim)
-breakwater_library(cli bw_audit bw_bench bw_client bw_node bw_sim CLI11::CLI11 nlohmann_json::nlohmann_json)
+breakwater_library(harbor bw_audit bw_client bw_node)
+breakwater_library(bench/live bw_bench bw_harbor)
+breakwater_library(cli bw_bench_live CLI11::CLI11 nlohmann_json::nlohmann_json)
+
+# Smaller groups for the engines, so that a change there is quick to try.
+set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
+# The codecs use the same names for different schemas, and CLI11 stays behind its wall.
+file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp)
+set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# Code that only parses, prints or tests is optimized less, because that compiles much faster.
+target_compile_options(bw_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+set_source_files_properties(cli/command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)
+# The linker keeps the first copy of an inline function. So the optimized libraries must come before all other code.
+function(breakwater_link_all program)
+  list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+  target_link_options(${program} PRIVATE -Wl,--whole-archive ${files} -Wl,--no-whole-archive)
+  target_link_libraries(${program} PRIVATE bw_cli)
+endfunction()
 
 # The wire schema. Generated headers are included as "net/schema/<name>_generated.h".
 file(GLOB schemas CONFIGURE_DEPENDS net/schema/*.fbs)
@@ -79,7 +105,7 @@ target_sources(bw_net PRIVATE ${generated})
 target_include_directories(bw_net SYSTEM PRIVATE ${generated_dir})
 
 add_executable(breakwater cli/main/main.cpp)
-target_link_libraries(breakwater PRIVATE bw_cli)
+breakwater_link_all(breakwater)
 
 # Measurements by hand: docs/performance.md.
 file(GLOB micro CONFIGURE_DEPENDS bench/micro/*.cpp)

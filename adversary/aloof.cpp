@@ -1,5 +1,5 @@
-// A primary that takes no request from clients themselves: it orders what a backup passes on to it, and that at once. No
-// timer of the backups ever runs long.
+// A primary that takes no request from clients themselves: it orders what a backup passes on to it, and that at once.
+// No timer of the backups ever runs long.
 #include "adversary/adversary_engine.hpp"
 
 namespace breakwater::adversary {
@@ -10,9 +10,9 @@ class Aloof final : public AdversaryEngine {
  public:
   using AdversaryEngine::AdversaryEngine;
 
-  void propose(Verified<RequestPtr> request, bool relayed) override {
+  void submit(Verified<RequestPtr> request, bool relayed) override {
     const bool leads = config_.primary_of(status().view) == config_.self;
-    if (relayed || !leads || !lies_now()) AdversaryEngine::propose(std::move(request), relayed);
+    if (relayed || !leads || !lies_now()) AdversaryEngine::submit(std::move(request), relayed);
   }
 
  protected:

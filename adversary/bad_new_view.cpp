@@ -11,8 +11,8 @@ namespace breakwater::adversary {
 namespace {
 
 // What a new-view lies about, in turn, a view each.
-enum class Lie { omits_batch, too_few_view_changes, edits_batch, two_new_views };
-constexpr std::uint64_t kLies = 4;
+enum class NewViewLie { omits_batch, too_few_view_changes, edits_batch, two_new_views };
+constexpr std::uint64_t kNewViewLies = 4;
 
 class BadNewViewer final : public AdversaryEngine {
  public:
@@ -52,16 +52,16 @@ class BadNewViewer final : public AdversaryEngine {
 
   std::shared_ptr<const pbft::NewView> lie_about(const pbft::NewView& honest) {
     pbft::NewView::Body body = honest.body;
-    const Lie lie = static_cast<Lie>(lies_++ % kLies);
-    if (lie == Lie::two_new_views) return other_new_view(honest);
+    const NewViewLie lie = static_cast<NewViewLie>(lies_++ % kNewViewLies);
+    if (lie == NewViewLie::two_new_views) return other_new_view(honest);
     first_ = nullptr;
     const auto batch = std::ranges::find_if(body.pre_prepares,
                                             [](const SignedStatement& s) { return s.statement.digest != kNullDigest; });
-    if (lie == Lie::too_few_view_changes || batch == body.pre_prepares.end()) {
+    if (lie == NewViewLie::too_few_view_changes || batch == body.pre_prepares.end()) {
       body.view_changes.pop_back();
     } else {
       Digest digest = kNullDigest;
-      if (lie == Lie::edits_batch) digest = hash("made up", batch->statement.digest.view());
+      if (lie == NewViewLie::edits_batch) digest = hash("made up", batch->statement.digest.view());
       *batch = pen_.sign(StatementKind::pre_prepare, honest.view(), batch->statement.sequence, digest);
     }
     return pen_.new_view(honest.view(), honest.sequence(), std::move(body));

@@ -18,8 +18,8 @@ class Censor final : public AdversaryEngine {
     else victim_ = chosen_client(strategy);
   }
 
-  void propose(Verified<RequestPtr> request, bool relayed) override {
-    if (!unheard(**request)) AdversaryEngine::propose(std::move(request), relayed);
+  void submit(Verified<RequestPtr> request, bool relayed) override {
+    if (!unheard(**request)) AdversaryEngine::submit(std::move(request), relayed);
   }
   void step(Verified<MessagePtr> message) override {
     const RequestPtr request = (*message)->passed_on();

@@ -29,7 +29,7 @@ class Colluder final : public AdversaryEngine {
     if (!is_of_the_other_story(**message)) AdversaryEngine::step(std::move(message));
   }
   // Two requests in one batch have two orders; one alone has none. A primary waits a little for a second one.
-  void propose(Verified<RequestPtr> request, bool relayed) override {
+  void submit(Verified<RequestPtr> request, bool relayed) override {
     const auto is_waiting = [&](const Waiting& w) { return (*w.request)->digest == (*request)->digest; };
     if (std::ranges::any_of(waiting_, is_waiting)) return;  // its client asks again
     waiting_.push_back({std::move(request), relayed});
@@ -92,7 +92,7 @@ class Colluder final : public AdversaryEngine {
   void hand_over() {
     waited_ticks_ = 0;
     for (Waiting& waiting : std::exchange(waiting_, {})) {
-      AdversaryEngine::propose(std::move(waiting.request), waiting.relayed);
+      AdversaryEngine::submit(std::move(waiting.request), waiting.relayed);
     }
   }
 

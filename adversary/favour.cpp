@@ -17,9 +17,9 @@ class Favour final : public AdversaryEngine {
         accomplice_(chosen_client(strategy)),
         pause_ticks_(kPauseMs / strategy.tick_ms) {}
 
-  void propose(Verified<RequestPtr> request, bool relayed) override {
+  void submit(Verified<RequestPtr> request, bool relayed) override {
     const RequestPtr heard = *request;
-    if (!is_held(*heard)) return AdversaryEngine::propose(std::move(request), relayed);
+    if (!is_held(*heard)) return AdversaryEngine::submit(std::move(request), relayed);
     hold(heard->client, std::move(request));
   }
   void step(Verified<MessagePtr> message) override {
@@ -57,7 +57,7 @@ class Favour final : public AdversaryEngine {
     std::deque<Heard>& waiting = held_[client].waiting;
     if (waiting.size() < kMostHeld) waiting.push_back(std::move(heard));
   }
-  void pass_on(Verified<RequestPtr> request) { AdversaryEngine::propose(std::move(request), false); }
+  void pass_on(Verified<RequestPtr> request) { AdversaryEngine::submit(std::move(request), false); }
   void pass_on(Verified<MessagePtr> message) { AdversaryEngine::step(std::move(message)); }
 
   const ClientId accomplice_;

@@ -20,9 +20,9 @@ class LyingEngine : public Engine {
     see(*message);
     correct_->step(std::move(message));
   }
-  void convict(Verified<Spoiled> spoiled) override { correct_->convict(std::move(spoiled)); }
-  void distrust(Verified<Garbled> garbled) override { correct_->distrust(std::move(garbled)); }
-  void propose(Verified<RequestPtr> request, bool relayed) override { correct_->propose(std::move(request), relayed); }
+  void convict(Verified<SignedLie> signed_lie) override { correct_->convict(std::move(signed_lie)); }
+  void distrust(Verified<UnsignedLie> unsigned_lie) override { correct_->distrust(std::move(unsigned_lie)); }
+  void submit(Verified<RequestPtr> request, bool relayed) override { correct_->submit(std::move(request), relayed); }
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
   void persisted(PersistToken token) override { correct_->persisted(token); }
   void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }
@@ -36,8 +36,8 @@ class LyingEngine : public Engine {
   std::optional<ReplicaId> redirect() const override { return correct_->redirect(); }
   std::vector<Held> held() const override { return correct_->held(); }
 
-  Ready take_ready() final {
-    Ready ready = correct_->take_ready();
+  Ready finish_round() final {
+    Ready ready = correct_->finish_round();
     if (!lies_now_) lies_now_ = correct_->status().chosen.next() >= from_;
     std::vector<Outbound> honest = std::move(ready.send);
     ready.send.clear();

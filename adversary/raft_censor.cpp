@@ -11,8 +11,8 @@ class RaftCensor final : public RaftAdversary {
   RaftCensor(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
       : RaftAdversary(std::move(correct), strategy, config), victim_(chosen_client(strategy)) {}
 
-  void propose(Verified<RequestPtr> request, bool relayed) override {
-    if (!is_unheard(**request)) RaftAdversary::propose(std::move(request), relayed);
+  void submit(Verified<RequestPtr> request, bool relayed) override {
+    if (!is_unheard(**request)) RaftAdversary::submit(std::move(request), relayed);
   }
   // Taken, and never answered.
   bool read(const Verified<RequestPtr>& request) override { return is_unheard(**request) || correct_->read(request); }

@@ -12,8 +12,8 @@ using namespace raft;
 constexpr std::uint64_t kBit = 1;
 
 // What is flipped, in turn. A message that has no such part stays whole.
-enum class Part { batch, index, verdict, term };
-constexpr std::uint64_t kParts = 4;
+enum class RaftPart { batch, index, verdict, term };
+constexpr std::uint64_t kRaftParts = 4;
 
 class RaftCorrupter final : public RaftAdversary {
  public:
@@ -26,15 +26,15 @@ class RaftCorrupter final : public RaftAdversary {
   }
 
  private:
-  Part part() const { return static_cast<Part>(sent_ / 3 % kParts); }
+  RaftPart part() const { return static_cast<RaftPart>(sent_ / 3 % kRaftParts); }
 
   MessagePtr damaged(const MessagePtr& message) const {
     if (const auto* append = dynamic_cast<const AppendEntries*>(message.get())) return damaged_append(*append);
     if (const auto* result = dynamic_cast<const AppendEntriesResult*>(message.get())) return damaged_result(*result);
     if (const auto* vote = dynamic_cast<const RequestVoteResult*>(message.get())) {
       auto changed = std::make_shared<RequestVoteResult>(*vote);
-      if (part() == Part::term) changed->term.value ^= kBit;
-      if (part() == Part::verdict) changed->granted = !vote->granted;
+      if (part() == RaftPart::term) changed->term.value ^= kBit;
+      if (part() == RaftPart::verdict) changed->granted = !vote->granted;
       return changed;
     }
     return message;
@@ -43,12 +43,12 @@ class RaftCorrupter final : public RaftAdversary {
   MessagePtr damaged_append(const AppendEntries& m) const {
     auto changed = std::make_shared<AppendEntries>(m);
     switch (part()) {
-      case Part::batch:
+      case RaftPart::batch:
         for (Entry& entry : changed->entries) entry.batch = damaged_batch(entry.batch);
         break;
-      case Part::index: changed->previous_index.value ^= kBit; break;
-      case Part::verdict: changed->leader_commit.value ^= kBit; break;
-      case Part::term: changed->previous_term.value ^= kBit; break;
+      case RaftPart::index: changed->previous_index.value ^= kBit; break;
+      case RaftPart::verdict: changed->leader_commit.value ^= kBit; break;
+      case RaftPart::term: changed->previous_term.value ^= kBit; break;
     }
     return changed;
   }
@@ -56,10 +56,10 @@ class RaftCorrupter final : public RaftAdversary {
   MessagePtr damaged_result(const AppendEntriesResult& m) const {
     auto changed = std::make_shared<AppendEntriesResult>(m);
     switch (part()) {
-      case Part::batch: break;
-      case Part::index: changed->index.value ^= kBit; break;
-      case Part::verdict: changed->success = !m.success; break;
-      case Part::term: changed->term.value ^= kBit; break;
+      case RaftPart::batch: break;
+      case RaftPart::index: changed->index.value ^= kBit; break;
+      case RaftPart::verdict: changed->success = !m.success; break;
+      case RaftPart::term: changed->term.value ^= kBit; break;
     }
     return changed;
   }

@@ -329,7 +329,7 @@ class Examination {
   Report report_;
   std::map<ReplicaId, Story> stories_;  // of the members' present stores
   std::list<Story> former_stories_;
-  std::vector<Source> sources_;         // every store that can be read
+  std::vector<Source> sources_;  // every store that can be read
   std::map<SequenceNumber, Decision> decided_;
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // in certificates that hold
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;

@@ -46,7 +46,7 @@ struct Damage {
 // A store that ends before others do: its replica stopped, or this is a copy of an earlier time. It surely is one when
 // its replica voted on a later slot, since each vote is written down before it is sent.
 struct ShortStore {
-  ReplicaId replica;  // whose
+  ReplicaId replica;     // whose
   SequenceNumber end;    // what it decided
   SequenceNumber known;  // the last slot that it holds anything of
   SequenceNumber voted;  // the last slot on which it did, as others' certificates show; 0: none
@@ -61,9 +61,9 @@ enum class Accountability {
 
 struct Report {
   Verdict verdict = Verdict::safe;
-  std::vector<std::string> doubts;  // why it cannot be "safe", a line each; empty unless indeterminate
-  std::uint64_t slots = 0;          // the longest history
-  SequenceNumber from{1};           // every slot from here on was compared in all stores that have it
+  std::vector<std::string> doubts;       // why it cannot be "safe", a line each; empty unless indeterminate
+  std::uint64_t slots = 0;               // the longest history
+  SequenceNumber from{1};                // every slot from here on was compared in all stores that have it
   SequenceNumber to;                     // up to here; 0 when there are no slots
   std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
   bool sales_are_known = false;          // all of them: there is one history, and some store has it from slot 1 to `to`
@@ -77,11 +77,11 @@ struct Report {
   std::set<Signatory> accused_before;               // under a key that was replaced since
   std::optional<SequenceNumber> common_checkpoint;  // the highest that all compared stores hold
   bool state_digests_equal = true;
-  std::vector<Damage> damage;     // of stores that are here
-  std::set<ReplicaId> missing;    // members without a store here
+  std::vector<Damage> damage;              // of stores that are here
+  std::set<ReplicaId> missing;             // members without a store here
   std::vector<std::string> former_damage;  // of stores that members had before, a line each
-  std::size_t given_up = 0;       // stores of histories that the group gave up
-  std::uint64_t transcripts = 0;  // kept new-views that were read; only when there is a conflict
+  std::size_t given_up = 0;                // stores of histories that the group gave up
+  std::uint64_t transcripts = 0;           // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
   std::string indeterminate_because;  // a line; empty unless indeterminate
 

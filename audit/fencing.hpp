@@ -33,7 +33,10 @@ class Fencing {
   };
   using Objection = std::optional<std::string>;
 
-  template <class Command>
+  // Commands that change no lease, shard or epoch. A new command must be added here, or get a function of its own.
+  template <booking::OneOf<booking::Open, booking::Reserve, booking::Hold, booking::Confirm, booking::Cancel,
+                           booking::Show, booking::ShowShard, booking::ShowJob, booking::ShowEpoch>
+                Command>
   Objection of(const Command&, const booking::Result&) {
     return std::nullopt;
   }

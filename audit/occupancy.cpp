@@ -2,6 +2,8 @@
 
 namespace breakwater::audit {
 
+static_assert(std::variant_size_v<booking::Command> == 15, "a new command: tell note() what it does to a suite");
+
 void Occupancy::at_time(AgreedTime now) {
   std::vector<booking::BookingNumber> over;
   for (const auto& [booking, expires_us] : hold_expires_us_) {

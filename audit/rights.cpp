@@ -4,6 +4,8 @@
 
 namespace breakwater::audit {
 
+static_assert(std::variant_size_v<booking::Command> == 15, "a new command: tell note() who may send it");
+
 std::uint64_t Rights::holds_of(ClientId client) const {
   return static_cast<std::uint64_t>(std::ranges::count_if(bookings_, [&](const auto& entry) {
     return entry.second.owner == client && entry.second.held_until_us > now_.value;

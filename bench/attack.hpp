@@ -12,7 +12,7 @@ namespace breakwater::bench {
 enum class Attacker {
   primary,    // the first one lies; the group replaces it, and is judged by what it does afterwards
   backup,     // the last replica lies, and never leads: the group is judged by all that happens from then on
-  stand_in,   // likewise; a process in its place that is no replica at all (as the next ones: cli/bench_attacker.hpp)
+  stand_in,   // likewise; a process in its place that is no replica at all (as the next ones: bench/live/attacker.hpp)
   desks,      // clients; judged likewise
   strangers,  // whose keys nobody knows; likewise
 };

@@ -103,7 +103,7 @@ void EngineGroup::order(const std::vector<RequestPtr>& requests) {
     BW_ASSERT(verified);
     const Stopwatch watch(spent_.step_ns);
     ++spent_.steps;
-    members_[0]->engine->propose(std::move(*verified), false);
+    members_[0]->engine->submit(std::move(*verified), false);
   }
   // Most engines tell followers what is committed with what comes next, or with the time.
   const auto done = [&] {
@@ -141,7 +141,7 @@ void EngineGroup::take(Member& member) {
     Ready ready;
     {
       const Stopwatch watch(spent_.ready_ns);
-      ready = member.engine->take_ready();
+      ready = member.engine->finish_round();
     }
     if (ready.empty()) return;
     ++spent_.readies;

@@ -20,7 +20,7 @@ class EngineGroup {
   void order(const std::vector<RequestPtr>& requests);
 
   struct Spent {
-    std::uint64_t steps = 0, readies = 0;  // calls of step() and propose(), and of take_ready() with something in it
+    std::uint64_t steps = 0, readies = 0;  // calls of step() and submit(), and of finish_round() with something in it
     std::uint64_t step_ns = 0, ready_ns = 0;
   };
   const Spent& spent() const { return spent_; }

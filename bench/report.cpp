@@ -174,7 +174,7 @@ std::string machine_table(const Calibration& c) {
   return table({"operation", "time", ""}, rows);
 }
 
-constexpr const char* kNotes =
+constexpr const char* kNotesHtml =
     "<ul><li>Each rung is a group of real replica processes over loopback with CURVE, a fresh harbor in a temporary "
     "directory, and its clients in one thread of another process. Figures are medians of the valid windows; the spread "
     "is the lowest and the highest window.</li>"
@@ -222,7 +222,7 @@ std::string report_page(const Calibration& calibration, const std::vector<RungRe
   page += section("All rungs", "", rung_table(results));
   if (attacks) page += attack_section(*attacks);
   page += section("This machine, in the same run", "", machine_table(calibration));
-  if (!results.empty()) page += section("How it was measured", "", kNotes);
+  if (!results.empty()) page += section("How it was measured", "", kNotesHtml);
   return page + "</main></body></html>\n";
 }
 

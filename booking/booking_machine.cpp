@@ -28,13 +28,10 @@ std::vector<std::string> names_of(const Open& open) {
   return names;
 }
 
-template <class C, class... Others>
-constexpr bool kIsOneOf = (std::is_same_v<C, Others> || ...);
 template <class C>
-constexpr bool kOnlyReads = kIsOneOf<C, Show, ShowShard, ShowJob, ShowEpoch>;
-// Whoever takes a lease or a shard, or ends an epoch, ends what others may write under it.
+constexpr bool kOnlyReads = C::kKind.effect == Effect::reads;
 template <class C>
-constexpr bool kBarsOthers = kIsOneOf<C, AssignShard, Acquire, Renew, Release, BumpEpoch>;
+constexpr bool kBarsOthers = C::kKind.effect == Effect::bars_others;
 
 static_assert(kMaxSuitesPerVoyage * kWorkPerSuiteListed <= kMaxExtraWork, "any voyage can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
 #include "booking/results.hpp"
 #include "replication/bytes.hpp"
@@ -31,18 +32,41 @@ struct Open {
   std::string voyage, suite_class;
   std::uint32_t suites = 0;  // N; zero when names are given
   std::vector<std::string> names;
+
+  static constexpr Kind kKind{1, "open", Effect::needs_slot, "voyage",
+                              "add suites of one class to a voyage (operator only)"};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("voyage"), c.voyage);
+    visit(field("class"), c.suite_class);
+    visit(optional_field("suites", "how many suites; they are named CLASS-1 ... CLASS-N"), c.suites);
+    visit(optional_field("names", "the names of the suites, instead of --suites"), c.names);
+  }
   bool operator==(const Open&) const = default;
 };
 // What to take: exactly one of a suite and a class (its lowest free suite, counted as numbers).
 struct Target {
   std::string voyage;
   std::optional<std::string> suite, suite_class;
+
+  static void fields(auto& c, const auto& visit) {
+    visit(field("voyage"), c.voyage);
+    visit(optional_field("suite", "a suite by name"), c.suite);
+    visit(optional_field("class", "the lowest free suite of this class"), c.suite_class);
+  }
+  bool is_valid() const { return suite.has_value() != suite_class.has_value(); }
   bool operator==(const Target&) const = default;
 };
 struct Reserve {
   Target target;
   BookingNumber booking = 0;
   Guard guard = {};
+
+  static constexpr Kind kKind{2, "reserve", Effect::needs_slot, "booking", "take a suite for a booking"};
+  static void fields(auto& c, const auto& visit) {
+    Target::fields(c.target, visit);
+    visit(field("booking"), c.booking);
+  }
+  bool is_valid() const { return target.is_valid(); }
   bool operator==(const Reserve&) const = default;
 };
 struct Hold {
@@ -50,22 +74,45 @@ struct Hold {
   BookingNumber booking = 0;
   std::uint64_t ttl_seconds = 0;
   Guard guard = {};
+
+  static constexpr Kind kKind{3, "hold", Effect::needs_slot, "booking", "take a suite for a limited time"};
+  static void fields(auto& c, const auto& visit) {
+    Target::fields(c.target, visit);
+    visit(field("booking"), c.booking);
+    visit(field("ttl", "seconds"), c.ttl_seconds);
+  }
+  bool is_valid() const { return target.is_valid(); }
   bool operator==(const Hold&) const = default;
 };
 struct Confirm {
   BookingNumber booking = 0;
   Guard guard = {};
+
+  static constexpr Kind kKind{4, "confirm", Effect::needs_slot, "booking", "confirm a booking"};
+  static void fields(auto& c, const auto& visit) { visit(field("booking"), c.booking); }
   bool operator==(const Confirm&) const = default;
 };
 struct Cancel {
   BookingNumber booking = 0;
   Guard guard = {};
+
+  static constexpr Kind kKind{5, "cancel", Effect::needs_slot, "booking", "cancel a booking and free its suite"};
+  static void fields(auto& c, const auto& visit) { visit(field("booking"), c.booking); }
   bool operator==(const Cancel&) const = default;
 };
 // Exactly one of a voyage (with a suite, or all of them) and a booking.
 struct Show {
   std::optional<std::string> voyage, suite;
   std::optional<BookingNumber> booking;
+
+  static constexpr Kind kKind{6, "show", Effect::reads, "",
+                              "show a voyage's suites, a booking, a shard, a job or the epoch"};
+  static void fields(auto& c, const auto& visit) {
+    visit(optional_field("voyage"), c.voyage);
+    visit(optional_field("suite"), c.suite);
+    visit(optional_field("booking"), c.booking);
+  }
+  bool is_valid() const { return voyage.has_value() != booking.has_value() && (voyage || !suite); }
   bool operator==(const Show&) const = default;
 };
 
@@ -74,47 +121,101 @@ struct Show {
 struct AssignShard {
   std::string shard, owner;
   Epoch expect_epoch = 0;
+
+  static constexpr Kind kKind{8, "assign-shard", Effect::bars_others, "shard",
+                              "give a shard to an owner, if its epoch is the expected one"};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("shard"), c.shard);
+    visit(field("owner"), c.owner);
+    visit(field("expect_epoch", "the shard's current epoch; 0 at first"), c.expect_epoch);
+  }
   bool operator==(const AssignShard&) const = default;
 };
 struct Acquire {
   std::string job, candidate;
   std::uint64_t ttl_seconds = 0;
+
+  static constexpr Kind kKind{9, "acquire", Effect::bars_others, "job",
+                              "take the lease of a job, and get a new fencing token"};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("job"), c.job);
+    visit(field("candidate", "who will do the job"), c.candidate);
+    visit(field("ttl", "seconds"), c.ttl_seconds);
+  }
   bool operator==(const Acquire&) const = default;
 };
 struct Renew {
   std::string job;
   Token token = 0;
   std::optional<std::uint64_t> ttl_seconds;  // none: as long as the last time
+
+  static constexpr Kind kKind{10, "renew", Effect::bars_others, "job", "extend a lease, counted from now"};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("job"), c.job);
+    visit(field("token", "the fencing token from `acquire`"), c.token);
+    visit(optional_field("ttl", "seconds (default: the same as last time)"), c.ttl_seconds);
+  }
   bool operator==(const Renew&) const = default;
 };
 struct Release {
   std::string job;
   Token token = 0;
+
+  static constexpr Kind kKind{11, "release", Effect::bars_others, "job", "give up a lease"};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("job"), c.job);
+    visit(field("token", "the fencing token from `acquire`"), c.token);
+  }
   bool operator==(const Release&) const = default;
 };
 struct CheckFence {
   std::string job;
   Token token = 0;
+
+  static constexpr Kind kKind{12, "check-fence", Effect::needs_slot, "", "check that a token still holds its lease"};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("job"), c.job);
+    visit(field("token", "the fencing token from `acquire`"), c.token);
+  }
   bool operator==(const CheckFence&) const = default;
 };
 struct BumpEpoch {
   Epoch expect = 0;
+
+  static constexpr Kind kKind{13, "bump-epoch", Effect::bars_others, "epoch",
+                              "start the next epoch, if the current one is the expected one"};
+  static void fields(auto& c, const auto& visit) { visit(field("expect", "the current epoch; 0 at first"), c.expect); }
   bool operator==(const BumpEpoch&) const = default;
 };
 struct ShowShard {
   std::string shard;
+
+  static constexpr Kind kKind{14, "show", Effect::reads, "", ""};
+  static void fields(auto& c, const auto& visit) { visit(field("shard"), c.shard); }
   bool operator==(const ShowShard&) const = default;
 };
 struct ShowJob {
   std::string job;
+
+  static constexpr Kind kKind{15, "show", Effect::reads, "", ""};
+  static void fields(auto& c, const auto& visit) { visit(field("job"), c.job); }
   bool operator==(const ShowJob&) const = default;
 };
 struct ShowEpoch {
+  static constexpr Kind kKind{16, "show", Effect::reads, "", ""};
+  static void fields(auto&, const auto&) {}
   bool operator==(const ShowEpoch&) const = default;
 };
 
 using Command = std::variant<Open, Reserve, Hold, Confirm, Cancel, Show, AssignShard, Acquire, Renew, Release,
                              CheckFence, BumpEpoch, ShowShard, ShowJob, ShowEpoch>;
+
+// Calls `visit` with the type of each command.
+void for_each_kind(const auto& visit) {
+  [&]<class... C>(std::variant<C...>*) { (visit(std::type_identity<C>{}), ...); }(static_cast<Command*>(nullptr));
+}
+
+const Kind& describe_kind(const Command& command);
 std::string_view kind_of(const Command& command);  // as on the command line: "open", ..., "assign-shard", ...
 Guard guard_of(const Command& command);            // empty for kinds that take none
 

@@ -9,9 +9,6 @@ namespace breakwater::booking {
 
 namespace {
 
-constexpr std::array<std::string_view, std::variant_size_v<Command>> kKinds = {
-    "open",  "reserve", "hold",        "confirm",    "cancel", "show", "assign-shard", "acquire",
-    "renew", "release", "check-fence", "bump-epoch", "show",   "show", "show"};
 constexpr std::array<std::string_view, kReasonCount> kReasons = {
     "none",          "not_permitted",  "malformed",        "expired_request", "number_reused",
     "voyage_exists", "unknown_voyage", "unknown_suite",    "unknown_booking", "booking_exists",
@@ -49,7 +46,6 @@ std::pair<std::string_view, std::size_t> number_at(std::string_view text) {
 
 }  // namespace
 
-std::string_view kind_of(const Command& command) { return kKinds[command.index()]; }
 std::string_view name_of(Reason reason) { return kReasons[static_cast<std::size_t>(reason)]; }
 std::string_view name_of(SuiteState state) { return kStates[static_cast<std::size_t>(state)]; }
 

@@ -4,8 +4,9 @@
 #include <chrono>
 #include <filesystem>
 #include <optional>
-#include <stdexcept>
 #include <string>
+
+#include "harbor/user_error.hpp"
 
 namespace breakwater::cli {
 
@@ -18,12 +19,6 @@ struct GlobalOptions {
 
   std::filesystem::path harbor() const;  // absolute
   std::chrono::milliseconds timeout_or(double seconds) const;
-};
-
-// A user's mistake or a broken environment: one line that names the thing and the mend. Caught once, in main; exit
-// code 2.
-struct UserError : std::runtime_error {
-  using std::runtime_error::runtime_error;
 };
 
 int run(int argc, char** argv);

@@ -1,14 +1,14 @@
 #include "cli/book.hpp"
 
+#include <ctime>
 #include <iostream>
 #include <variant>
 
 #include "booking/limits.hpp"
-#include "cli/book_control.hpp"
-#include "cli/group_status.hpp"
-#include "cli/interrupts.hpp"
 #include "cli/output.hpp"
 #include "cli/receipt_keeper.hpp"
+#include "harbor/group_status.hpp"
+#include "harbor/interrupts.hpp"
 
 namespace breakwater::cli {
 
@@ -49,29 +49,13 @@ Answer ask(const Harbor& harbor, HarborClient& client, const booking::Command& c
   return answer;
 }
 
-template <class... F>
-struct Overloaded : F... {
-  using F::operator()...;
-};
-
-// The question that tells what became of a command; empty when the command is one.
+// The flags of `book show` that tell whether a command happened. Empty if the command is itself a question.
 std::string question_about(const booking::Command& command) {
-  const auto about_booking = [](const auto& c) { return "--booking " + std::to_string(c.booking); };
-  const auto about_job = [](const auto& c) { return "--job " + shell_word(c.job); };
-  return std::visit(Overloaded{
-                        [](const booking::Open& c) { return "--voyage " + shell_word(c.voyage); },
-                        [&](const booking::Reserve& c) { return about_booking(c); },
-                        [&](const booking::Hold& c) { return about_booking(c); },
-                        [&](const booking::Confirm& c) { return about_booking(c); },
-                        [&](const booking::Cancel& c) { return about_booking(c); },
-                        [](const booking::AssignShard& c) { return "--shard " + shell_word(c.shard); },
-                        [&](const booking::Acquire& c) { return about_job(c); },
-                        [&](const booking::Renew& c) { return about_job(c); },
-                        [&](const booking::Release& c) { return about_job(c); },
-                        [](const booking::BumpEpoch&) { return std::string("--epoch"); },
-                        [](const auto&) { return std::string(); },
-                    },
-                    command);
+  const std::string name(booking::describe_kind(command).shown_by);
+  if (name.empty()) return "";
+  const Json value = command_json(command)[name];
+  if (value.is_null()) return "--" + name;
+  return "--" + name + " " + shell_word(value.is_string() ? value.get<std::string>() : value.dump());
 }
 
 std::string why_not_sent(const Harbor& harbor, const std::string& as, std::size_t answering) {
@@ -111,7 +95,7 @@ std::string tell_unknown(const Harbor& harbor, const std::string& as, const Answ
          command_for(harbor.dir, "book --as " + shell_word(as)) + " show " + question;
 }
 
-Json outcome_json(const Answer& answer, const std::string& client) {
+Json answer_json(const Answer& answer, const std::string& client) {
   const Outcome outcome = answer.outcome.value_or(Outcome{});
   const booking::Result* const result = answer.result ? &*answer.result : nullptr;
   Json replies = Json::array();
@@ -127,24 +111,58 @@ Json outcome_json(const Answer& answer, const std::string& client) {
           {"sent", answer.is_sent}};
 }
 
-std::string describe(const booking::Result& result) {
-  if (const auto* v = std::get_if<booking::BookingView>(&result.view)) {
-    std::string line = "booking " + std::to_string(v->booking) + ", voyage " + v->voyage + ", suite " + v->suite;
-    if (v->state) line += ", " + std::string(name_of(*v->state));
-    return line;
+// Agreed time, to the second: "2030-01-31 12:00:00 UTC".
+std::string utc(std::uint64_t us) {
+  const auto seconds = static_cast<std::time_t>(us / 1'000'000);
+  std::tm parts{};
+  char text[64];
+  if (::gmtime_r(&seconds, &parts) == nullptr || std::strftime(text, sizeof text, "%F %T UTC", &parts) == 0) {
+    return std::to_string(us) + " us";
   }
-  if (const auto* v = std::get_if<booking::OpenView>(&result.view)) {
-    return std::to_string(v->suites) + " suites of class " + v->suite_class + " on voyage " + v->voyage;
+  return text;
+}
+
+std::string view_text(const booking::ShardView& view) {
+  return "shard " + view.shard + ", " + (view.owner ? "owner " + *view.owner : "no owner") + ", epoch " +
+         std::to_string(view.epoch);
+}
+
+std::string view_text(const booking::JobView& view) {
+  const std::string job = "job " + view.job + ", ";
+  if (view.lease) {
+    return job + "token " + std::to_string(view.token) + ", held by " + view.lease->candidate + " until " +
+           utc(view.lease->expires_us);
   }
-  if (const auto* v = std::get_if<booking::VoyageView>(&result.view)) {
-    std::string lines = "voyage " + v->voyage;
-    for (const booking::SuiteView& s : v->suites) {
-      lines += "\n  " + s.suite + "  " + std::string(name_of(s.state));
-      if (s.booking) lines += "  " + std::to_string(*s.booking);
-    }
-    return lines;
+  return job + (view.token == 0 ? "never held" : "free, last token " + std::to_string(view.token));
+}
+
+std::string view_text(const booking::EpochView& view) { return "epoch " + std::to_string(view.epoch); }
+
+std::string view_text(const booking::BookingView& view) {
+  std::string line = "booking " + std::to_string(view.booking) + ", voyage " + view.voyage + ", suite " + view.suite;
+  if (view.state) line += ", " + std::string(name_of(*view.state));
+  return line;
+}
+
+std::string view_text(const booking::OpenView& view) {
+  return std::to_string(view.suites) + " suites of class " + view.suite_class + " on voyage " + view.voyage;
+}
+
+std::string view_text(const booking::VoyageView& view) {
+  std::string lines = "voyage " + view.voyage;
+  for (const booking::SuiteView& s : view.suites) {
+    lines += "\n  " + s.suite + "  " + std::string(name_of(s.state));
+    if (s.booking) lines += "  " + std::to_string(*s.booking);
   }
-  return describe_control(result);
+  return lines;
+}
+
+// Only refusals have these.
+std::string view_text(std::monostate) { return ""; }
+std::string view_text(const booking::ClassesView&) { return ""; }
+
+std::string result_text(const booking::Result& result) {
+  return std::visit([](const auto& view) { return view_text(view); }, result.view);
 }
 
 std::string agreement(const Outcome& outcome) {
@@ -185,7 +203,7 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
 
 int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
          const booking::Command& command) {
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
     throw UserError("this command has " + std::to_string(bytes) + " bytes, and one may have " +
                     std::to_string(kMaxCommandBytes) + "; use shorter names, or fewer at a time");
@@ -198,7 +216,7 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   const Answer answer = ask(harbor, client, command, options.timeout_or(30));
   if (receipt && answer.outcome) receipt->keep(*answer.outcome);
   if (options.json) {
-    Json json = outcome_json(answer, as);
+    Json json = answer_json(answer, as);
     const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;
     if (has != nullptr) json["classes"] = has->classes;
     if (receipt) json["receipt"] = receipt->kept() ? Json(receipt->file()) : Json(nullptr);
@@ -210,7 +228,7 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   }
   const booking::Result& result = *answer.result;
   if (!options.json) {
-    if (result.accepted) std::cout << "accepted  " << describe(result) << "\n";
+    if (result.accepted) std::cout << "accepted  " << result_text(result) << "\n";
     else std::cout << refusal(result, command, harbor) << "\n";
     std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
               << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";

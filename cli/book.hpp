@@ -2,7 +2,8 @@
 #pragma once
 
 #include "booking/commands.hpp"
-#include "cli/harbor.hpp"
+#include "cli/app.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::cli {
 

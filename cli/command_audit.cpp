@@ -1,18 +1,17 @@
 // audit: reads every store of the harbor and checks it all.
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <iostream>
 #include <span>
 
 #include "cli/commands.hpp"
-#include "cli/engine_tools.hpp"
-#include "cli/harbor_audit.hpp"
 #include "cli/output.hpp"
-#include "cli/ownership.hpp"
-#include "cli/proof_file.hpp"
-#include "cli/reading_apart.hpp"
+#include "harbor/engine_tools.hpp"
+#include "harbor/harbor_audit.hpp"
+#include "harbor/ownership.hpp"
+#include "harbor/proof_file.hpp"
+#include "harbor/reading_apart.hpp"
 #include "replication/printable.hpp"
 
 namespace breakwater::cli {
@@ -262,7 +261,7 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
 }
 
 int audit_harbor(const GlobalOptions& options) {
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   const bool watched = ::isatty(STDERR_FILENO) != 0;
   const auto progress = [&](ReplicaId id, SequenceNumber n) {
     if (watched && n.value % 256 == 0) {
@@ -285,12 +284,11 @@ int audit_harbor(const GlobalOptions& options) {
 
 }  // namespace
 
-void add_audit_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("audit", "reads every store of the harbor and checks it all");
-  command->fallthrough();
-  command->callback([&options, &exit_code] {
+void add_audit_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("audit", "reads every store of the harbor and checks it all");
+  command.runs([&options] {
     go_on_apart();
-    exit_code = audit_harbor(options);
+    return audit_harbor(options);
   });
 }
 

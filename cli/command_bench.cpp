@@ -1,5 +1,4 @@
 // bench: the cost ladder, what distrust costs; and what attacks cost.
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <ctime>
 #include <fstream>
@@ -7,17 +6,17 @@
 #include <memory>
 #include <set>
 
+#include "bench/live/attacker.hpp"
+#include "bench/live/run_attack.hpp"
+#include "bench/live/run_rung.hpp"
 #include "bench/report.hpp"
 #include "bench/workload.hpp"
-#include "cli/bench_attack.hpp"
 #include "cli/bench_attack_output.hpp"
-#include "cli/bench_attacker.hpp"
 #include "cli/bench_output.hpp"
-#include "cli/bench_run.hpp"
 #include "cli/commands.hpp"
-#include "cli/interrupts.hpp"
-#include "cli/live_group.hpp"
-#include "cli/temporary_directory.hpp"
+#include "harbor/interrupts.hpp"
+#include "harbor/live_group.hpp"
+#include "harbor/temporary_directory.hpp"
 #include "node/scheduling.hpp"
 #include "node/version.hpp"
 
@@ -150,7 +149,7 @@ void write_report(std::ofstream& out, const std::string& file, const std::string
 
 // Before the first rung and after the last. Not in the class of the replicas, in which a commit that is done waits for
 // whoever else computes: a floor is what the machine can do.
-bench::Calibration calibrated(const Removed& place, const Plan& plan, int time) {
+bench::Calibration calibrated(const TemporaryDirectory& place, const Plan& plan, int time) {
   show_progress("calibrating, " + std::to_string(time) + " of 2 ...");
   prefer_response();
   auto calibration = bench::calibrate(place.path(), plan.group_sizes());
@@ -160,7 +159,7 @@ bench::Calibration calibrated(const Removed& place, const Plan& plan, int time) 
 }
 
 // Both stop when interrupted, with what there is by then.
-void measure_rungs(const Plan& plan, const BenchTiming& timing, const Removed& place, Findings& findings) {
+void measure_rungs(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
   for (std::size_t i = 0; i < plan.rungs.size() && !was_interrupted(); ++i) {
     show_progress(std::to_string(i + 1) + " of " + std::to_string(plan.rungs.size()) + ": " +
                   plan.rungs[i].name(timing.open_loop_per_s.value_or(0)) + " ...");
@@ -168,7 +167,7 @@ void measure_rungs(const Plan& plan, const BenchTiming& timing, const Removed& p
   }
 }
 
-void measure_attacks(const Plan& plan, const BenchTiming& timing, const Removed& place, Findings& findings) {
+void measure_attacks(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
   if (!plan.has_attacks() || was_interrupted()) return;
   findings.attacks = bench::AttackReport{plan.attacked, timing.open_loop_per_s.value_or(0), {}};
   std::map<std::uint32_t, bench::FaultFree> fault_free;  // by what the honest clients have in flight
@@ -188,7 +187,7 @@ void measure_attacks(const Plan& plan, const BenchTiming& timing, const Removed&
 }
 
 // The reason why not all was measured, in a line; empty when all was.
-std::string measure(const Plan& plan, const BenchTiming& timing, const Removed& place, Findings& findings) {
+std::string measure(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
   try {
     measure_rungs(plan, timing, place, findings);
     measure_attacks(plan, timing, place, findings);
@@ -225,13 +224,16 @@ int exit_code_of(const std::vector<bench::RungResult>& rungs, const std::optiona
 }
 
 int bench_command(const GlobalOptions& options, const BenchArguments& a) {
-  if (!a.attacker.empty()) return play_attacker(options, a.attacker);
+  if (!a.attacker.empty()) {
+    play_attacker(open_harbor(options.harbor()), a.attacker);
+    return kDone;
+  }
   const Plan plan = planned(a);
   if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   std::ofstream report = open_report(a.report);
   catch_interrupts();
 
-  const Removed place(make_temporary_directory("bench"));  // of the harbors, made one after the other
+  const TemporaryDirectory place(make_temporary_directory("bench"));  // of the harbors, made one after the other
   bench::Calibration calibration = calibrated(place, plan, 1);
   Findings findings;
   const std::string ended = measure(plan, timing_of(a), place, findings);
@@ -265,43 +267,36 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
 
 }  // namespace
 
-void add_bench_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("bench", "the cost ladder: what distrust costs, on real processes");
-  command->fallthrough();
+void add_bench_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("bench", "the cost ladder: what distrust costs, on real processes");
   const auto a = std::make_shared<BenchArguments>();
   bench::Choice& choice = a->choice;
-  command->add_flag("--full", choice.full,
-                    "every rung, and the attacks, which takes about an hour; without it a few minutes' worth");
-  command->add_flag("--attack", a->attack,
-                    "instead of the ladder: throughput under attack, by lying replicas and by clients, "
-                    "beside the group without a fault; --replicas, --bundle, --outstanding and --payload change the "
-                    "group, --only chooses attacks");
-  command->add_option("--attacker", a->attacker, "one side of an attack, which --attack starts by itself")->group("");
-  command->add_option("--report", a->report, "also a page with the charts, in this file");
-  command->add_option("--only", choice.pattern, "rungs (or attacks) with this in their names; * stands for anything");
-  command->add_option("--engine", a->engine, "by hand: every kind of group of this engine")
-      ->check(CLI::IsMember({"pbft", "raft"}));
-  command->add_option("--replicas", choice.replicas, "by hand: every kind of group of these sizes")->delimiter(',');
-  command->add_option("--bundle", choice.bundles, "by hand: commands in a request")
-      ->delimiter(',')
-      ->check(CLI::Range(1u, static_cast<std::uint32_t>(kMaxCommandsPerRequest)));
-  command->add_option("--outstanding", choice.outstanding, "by hand: commands in flight, of all clients together")
-      ->delimiter(',')
-      ->check(CLI::Range(1, 4096));
-  command->add_option("--payload", choice.payloads, "by hand: bytes of a command, in the mean")
-      ->delimiter(',')
-      ->check(CLI::Range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload));
-  command->add_flag("--in-memory", choice.in_memory, "by hand: stores in memory, nothing synced");
-  command->add_option("--windows", a->windows, "windows of a rung")->check(CLI::Range(1, 1000))->capture_default_str();
-  command->add_option("--window-ms", a->window_ms, "length of a window")
-      ->check(CLI::Range(50, 600000))
-      ->capture_default_str();
-  command->add_option("--warm-up-ms", a->warm_up_ms, "load before the first window")
-      ->check(CLI::Range(0, 600000))
-      ->capture_default_str();
-  command->add_option("--open-loop", a->open_loop, "this many commands a second, whatever is answered")
-      ->check(CLI::Range(1.0, 1e6));
-  command->callback([&options, &exit_code, a] { exit_code = bench_command(options, *a); });
+  command.add_flag("--full", choice.full,
+                   "every rung, and the attacks, which takes about an hour; without it a few minutes' worth");
+  command.add_flag("--attack", a->attack,
+                   "instead of the ladder: throughput under attack, by lying replicas and by clients, "
+                   "beside the group without a fault; --replicas, --bundle, --outstanding and --payload change the "
+                   "group, --only chooses attacks");
+  command.add_option("--attacker", a->attacker, "one side of an attack, which --attack starts by itself").hidden();
+  command.add_option("--report", a->report, "also a page with the charts, in this file");
+  command.add_option("--only", choice.pattern, "rungs (or attacks) with this in their names; * stands for anything");
+  command.add_option("--engine", a->engine, "by hand: every kind of group of this engine").one_of({"pbft", "raft"});
+  command.add_option("--replicas", choice.replicas, "by hand: every kind of group of these sizes").comma_separated();
+  command.add_option("--bundle", choice.bundles, "by hand: commands in a request")
+      .comma_separated()
+      .range(1u, kMaxCommandsPerRequest);
+  command.add_option("--outstanding", choice.outstanding, "by hand: commands in flight, of all clients together")
+      .comma_separated()
+      .range(1, 4096);
+  command.add_option("--payload", choice.payloads, "by hand: bytes of a command, in the mean")
+      .comma_separated()
+      .range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload);
+  command.add_flag("--in-memory", choice.in_memory, "by hand: stores in memory, nothing synced");
+  command.add_option("--windows", a->windows, "windows of a rung").range(1, 1000).show_default();
+  command.add_option("--window-ms", a->window_ms, "length of a window").range(50, 600000).show_default();
+  command.add_option("--warm-up-ms", a->warm_up_ms, "load before the first window").range(0, 600000).show_default();
+  command.add_option("--open-loop", a->open_loop, "this many commands a second, whatever is answered").range(1.0, 1e6);
+  command.runs([&options, a] { return bench_command(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -1,9 +1,9 @@
-// book: one command through the group.
-#include <CLI/CLI.hpp>
+// book: sends one command to the group. The subcommands and their flags follow from booking/commands.hpp.
+#include <algorithm>
+#include <charconv>
 #include <memory>
 
 #include "cli/book.hpp"
-#include "cli/book_control.hpp"
 #include "cli/commands.hpp"
 
 namespace breakwater::cli {
@@ -12,104 +12,109 @@ namespace {
 
 struct BookArguments {
   std::string as = "desk-1", receipt;
-  std::string voyage, suite, suite_class, shard, job;
-  std::vector<std::string> names;
-  std::uint32_t suites = 0;
-  std::uint64_t booking = 0, ttl = 0;
-  bool has_booking = false, epoch = false;
 };
+using SendCommand = std::function<int(const booking::Command&)>;
 
-booking::Target target_of(const BookArguments& a) {
-  if (a.suite.empty() == a.suite_class.empty())
-    throw UserError("name either a suite (--suite S) or a class (--class C)");
-  booking::Target target;
-  target.voyage = a.voyage;
-  if (!a.suite.empty()) target.suite = a.suite;
-  if (!a.suite_class.empty()) target.suite_class = a.suite_class;
-  return target;
+// "nightly:7" is a job and its token. The last colon separates them.
+booking::Fence parse_fence(const std::string& text) {
+  const std::size_t colon = text.rfind(':');
+  booking::Fence fence;
+  if (colon != std::string::npos && colon > 0) {
+    fence.job = text.substr(0, colon);
+    const char* const end = text.data() + text.size();
+    const auto [stop, error] = std::from_chars(text.data() + colon + 1, end, fence.token);
+    if (error == std::errc{} && stop == end) return fence;
+  }
+  throw UserError("--fence: '" + text + "' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token");
 }
 
-booking::Command show_of(const BookArguments& a) {
-  const int given = !a.voyage.empty() + a.has_booking + !a.shard.empty() + !a.job.empty() + a.epoch;
+template <class C>
+void add_fields(Subcommand command, C& c) {
+  C::fields(c, [&]<class T>(const booking::Field& field, T& value) {
+    std::string flag = std::string("--") + field.name;
+    std::ranges::replace(flag, '_', '-');
+    const Option option = command.add_option(flag, value, field.help).required(field.is_required);
+    if (std::is_same_v<T, std::vector<std::string>>) option.comma_separated();
+  });
+}
+
+// The group would only answer "malformed".
+template <class C>
+void check_alternatives(const C& c) {
+  if constexpr (requires { c.target; }) {
+    if (!c.target.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
+  } else if constexpr (std::is_same_v<C, booking::Open>) {
+    if ((c.suites == 0) == c.names.empty()) throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
+  }
+}
+
+template <class C>
+void add_kind(Subcommand parent, const SendCommand& send) {
+  const Subcommand command = parent.add_subcommand(std::string(C::kKind.name), std::string(C::kKind.help));
+  const auto c = std::make_shared<C>();
+  const auto fence = std::make_shared<std::string>();
+  add_fields(command, *c);
+  constexpr bool kHasGuard = requires { c->guard; };
+  if constexpr (kHasGuard) {
+    command.add_option("--fence", *fence, "JOB:TOKEN; refuse the command if that lease is no longer held")
+        .not_empty("'' is not JOB:TOKEN");
+    command.add_option("--epoch", c->guard.epoch, "refuse the command if the harbor is in another epoch");
+  }
+  command.runs([=] {
+    if constexpr (kHasGuard) {
+      if (!fence->empty()) c->guard.fence = parse_fence(*fence);
+    }
+    check_alternatives(*c);
+    return send(*c);
+  });
+}
+
+// Several kinds share the subcommand `show`.
+struct ShowArguments {
+  booking::Show show;
+  std::string shard, job;
+  bool epoch = false;
+};
+
+booking::Command show_of(const ShowArguments& a) {
+  const int given =
+      a.show.voyage.has_value() + a.show.booking.has_value() + !a.shard.empty() + !a.job.empty() + a.epoch;
   if (given != 1) {
     throw UserError(
         "show one thing: a voyage (--voyage V [--suite S]), --booking B, --shard H, --job J or the --epoch");
   }
-  if (a.voyage.empty() && !a.suite.empty()) throw UserError("--suite goes with --voyage and nothing else");
+  if (a.show.suite && !a.show.voyage) throw UserError("--suite goes with --voyage and nothing else");
   if (!a.shard.empty()) return booking::ShowShard{a.shard};
   if (!a.job.empty()) return booking::ShowJob{a.job};
   if (a.epoch) return booking::ShowEpoch{};
-  booking::Show show;
-  if (!a.voyage.empty()) show.voyage = a.voyage;
-  if (!a.suite.empty()) show.suite = a.suite;
-  if (a.has_booking) show.booking = a.booking;
-  return show;
+  return a.show;
+}
+
+void add_show(Subcommand parent, const SendCommand& send) {
+  const Subcommand command = parent.add_subcommand("show", std::string(booking::Show::kKind.help));
+  const auto a = std::make_shared<ShowArguments>();
+  add_fields(command, a->show);
+  command.add_option("--shard", a->shard, "show the shard's owner and epoch");
+  command.add_option("--job", a->job, "show the job's token, and who holds its lease");
+  command.add_flag("--epoch", a->epoch, "show the harbor's epoch");
+  command.runs([a, send] { return send(show_of(*a)); });
 }
 
 }  // namespace
 
-void add_book_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* book_app = app.add_subcommand("book", "one command through the group");
-  book_app->fallthrough();
-  book_app->require_subcommand(1);
+void add_book_command(Subcommand app, const GlobalOptions& options) {
+  const Subcommand command = app.add_subcommand("book", "send one command to the group");
+  command.needs_subcommand();
   const auto a = std::make_shared<BookArguments>();
-  book_app->add_option("--as", a->as, "the client that asks")->capture_default_str();
-  book_app->add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
-      ->check([](const std::string& file) { return std::string(file.empty() ? "names no file" : ""); });
-
-  const auto add = [&, a](const char* name, const char* help, std::function<booking::Command()> make) {
-    CLI::App* command = book_app->add_subcommand(name, help);
-    command->fallthrough();
-    command->callback(
-        [&options, &exit_code, a, make = std::move(make)] { exit_code = book(options, a->as, a->receipt, make()); });
-    return command;
-  };
-  const auto guard = std::make_shared<booking::Guard>();
-  const auto with_booking = [a, guard](CLI::App* command) {
-    command->add_option("--booking", a->booking)->required()->check(CLI::NonNegativeNumber);
-    add_guard_options(command, guard);
-  };
-  const auto with_target = [a, with_booking](CLI::App* command) {
-    command->add_option("--voyage", a->voyage)->required();
-    command->add_option("--suite", a->suite, "a suite by name");
-    command->add_option("--class", a->suite_class, "the lowest free suite of a class");
-    with_booking(command);
-  };
-
-  CLI::App* open = add("open", "adds suites of a class to a voyage (operator)", [a]() -> booking::Command {
-    if ((a->suites == 0) == a->names.empty())
-      throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
-    return booking::Open{a->voyage, a->suite_class, a->suites, a->names};
+  command.add_option("--as", a->as, "the client that asks").show_default();
+  command.add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
+      .not_empty("names no file");
+  const SendCommand send = [&options, a](const booking::Command& c) { return book(options, a->as, a->receipt, c); };
+  booking::for_each_kind([&]<class C>(std::type_identity<C>) {
+    using namespace booking;
+    if constexpr (std::is_same_v<C, Show>) add_show(command, send);
+    else if constexpr (!OneOf<C, ShowShard, ShowJob, ShowEpoch>) add_kind<C>(command, send);
   });
-  open->add_option("--voyage", a->voyage)->required();
-  open->add_option("--class", a->suite_class)->required();
-  open->add_option("--suites", a->suites, "how many: named CLASS-1 ... CLASS-N");
-  open->add_option("--names", a->names, "or their names")->delimiter(',');
-
-  with_target(add("reserve", "takes a suite for a booking",
-                  [a, guard]() -> booking::Command { return booking::Reserve{target_of(*a), a->booking, *guard}; }));
-  CLI::App* hold = add("hold", "takes a suite for a while", [a, guard]() -> booking::Command {
-    return booking::Hold{target_of(*a), a->booking, a->ttl, *guard};
-  });
-  with_target(hold);
-  hold->add_option("--ttl", a->ttl, "seconds")->required()->check(CLI::NonNegativeNumber);
-  with_booking(add("confirm", "confirms a booking",
-                   [a, guard]() -> booking::Command { return booking::Confirm{a->booking, *guard}; }));
-  with_booking(add("cancel", "frees a booking's suite",
-                   [a, guard]() -> booking::Command { return booking::Cancel{a->booking, *guard}; }));
-  CLI::App* show =
-      add("show", "a voyage's suites, a booking, a shard, a job or the epoch", [a] { return show_of(*a); });
-  show->add_option("--voyage", a->voyage);
-  show->add_option("--suite", a->suite);
-  const auto number_given = [a](std::uint64_t number) {
-    a->booking = number;
-    a->has_booking = true;
-  };
-  show->add_option_function<std::uint64_t>("--booking", number_given)->check(CLI::NonNegativeNumber);
-  show->add_option("--shard", a->shard, "its owner and epoch");
-  show->add_option("--job", a->job, "its token, and who holds the lease");
-  show->add_flag("--epoch", a->epoch, "the harbor's epoch");
-  add_control_commands(add);
 }
 
 }  // namespace breakwater::cli

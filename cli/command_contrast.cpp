@@ -1,18 +1,17 @@
 // contrast: the four fault models, Raft beside PBFT, on real processes.
 
-#include <CLI/CLI.hpp>
 #include <iomanip>
 #include <iostream>
 #include <memory>
 #include <sstream>
 
+#include "bench/live/contrast.hpp"
 #include "cli/commands.hpp"
-#include "cli/contrast.hpp"
-#include "cli/harbor.hpp"
-#include "cli/interrupts.hpp"
-#include "cli/live_group.hpp"
 #include "cli/output.hpp"
-#include "cli/temporary_directory.hpp"
+#include "harbor/harbor.hpp"
+#include "harbor/interrupts.hpp"
+#include "harbor/live_group.hpp"
+#include "harbor/temporary_directory.hpp"
 
 namespace breakwater::cli {
 
@@ -24,7 +23,7 @@ struct ContrastArguments {
 };
 
 struct Row {
-  Fault fault;
+  FaultModel fault;
   std::optional<ContrastResult> raft, pbft;
 
   bool as_expected() const { return (!raft || raft->as_expected) && (!pbft || pbft->as_expected); }
@@ -50,18 +49,18 @@ class Place {
       return;
     }
     path_ = make_temporary_directory("contrast");
-    removed_.emplace(path_);
+    temporary_.emplace(path_);
   }
 
   const std::filesystem::path& path() const { return path_; }
-  bool is_kept() const { return !removed_; }
+  bool is_kept() const { return !temporary_; }
 
  private:
   std::filesystem::path path_;
-  std::optional<Removed> removed_;
+  std::optional<TemporaryDirectory> temporary_;
 };
 
-Json result_json(const std::optional<ContrastResult>& r, bool kept) {
+Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
   if (!r) return nullptr;
   Json accused = Json::array();
   for (const ReplicaId id : r->accused) accused.push_back(id.value);
@@ -138,18 +137,18 @@ void print_rows(const std::vector<Row>& rows, const Place& place) {
   }
 }
 
-ContrastResult play(const Fault& fault, const std::string& engine, const Place& place) {
+ContrastResult play(const FaultModel& fault, const std::string& engine, const Place& place) {
   if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << ", " << engine << " ..." << std::flush;
   return fault.play(place.path() / (engine + "-" + std::string(fault.name)), engine);
 }
 
-std::vector<Fault> chosen_faults(const ContrastArguments& a) {
-  std::vector<Fault> faults = fault_models();
+std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
+  std::vector<FaultModel> faults = fault_models();
   const bool is_named = a.only == over_budget().name;
   if (!a.only.empty() && !is_named) {
     std::string known;
-    for (const Fault& fault : faults) known += std::string(fault.name) + ", ";
-    std::erase_if(faults, [&](const Fault& fault) { return fault.name != a.only; });
+    for (const FaultModel& fault : faults) known += std::string(fault.name) + ", ";
+    std::erase_if(faults, [&](const FaultModel& fault) { return fault.name != a.only; });
     if (faults.empty()) {
       throw UserError("--only " + a.only + ": the faults are " + known + std::string(over_budget().name));
     }
@@ -161,11 +160,11 @@ std::vector<Fault> chosen_faults(const ContrastArguments& a) {
 
 int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   catch_interrupts();
-  const std::vector<Fault> faults = chosen_faults(a);
+  const std::vector<FaultModel> faults = chosen_faults(a);
   const Place place(a.keep);
   std::vector<Row> rows;
   try {
-    for (const Fault& fault : faults) {
+    for (const FaultModel& fault : faults) {
       Row row{fault, std::nullopt, std::nullopt};
       if (fault.raft) row.raft = play(fault, "raft", place);
       row.pbft = play(fault, "pbft", place);
@@ -183,8 +182,8 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
     Json json = Json::array();
     for (const Row& row : rows) {
       json.push_back({{"fault", row.fault.name},
-                      {"raft", result_json(row.raft, place.is_kept())},
-                      {"pbft", result_json(row.pbft, place.is_kept())}});
+                      {"raft", contrast_json(row.raft, place.is_kept())},
+                      {"pbft", contrast_json(row.pbft, place.is_kept())}});
     }
     print_json({{"rows", std::move(json)}});
   } else {
@@ -196,14 +195,13 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
 
 }  // namespace
 
-void add_contrast_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("contrast", "the four fault models, Raft beside PBFT, on real processes");
-  command->fallthrough();
+void add_contrast_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("contrast", "the four fault models, Raft beside PBFT, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
-  command->add_option("--keep", a->keep, "keep the harbors in this new directory, to be audited");
-  command->add_option("--only", a->only, "one row: crash-stop, crash-recovery, partition, byzantine, over-budget");
-  command->add_flag("--over-budget", a->over_budget, "also f+1 replicas that lie together, more than PBFT survives");
-  command->callback([&options, &exit_code, a] { exit_code = contrast(options, *a); });
+  command.add_option("--keep", a->keep, "keep the harbors in this new directory, to be audited");
+  command.add_option("--only", a->only, "one row: crash-stop, crash-recovery, partition, byzantine, over-budget");
+  command.add_flag("--over-budget", a->over_budget, "also f+1 replicas that lie together, more than PBFT survives");
+  command.runs([&options, a] { return contrast(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -1,14 +1,13 @@
 // evidence verify: who lied, offline, with public keys alone.
-#include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
 
 #include "audit/evidence_by_roster.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "cli/proof_file.hpp"
-#include "cli/store_files.hpp"
 #include "crypto/keys.hpp"
+#include "harbor/proof_file.hpp"
+#include "harbor/store_files.hpp"
 #include "pbft/evidence.hpp"
 
 namespace breakwater::cli {
@@ -85,16 +84,14 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
 
 }  // namespace
 
-void add_evidence_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* evidence = app.add_subcommand("evidence", "proof of who lied");
-  evidence->fallthrough();
-  evidence->require_subcommand(1);
-  CLI::App* command = evidence->add_subcommand("verify", "checks an evidence file, offline, with public keys alone");
-  command->fallthrough();
+void add_evidence_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand evidence = app.add_subcommand("evidence", "proof of who lied");
+  evidence.needs_subcommand();
+  Subcommand command = evidence.add_subcommand("verify", "checks an evidence file, offline, with public keys alone");
   const auto a = std::make_shared<EvidenceArguments>();
-  command->add_option("file", a->file, "the evidence")->required();
-  command->add_option("--roster", a->roster, "a cluster.toml with the public keys")->required();
-  command->callback([&options, &exit_code, a] { exit_code = verify(options, *a); });
+  command.add_option("file", a->file, "the evidence").required();
+  command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
+  command.runs([&options, a] { return verify(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -1,16 +1,15 @@
 // log: the decided slots in one replica's store.
-#include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
 
 #include "audit/history.hpp"
 #include "cli/commands.hpp"
-#include "cli/engine_tools.hpp"
-#include "cli/offline_store.hpp"
 #include "cli/output.hpp"
-#include "cli/reading_apart.hpp"
-#include "cli/store_files.hpp"
 #include "crypto/keys.hpp"
+#include "harbor/engine_tools.hpp"
+#include "harbor/offline_store.hpp"
+#include "harbor/reading_apart.hpp"
+#include "harbor/store_files.hpp"
 #include "node/process_table.hpp"
 #include "node/store_guard.hpp"
 
@@ -130,7 +129,7 @@ std::string damaged(const Harbor& harbor, ReplicaId id, const std::vector<std::s
 }
 
 int log(const GlobalOptions& options, const LogArguments& arguments) {
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   const ReplicaId id(arguments.replica);
   if (!harbor.config.replicas.contains(id)) {
     throw UserError("--replica " + std::to_string(id.value) + ": this harbor has replicas 0 to " +
@@ -196,16 +195,15 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
 
 }  // namespace
 
-void add_log_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("log", "the decided slots in one replica's store");
-  command->fallthrough();
+void add_log_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("log", "the decided slots in one replica's store");
   const auto a = std::make_shared<LogArguments>();
-  command->add_option("--replica", a->replica, "whose store")->required();
-  command->add_option("--from", a->from, "first slot")->capture_default_str();
-  command->add_option("--to", a->to, "last slot");
-  command->callback([&options, &exit_code, a] {
+  command.add_option("--replica", a->replica, "whose store").required();
+  command.add_option("--from", a->from, "first slot").show_default();
+  command.add_option("--to", a->to, "last slot");
+  command.runs([&options, a] {
     go_on_apart();
-    exit_code = log(options, *a);
+    return log(options, *a);
   });
 }
 

@@ -1,11 +1,10 @@
 // partition: splits the network between running replicas, or heals it.
-#include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
 
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "cli/partition.hpp"
+#include "harbor/partition.hpp"
 
 namespace breakwater::cli {
 
@@ -47,7 +46,7 @@ Sides parse_sides(const std::string& text, const Harbor& harbor) {
 
 int partition(const GlobalOptions& options, const PartitionArguments& a) {
   if (a.heal != a.sides.empty()) throw UserError("give either the sides, such as 0/1,2,3, or --heal");
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   const std::set<ReplicaId> deaf = a.heal ? heal_network(harbor, options.timeout_or(5))
                                           : split_network(harbor, parse_sides(a.sides, harbor), options.timeout_or(5));
   if (options.json) {
@@ -63,13 +62,12 @@ int partition(const GlobalOptions& options, const PartitionArguments& a) {
 
 }  // namespace
 
-void add_partition_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("partition", "splits the network between running replicas (fault injection)");
-  command->fallthrough();
+void add_partition_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("partition", "splits the network between running replicas (fault injection)");
   const auto a = std::make_shared<PartitionArguments>();
-  command->add_option("sides", a->sides, "who still hears whom: 0/1,2,3");
-  command->add_flag("--heal", a->heal, "makes the network whole again");
-  command->callback([&options, &exit_code, a] { exit_code = partition(options, *a); });
+  command.add_option("sides", a->sides, "who still hears whom: 0/1,2,3");
+  command.add_flag("--heal", a->heal, "makes the network whole again");
+  command.runs([&options, a] { return partition(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -1,14 +1,13 @@
 // receipt verify: what the group did to one request, offline, with public keys alone.
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iostream>
 #include <memory>
 
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "cli/proof_file.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/receipt.hpp"
+#include "harbor/proof_file.hpp"
 #include "node/cluster_config.hpp"
 #include "replication/quorum.hpp"
 
@@ -136,16 +135,14 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
 
 }  // namespace
 
-void add_receipt_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* receipt = app.add_subcommand("receipt", "proof of what the group answered");
-  receipt->fallthrough();
-  receipt->require_subcommand(1);
-  CLI::App* command = receipt->add_subcommand("verify", "checks a receipt, offline, with public keys alone");
-  command->fallthrough();
+void add_receipt_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand receipt = app.add_subcommand("receipt", "proof of what the group answered");
+  receipt.needs_subcommand();
+  Subcommand command = receipt.add_subcommand("verify", "checks a receipt, offline, with public keys alone");
   const auto a = std::make_shared<ReceiptArguments>();
-  command->add_option("file", a->file, "the receipt")->required();
-  command->add_option("--roster", a->roster, "a cluster.toml with the public keys")->required();
-  command->callback([&options, &exit_code, a] { exit_code = verify(options, *a); });
+  command.add_option("file", a->file, "the receipt").required();
+  command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
+  command.runs([&options, a] { return verify(options, *a); });
 }
 
 }  // namespace breakwater::cli

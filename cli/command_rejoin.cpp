@@ -1,19 +1,18 @@
 // rejoin: a replica comes back as a new incarnation, without its store or with new keys.
-#include <CLI/CLI.hpp>
 #include <csignal>
 #include <iostream>
 #include <memory>
 
 #include "cli/commands.hpp"
-#include "cli/interrupts.hpp"
 #include "cli/output.hpp"
-#include "cli/rejoin.hpp"
+#include "harbor/interrupts.hpp"
+#include "harbor/rejoin.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-Json outcome_json(ReplicaId id, const Rejoin::Outcome& o) {
+Json rejoin_json(ReplicaId id, const Rejoin::Outcome& o) {
   return {{"replica", id.value},
           {"incarnation", o.incarnation.value},
           {"readmitted_at", o.readmitted.value},
@@ -30,12 +29,12 @@ int rejoin(const GlobalOptions& options, std::uint32_t given_id) {
   const ReplicaId id(given_id);
   catch_interrupts();
   std::signal(SIGHUP, SIG_IGN);  // half of it would leave the replica without a vote, and the user may have gone
-  Rejoin steps(open_harbor(options), id, [&](const std::string& line) {
+  Rejoin steps(open_harbor(options.harbor()), id, [&](const std::string& line) {
     if (!options.json) std::cout << "  " << line << std::endl;
   });
   const Rejoin::Outcome outcome = steps.run(options.timeout_or(120));
   if (options.json) {
-    print_json(outcome_json(id, outcome));
+    print_json(rejoin_json(id, outcome));
   } else if (outcome.votes) {
     std::cout
         << "replica " << id.value << " votes as incarnation " << outcome.incarnation.value
@@ -52,12 +51,11 @@ int rejoin(const GlobalOptions& options, std::uint32_t given_id) {
 
 }  // namespace
 
-void add_rejoin_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("rejoin", "brings a replica back that lost its store, or gives it new keys");
-  command->fallthrough();
+void add_rejoin_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("rejoin", "brings a replica back that lost its store, or gives it new keys");
   const auto id = std::make_shared<std::uint32_t>(0);
-  command->add_option("--id", *id, "which replica")->required();
-  command->callback([&options, &exit_code, id] { exit_code = rejoin(options, *id); });
+  command.add_option("--id", *id, "which replica").required();
+  command.runs([&options, id] { return rejoin(options, *id); });
 }
 
 }  // namespace breakwater::cli

@@ -1,6 +1,5 @@
 // replay: a booking trace through the group.
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <charconv>
@@ -10,10 +9,10 @@
 #include <utility>
 
 #include "cli/commands.hpp"
-#include "cli/group_status.hpp"
-#include "cli/interrupts.hpp"
 #include "cli/output.hpp"
 #include "cli/trace_queue.hpp"
+#include "harbor/group_status.hpp"
+#include "harbor/interrupts.hpp"
 #include "node/scheduling.hpp"
 
 namespace breakwater::cli {
@@ -235,7 +234,7 @@ void print_summary(const Tally& tally, double seconds, bool json) {
 int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   const std::vector<TraceEvent> events = read_trace(arguments.trace);
   parse_capacities(arguments.capacity);  // a mistake in it shows before anything is sent
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   std::uint32_t desks = 0;
   for (const auto& [id, client] : harbor.config.clients) desks += client.role != ClientRole::operator_role;
   if (arguments.desks > desks) {
@@ -273,20 +272,15 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
 
 }  // namespace
 
-void add_replay_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("replay", "a booking trace through the group");
-  command->fallthrough();
+void add_replay_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("replay", "a booking trace through the group");
   const auto a = std::make_shared<ReplayArguments>();
-  command->add_option("trace", a->trace, "a CSV file: date,action,voyage,class,booking")->required();
-  command->add_option("--desks", a->desks, "clients that send")->check(CLI::Range(1, 100000))->capture_default_str();
-  command->add_option("--bundle", a->bundle, "commands in one request")
-      ->check(CLI::Range(1u, static_cast<std::uint32_t>(kMaxCommandsPerRequest)))
-      ->capture_default_str();
-  command->add_option("--outstanding", a->outstanding, "requests in flight per desk")
-      ->check(CLI::Range(1, 128))
-      ->capture_default_str();
-  command->add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (10)");
-  command->callback([&options, &exit_code, a] { exit_code = replay(options, *a); });
+  command.add_option("trace", a->trace, "a CSV file: date,action,voyage,class,booking").required();
+  command.add_option("--desks", a->desks, "clients that send").range(1, 100000).show_default();
+  command.add_option("--bundle", a->bundle, "commands in one request").range(1u, kMaxCommandsPerRequest).show_default();
+  command.add_option("--outstanding", a->outstanding, "requests in flight per desk").range(1, 128).show_default();
+  command.add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (10)");
+  command.runs([&options, a] { return replay(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -1,6 +1,5 @@
 // sim: the deterministic simulator for users: seeds, progress, a violation with its seed, trace and shrunk schedule.
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <array>
 #include <chrono>
@@ -202,29 +201,26 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
 
 }  // namespace
 
-void add_sim_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command =
+void add_sim_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
       app.add_subcommand("sim", "the deterministic simulator: seeded worlds that try to break the group");
-  command->fallthrough();
   const auto a = std::make_shared<SimArguments>();
-  command->add_option("--engine", a->engine, "pbft, or raft")->capture_default_str();
-  command->add_option("--replicas", a->replicas,
-                      "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
-  CLI::Option* const seeds = command->add_option("--seeds", a->seeds, "A..B")->capture_default_str();
-  command->add_option("--commands", a->commands, "commands of each world")
-      ->check(CLI::Range(1u, 100000u))
-      ->capture_default_str();
-  command->add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly")->capture_default_str();
-  command->add_option("--byzantine", a->byzantine, "ID=STRATEGY: this replica lies, and nobody drawn by seed");
-  command->add_option("--jobs", a->jobs, "processes; 0: one per processor")->capture_default_str();
-  command->add_option("--seed", a->seed, "one seed, its schedule shown; shrunk when it fails")->excludes(seeds);
-  command->add_option("--trace", a->trace,
-                      "with --seed: a readable trace, and beside it, under the same name with .mmd, a sequence diagram "
-                      "of its last part");
-  command->add_flag("--first", a->first, "stop at the first violation");
-  command->callback([&options, &exit_code, a] {
+  command.add_option("--engine", a->engine, "pbft, or raft").show_default();
+  command.add_option("--replicas", a->replicas,
+                     "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
+  const Option seeds = command.add_option("--seeds", a->seeds, "A..B").show_default();
+  command.add_option("--commands", a->commands, "commands of each world").range(1u, 100000u).show_default();
+  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly").show_default();
+  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: this replica lies, and nobody drawn by seed");
+  command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();
+  command.add_option("--seed", a->seed, "one seed, its schedule shown; shrunk when it fails").excludes(seeds);
+  command.add_option("--trace", a->trace,
+                     "with --seed: a readable trace, and beside it, under the same name with .mmd, a sequence diagram "
+                     "of its last part");
+  command.add_flag("--first", a->first, "stop at the first violation");
+  command.runs([&options, a] {
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");
-    exit_code = a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
+    return a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
   });
 }
 

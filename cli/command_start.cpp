@@ -1,6 +1,5 @@
 // start: every local replica of the harbor that is not running.
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -8,13 +7,13 @@
 #include <thread>
 
 #include "cli/commands.hpp"
-#include "cli/file_lock.hpp"
-#include "cli/group_status.hpp"
-#include "cli/hosts.hpp"
-#include "cli/init_harbor.hpp"
-#include "cli/interrupts.hpp"
 #include "cli/output.hpp"
-#include "cli/process.hpp"
+#include "harbor/file_lock.hpp"
+#include "harbor/group_status.hpp"
+#include "harbor/hosts.hpp"
+#include "harbor/init_harbor.hpp"
+#include "harbor/interrupts.hpp"
+#include "harbor/process.hpp"
 #include "node/engine_kit.hpp"
 #include "node/process_table.hpp"
 
@@ -229,7 +228,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
       if (!std::filesystem::exists(options.harbor() / "cluster.toml")) throw;  // else another `start` was quicker
     }
   }
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   expect_as_made(harbor, arguments.init);
   const std::map<ReplicaId, std::string> byzantine = liars(harbor, arguments.byzantine);
   catch_interrupts();
@@ -272,15 +271,14 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
 
 }  // namespace
 
-void add_start_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("start", "every replica of the harbor; makes the harbor when it is missing");
-  command->fallthrough();
+void add_start_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("start", "every replica of the harbor; makes the harbor when it is missing");
   const auto a = std::make_shared<StartArguments>();
-  add_init_options(*command, a->init);
-  command->add_flag("--detach", a->detach, "return when a quorum answers");
-  command->add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: a replica that lies")
-      ->allow_extra_args(false);
-  command->callback([&options, &exit_code, a] { exit_code = start(options, *a); });
+  add_init_options(command, a->init);
+  command.add_flag("--detach", a->detach, "return when a quorum answers");
+  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: a replica that lies")
+      .one_value_each_time();
+  command.runs([&options, a] { return start(options, *a); });
 }
 
 }  // namespace breakwater::cli

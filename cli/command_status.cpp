@@ -1,13 +1,12 @@
 // status: the group at a glance, from the replicas themselves.
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iomanip>
 #include <iostream>
 #include <thread>
 
 #include "cli/commands.hpp"
-#include "cli/group_status.hpp"
 #include "cli/output.hpp"
+#include "harbor/group_status.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater::cli {
@@ -190,17 +189,17 @@ int show_status(const Harbor& harbor, const GlobalOptions& options, bool on_clea
 
 }  // namespace
 
-void add_status_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("status", "the group at a glance, from the replicas themselves");
-  command->fallthrough();
+void add_status_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("status", "the group at a glance, from the replicas themselves");
   const auto watch = std::make_shared<bool>(false);
-  command->add_flag("--watch", *watch, "again every second, until interrupted");
-  command->callback([&options, &exit_code, watch] {
-    exit_code = show_status(open_harbor(options), options, false);
+  command.add_flag("--watch", *watch, "again every second, until interrupted");
+  command.runs([&options, watch] {
+    int code = show_status(open_harbor(options.harbor()), options, false);
     while (*watch && std::cout) {  // whoever read it may have gone
       std::this_thread::sleep_for(std::chrono::seconds(1));
-      exit_code = show_status(open_harbor(options), options, !options.json);  // keys may have changed
+      code = show_status(open_harbor(options.harbor()), options, !options.json);  // keys may have changed
     }
+    return code;
   });
 }
 

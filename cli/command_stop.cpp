@@ -1,5 +1,4 @@
 // stop: every local replica of the harbor, however it was started.
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iostream>
 #include <iterator>
@@ -7,10 +6,10 @@
 #include <thread>
 
 #include "cli/commands.hpp"
-#include "cli/file_lock.hpp"
-#include "cli/group_status.hpp"
 #include "cli/output.hpp"
-#include "cli/process.hpp"
+#include "harbor/file_lock.hpp"
+#include "harbor/group_status.hpp"
+#include "harbor/process.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater::cli {
@@ -18,7 +17,7 @@ namespace breakwater::cli {
 namespace {
 
 int stop(const GlobalOptions& options) {
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   std::set<pid_t> stopped;
   std::vector<pid_t> killed;
   const auto stop_all = [&] {
@@ -67,10 +66,9 @@ int stop(const GlobalOptions& options) {
 
 }  // namespace
 
-void add_stop_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("stop", "every local replica of the harbor, cleanly");
-  command->fallthrough();
-  command->callback([&options, &exit_code] { exit_code = stop(options); });
+void add_stop_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("stop", "every local replica of the harbor, cleanly");
+  command.runs([&options] { return stop(options); });
 }
 
 }  // namespace breakwater::cli

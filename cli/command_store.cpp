@@ -1,15 +1,14 @@
 // store: one replica's store, offline. check: what in it is sound.
-#include <CLI/CLI.hpp>
 #include <iostream>
 #include <memory>
 
 #include "audit/store_report.hpp"
 #include "cli/commands.hpp"
-#include "cli/engine_tools.hpp"
-#include "cli/offline_store.hpp"
 #include "cli/output.hpp"
-#include "cli/store_files.hpp"
 #include "crypto/authenticator.hpp"
+#include "harbor/engine_tools.hpp"
+#include "harbor/offline_store.hpp"
+#include "harbor/store_files.hpp"
 #include "replication/printable.hpp"
 #include "store/repair.hpp"
 
@@ -83,7 +82,7 @@ std::optional<SequenceNumber> mended_by_a_start(const Harbor& harbor, ReplicaId 
 }
 
 int check(const GlobalOptions& options, const StoreArguments& arguments) {
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   const ReplicaId id = stopped_replica(harbor, arguments.replica);
   const FileCheck found = check_offline(harbor, id);
   std::vector<std::string> problems = found.problems();
@@ -121,16 +120,14 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
 
 }  // namespace
 
-void add_store_command(CLI::App& app, GlobalOptions& options, int& exit_code) {
-  CLI::App* command = app.add_subcommand("store", "one replica's store, offline");
-  command->fallthrough();
-  command->require_subcommand(1);
+void add_store_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("store", "one replica's store, offline");
+  command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
-  CLI::App* checking = command->add_subcommand("check", "what in it is sound; exit code 1 when something is damaged");
-  checking->fallthrough();
-  checking->add_option("--replica", a->replica, "whose store")->required();
-  checking->callback([&options, &exit_code, a] { exit_code = check(options, *a); });
-  add_store_file_commands(*command, options, exit_code);
+  Subcommand checking = command.add_subcommand("check", "what in it is sound; exit code 1 when something is damaged");
+  checking.add_option("--replica", a->replica, "whose store").required();
+  checking.runs([&options, a] { return check(options, *a); });
+  add_store_file_commands(command, options);
 }
 
 }  // namespace breakwater::cli

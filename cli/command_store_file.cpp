@@ -1,5 +1,4 @@
 // store export, import, verify: a checkpoint as a portable file.
-#include <CLI/CLI.hpp>
 #include <cstring>
 #include <iostream>
 #include <memory>
@@ -7,17 +6,17 @@
 
 #include "audit/checkpoint_file.hpp"
 #include "cli/commands.hpp"
-#include "cli/engine_tools.hpp"
-#include "cli/file_lock.hpp"
-#include "cli/former_configs.hpp"
-#include "cli/group_status.hpp"
-#include "cli/init_harbor.hpp"
-#include "cli/offline_store.hpp"
 #include "cli/output.hpp"
-#include "cli/ownership.hpp"
-#include "cli/proof_file.hpp"
-#include "cli/store_files.hpp"
 #include "crypto/authenticator.hpp"
+#include "harbor/engine_tools.hpp"
+#include "harbor/file_lock.hpp"
+#include "harbor/former_configs.hpp"
+#include "harbor/group_status.hpp"
+#include "harbor/init_harbor.hpp"
+#include "harbor/offline_store.hpp"
+#include "harbor/ownership.hpp"
+#include "harbor/proof_file.hpp"
+#include "harbor/store_files.hpp"
 #include "node/engine_config.hpp"
 #include "node/first_start.hpp"
 #include "node/former_stores.hpp"
@@ -105,7 +104,7 @@ void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor, c
 }
 
 int export_checkpoint(const GlobalOptions& options, const FileArguments& a) {
-  const Harbor harbor = open_harbor(options);
+  const Harbor harbor = open_harbor(options.harbor());
   const ReplicaId id = stopped_replica(harbor, a.replica);
   if (auto possible = can_write_new_file(a.file); !possible) throw UserError(possible.error());
   const FileCheck found = check_offline(harbor, id);
@@ -194,6 +193,7 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
   // The new store needs no earlier key, and no earlier store may be put back.
   const std::filesystem::path mark = harbor.replica_dir(id) / "began-empty";
   std::filesystem::remove(mark);
+  std::filesystem::remove(harbor.replica_dir(id) / "rejoin");  // an unfinished readmission ends here
   const Bytes incarnation = to_bytes(std::to_string(replica.incarnation.next().value) + "\n");
   if (const auto written = write_new_file(mark, incarnation, harbor.dir); !written) throw UserError(written.error());
   replica.succeed({replica.incarnation.next(), kBeforeAnyCheckpoint, checkpoint}, keys.key, keys.curve_key);
@@ -243,11 +243,11 @@ void expect_all_stopped(const Harbor& harbor) {
 }
 
 int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
-  FileLock lock(open_harbor(options).dir / kKeysLock);
+  FileLock lock(open_harbor(options.harbor()).dir / kKeysLock);
   if (!lock.take()) {
     throw UserError("another command changes the keys of this harbor; run this again when it has ended");
   }
-  Harbor harbor = open_harbor(options);
+  Harbor harbor = open_harbor(options.harbor());
   const ReplicaId id = stopped_replica(harbor, a.replica);
   const CheckpointFile file = believed(a.file, harbor);
   expect_whole_membership(file, harbor, harbor.config.roster());
@@ -310,24 +310,23 @@ int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
 
 }  // namespace
 
-void add_store_file_commands(CLI::App& store, GlobalOptions& options, int& exit_code) {
+void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   const auto a = std::make_shared<FileArguments>();
   const auto add = [&](const char* name, const char* what, int (*run)(const GlobalOptions&, const FileArguments&)) {
-    CLI::App* command = store.add_subcommand(name, what);
-    command->fallthrough();
-    command->add_option("FILE", a->file, "the checkpoint's file")->required();
-    command->callback([&options, &exit_code, a, run] { exit_code = run(options, *a); });
+    Subcommand command = store.add_subcommand(name, what);
+    command.add_option("FILE", a->file, "the checkpoint's file").required();
+    command.runs([&options, a, run] { return run(options, *a); });
     return command;
   };
   add("export", "the replica's certified checkpoint as a portable file", export_checkpoint)
-      ->add_option("--replica", a->replica, "whose")
-      ->required();
-  CLI::App* import = add("import", "such a file into a replica's empty store", import_checkpoint);
-  import->add_option("--replica", a->replica, "whose")->required();
-  import->add_flag("--whole-group", a->whole_group,
-                   "every replica begins anew from this file, each with a new key that counts from there on");
+      .add_option("--replica", a->replica, "whose")
+      .required();
+  Subcommand import = add("import", "such a file into a replica's empty store", import_checkpoint);
+  import.add_option("--replica", a->replica, "whose").required();
+  import.add_flag("--whole-group", a->whole_group,
+                  "every replica begins anew from this file, each with a new key that counts from there on");
   add("verify", "is it a checkpoint of the group, by its public keys?", verify_checkpoint)
-      ->add_option("--roster", a->roster, "the group's cluster.toml (default: the harbor's)");
+      .add_option("--roster", a->roster, "the group's cluster.toml (default: the harbor's)");
 }
 
 }  // namespace breakwater::cli

@@ -1,31 +1,33 @@
-// The subcommands: one file each. Each function registers its command; running it sets the exit code.
+// The subcommands: one file each. Each function registers its command.
 #pragma once
 
 #include "cli/app.hpp"
+#include "cli/command_line.hpp"
 
-namespace CLI {
-class App;  // the option parser costs seconds to compile: only who adds options includes it
+namespace breakwater {
+struct InitArguments;
 }
 
 namespace breakwater::cli {
 
-void add_init_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_start_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_stop_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_replica_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_status_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_book_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_replay_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_log_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_audit_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_evidence_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_receipt_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_rejoin_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_partition_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_contrast_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_bench_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_store_command(CLI::App& app, GlobalOptions& options, int& exit_code);
-void add_store_file_commands(CLI::App& store, GlobalOptions& options, int& exit_code);
-void add_sim_command(CLI::App& app, GlobalOptions& options, int& exit_code);
+void add_init_options(Subcommand command, InitArguments& arguments);
+void add_init_command(Subcommand app, const GlobalOptions& options);
+void add_start_command(Subcommand app, const GlobalOptions& options);
+void add_stop_command(Subcommand app, const GlobalOptions& options);
+void add_replica_command(Subcommand app, const GlobalOptions& options);
+void add_status_command(Subcommand app, const GlobalOptions& options);
+void add_book_command(Subcommand app, const GlobalOptions& options);
+void add_replay_command(Subcommand app, const GlobalOptions& options);
+void add_log_command(Subcommand app, const GlobalOptions& options);
+void add_audit_command(Subcommand app, const GlobalOptions& options);
+void add_evidence_command(Subcommand app, const GlobalOptions& options);
+void add_receipt_command(Subcommand app, const GlobalOptions& options);
+void add_rejoin_command(Subcommand app, const GlobalOptions& options);
+void add_partition_command(Subcommand app, const GlobalOptions& options);
+void add_contrast_command(Subcommand app, const GlobalOptions& options);
+void add_bench_command(Subcommand app, const GlobalOptions& options);
+void add_store_command(Subcommand app, const GlobalOptions& options);
+void add_store_file_commands(Subcommand store, const GlobalOptions& options);
+void add_sim_command(Subcommand app, const GlobalOptions& options);
 
 }  // namespace breakwater::cli

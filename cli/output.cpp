@@ -1,4 +1,5 @@
 #include "cli/output.hpp"
+#include "booking/fields.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -8,15 +9,13 @@ namespace breakwater::cli {
 
 namespace {
 
-template <class... F>
-struct Overloaded : F... {
-  using F::operator()...;
-};
-
-void put_target(Json& json, const booking::Target& target) {
-  json["voyage"] = target.voyage;
-  if (target.suite) json["suite"] = *target.suite;
-  if (target.suite_class) json["class"] = *target.suite_class;
+template <class T>
+Json field_json(const T& value) {
+  return value;
+}
+template <class T>
+Json field_json(const std::optional<T>& value) {
+  return *value;
 }
 
 void put_guard(Json& json, const booking::Guard& guard) {
@@ -80,65 +79,18 @@ Json outcome_json(ByteView encoded) {
 Json command_json(const std::optional<booking::Command>& command) {
   if (!command) return {{"kind", "malformed"}};
   Json json = {{"kind", booking::kind_of(*command)}};
-  std::visit(Overloaded{
-                 [&](const booking::Open& c) {
-                   json["voyage"] = c.voyage;
-                   json["class"] = c.suite_class;
-                   if (c.names.empty()) json["suites"] = c.suites;
-                   else json["names"] = c.names;
-                 },
-                 [&](const booking::Reserve& c) {
-                   put_target(json, c.target);
-                   json["booking"] = c.booking;
-                 },
-                 [&](const booking::Hold& c) {
-                   put_target(json, c.target);
-                   json["booking"] = c.booking;
-                   json["ttl"] = c.ttl_seconds;
-                 },
-                 [&](const booking::Confirm& c) { json["booking"] = c.booking; },
-                 [&](const booking::Cancel& c) { json["booking"] = c.booking; },
-                 [&](const booking::Show& c) {
-                   if (c.voyage) json["voyage"] = *c.voyage;
-                   if (c.suite) json["suite"] = *c.suite;
-                   if (c.booking) json["booking"] = *c.booking;
-                 },
-                 [&](const booking::AssignShard& c) {
-                   json["shard"] = c.shard;
-                   json["owner"] = c.owner;
-                   json["expect_epoch"] = c.expect_epoch;
-                 },
-                 [&](const booking::Acquire& c) {
-                   json["job"] = c.job;
-                   json["candidate"] = c.candidate;
-                   json["ttl"] = c.ttl_seconds;
-                 },
-                 [&](const booking::Renew& c) {
-                   json["job"] = c.job;
-                   json["token"] = c.token;
-                   if (c.ttl_seconds) json["ttl"] = *c.ttl_seconds;
-                 },
-                 [&](const booking::Release& c) {
-                   json["job"] = c.job;
-                   json["token"] = c.token;
-                 },
-                 [&](const booking::CheckFence& c) {
-                   json["job"] = c.job;
-                   json["token"] = c.token;
-                 },
-                 [&](const booking::BumpEpoch& c) { json["expect"] = c.expect; },
-                 [&](const booking::ShowShard& c) { json["shard"] = c.shard; },
-                 [&](const booking::ShowJob& c) { json["job"] = c.job; },
-                 [&](const booking::ShowEpoch&) { json["epoch"] = true; },
-             },
-             *command);
+  const auto put = [&]<class T>(const booking::Field& field, const T& value) {
+    if (field.is_required || value != T{}) json[field.name] = field_json(value);
+  };
+  std::visit([&]<class C>(const C& c) { C::fields(c, put); }, *command);
+  if (std::holds_alternative<booking::ShowEpoch>(*command)) json["epoch"] = true;
   put_guard(json, guard_of(*command));
   return json;
 }
 
 Json result_json(const booking::Result& result) {
   return std::visit(
-      Overloaded{
+      booking::Overloaded{
           [](std::monostate) { return Json(nullptr); },
           [](const booking::OpenView& v) {
             return Json{{"voyage", v.voyage}, {"class", v.suite_class}, {"suites", v.suites}};
@@ -167,6 +119,14 @@ Json result_json(const booking::Result& result) {
           [](const booking::ClassesView&) { return Json(nullptr); },  // of a refusal
       },
       result.view);
+}
+
+Json sales_json(const std::vector<audit::DoubleSale>& double_sold) {
+  Json sales = Json::array();
+  for (const audit::DoubleSale& sale : double_sold) {
+    sales.push_back({{"voyage", sale.suite.voyage}, {"suite", sale.suite.suite}, {"bookings", sale.bookings}});
+  }
+  return sales;
 }
 
 Json reason_json(const booking::Result& result) {

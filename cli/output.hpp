@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "audit/occupancy.hpp"
 #include "booking/commands.hpp"
 #include "replica/group_commands.hpp"
 
@@ -29,6 +30,8 @@ Json command_json(ByteView encoded);
 Json outcome_json(ByteView encoded);
 // The contract's `result`: an object, or null.
 Json result_json(const booking::Result& result);
+// [{"voyage","suite","bookings"}]
+Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
 Json reason_json(const booking::Result& result);
 std::string_view outcome_name(const booking::Result& result);
 

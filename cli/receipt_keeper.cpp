@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "cli/proof_file.hpp"
+#include "harbor/proof_file.hpp"
 
 namespace breakwater::cli {
 

@@ -1,7 +1,8 @@
 // What `book --receipt FILE` does beside booking: asks for signed replies and keeps the receipt.
 #pragma once
 
-#include "cli/harbor.hpp"
+#include "cli/app.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::cli {
 

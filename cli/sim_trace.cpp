@@ -21,13 +21,13 @@ std::string contents_of(const Message& message) {
          to_hex(s->digest().view()).substr(0, 6);
 }
 
-struct Line {
+struct TraceLine {
   std::uint64_t ms;
   std::string text;     // of the trace
   std::string diagram;  // Mermaid; empty: not shown there
 };
 
-using Lines = std::vector<Line>;
+using Lines = std::vector<TraceLine>;
 
 std::ofstream open(const std::filesystem::path& file) {
   std::ofstream out(file);
@@ -45,7 +45,7 @@ void write_text(std::ofstream& out, std::uint64_t seed, const sim::Plan& plan, c
                 const std::string& end) {
   out << "seed " << seed << "\n";
   for (const std::string& line : sim::describe(plan)) out << "# " << line << "\n";
-  for (const Line& line : lines) out << line.ms << " ms  " << line.text << "\n";
+  for (const TraceLine& line : lines) out << line.ms << " ms  " << line.text << "\n";
   out << end << "\n";
 }
 

@@ -93,7 +93,8 @@ class Seeds {
     if (pid < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
     if (pid == 0) {
       ::close(ends[0]);
-      for (const Worker& other : workers_) ::close(other.fd);  // or they would write to nobody when this command is gone
+      for (const Worker& other : workers_)
+        ::close(other.fd);  // or they would write to nobody when this command is gone
       work(ends[1], first, seeds, options_);
     }
     ::close(ends[1]);

@@ -63,8 +63,8 @@ class Client {
   std::optional<RequestNumber> spent() const;
 
   // Sends the commands under `number`, which the caller has reserved durably (client/request_numbers.hpp), to the
-  // replica that it believes to order requests; to all when it knows none or when that takes long, or mostly did lately.
-  // The same bytes each time. `done` is called once.
+  // replica that it believes to order requests; to all when it knows none or when that takes long, or mostly did
+  // lately. The same bytes each time. `done` is called once.
   void submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now, Clock::duration timeout,
               Done done);
 
@@ -118,7 +118,7 @@ class Client {
   Quorums quorums_;
   Respondents respondents_;
   Confidence confidence_;
-  Clock::duration usual_latency_{};  // smoothed, of outcomes; 0 before the first
+  Clock::duration usual_latency_{};                          // smoothed, of outcomes; 0 before the first
   std::pair<RequestNumber, Clock::time_point> last_served_;  // without the help of the others, and when
   ClientTransport& transport_;
   Signer& signer_;

@@ -13,7 +13,8 @@ namespace breakwater {
 // is enough. One thread.
 class Confidence {
  public:
-  // Requests that all are told of at once before it is tried again, twice as many each time, until it was enough for long.
+  // Requests that all are told of at once before it is tried again, twice as many each time, until it was enough for
+  // long.
   static constexpr std::uint32_t kShortest = 128, kLongest = 4096;
 
   // For the next request. Each time that it is, judge() must follow.

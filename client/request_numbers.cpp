@@ -134,7 +134,8 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(Re
   }
   if (lock_ < 0 || !lock_counter()) {
     if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // its owner may be suspended
-    return fault(lock_file, std::string(std::strerror(errno)) + "; whoever books as this client must be able to write it");
+    return fault(lock_file,
+                 std::string(std::strerror(errno)) + "; whoever books as this client must be able to write it");
   }
   auto taken = take_locked(spent.value);
   lock_byte(lock_, 0, F_UNLCK);

@@ -39,12 +39,12 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch);
     return {.good = mint(std::move(message))};
   }
-  const auto garbled = [&](RejectReason reason) {
+  const auto unsigned_lie = [&](RejectReason reason) {
     Authenticated result = dropped(reason);
-    if (message->sender() == channel_sender) result.garbled = mint(Garbled{std::move(message)});
+    if (message->sender() == channel_sender) result.unsigned_lie = mint(UnsignedLie{std::move(message)});
     return result;
   };
-  if (!signed_message->digests_match()) return garbled(RejectReason::digest_mismatch);
+  if (!signed_message->digests_match()) return unsigned_lie(RejectReason::digest_mismatch);
 
   std::vector<Carried> carried;
   signed_message->list_carried(carried, cluster_);
@@ -53,9 +53,9 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
   if (has_outer) {
     const SignedStatement& outer = rest.front().signed_statement;
     if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch);
-    if (!holds(outer)) return garbled(RejectReason::bad_signature);
+    if (!holds(outer)) return unsigned_lie(RejectReason::bad_signature);
     rest = rest.subspan(1);
-    if (is_sound_ && !is_sound_(*message)) return {.spoiled = mint(Spoiled{std::move(message)})};
+    if (is_sound_ && !is_sound_(*message)) return {.signed_lie = mint(SignedLie{std::move(message)})};
   } else if (message->sender() != channel_sender) {
     return dropped(RejectReason::sender_mismatch);
   }
@@ -71,7 +71,7 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     if (item.carriage != Carriage::covered) return dropped(RejectReason::bad_carried_signature);
     // Without an outer signature the channel alone says who sent it, and that convinces nobody else.
     if (!has_outer) return dropped(RejectReason::bad_nested_signature);
-    return {.spoiled = mint(Spoiled{std::move(message)})};
+    return {.signed_lie = mint(SignedLie{std::move(message)})};
   }
   return {.good = mint(std::move(message))};
 }

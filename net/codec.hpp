@@ -69,10 +69,10 @@ struct StatusReport {
   std::uint64_t uptime_s = 0, rss_bytes = 0;
   std::vector<std::pair<std::string, std::uint64_t>> counters;  // metrics by name
   std::set<ReplicaId> cut_off;                                  // by a PartitionOrder
-  RequestNumber last_request;  // the highest number of the client that asked, of those that executed
-  Incarnation incarnation;     // whose keys it has
-  std::set<ReplicaId> unheard;         // who has said nothing for some seconds
-  std::set<Readmitted> readmitted;     // everybody, as executed so far, by replica and incarnation
+  RequestNumber last_request;       // the highest number of the client that asked, of those that executed
+  Incarnation incarnation;          // whose keys it has
+  std::set<ReplicaId> unheard;      // who has said nothing for some seconds
+  std::set<Readmitted> readmitted;  // everybody, as executed so far, by replica and incarnation
 };
 
 using ClientFrame = std::variant<RequestPtr, StatusQuery, PartitionOrder>;  // client to replica

@@ -89,9 +89,8 @@ std::expected<RequestPtr, RejectReason> from_wire(const Request& request, const 
   const RequestHead head(ClientId(request.client()), RequestNumber(request.number()), body.size());
   if (const auto reason = refuses ? refuses(head) : std::nullopt) return std::unexpected(*reason);
   if (!decode_commands(body)) return std::unexpected(RejectReason::malformed);
-  return std::make_shared<breakwater::Request>(make_request(head.client, head.number,
-                                                            Bytes(body.begin(), body.end()),
-                                                            from_wire(*request.signature())));
+  return std::make_shared<breakwater::Request>(
+      make_request(head.client, head.number, Bytes(body.begin(), body.end()), from_wire(*request.signature())));
 }
 
 }  // namespace breakwater::wire

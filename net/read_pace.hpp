@@ -26,7 +26,7 @@ class ReadPace {
   struct Bucket {
     std::uint64_t bytes = 0;
     std::uint64_t wasted = 0;  // frames
-    bool waits = false;  // until it is half as full as it would have to be
+    bool waits = false;        // until it is half as full as it would have to be
   };
   void empty(double seconds);
 

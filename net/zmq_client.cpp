@@ -58,7 +58,7 @@ using FrameHandler = std::function<void(ReplicaId, ByteView frame)>;
 constexpr int kPacksPerReplica = 512;
 // Of one replica in one poll, so that a flooding one does not hide the others' answers.
 constexpr std::size_t kFramesPerPoll = 256;
-constexpr std::size_t kPiecesPerPoll = 256;
+constexpr std::size_t kClientPiecesPerPoll = 256;
 
 struct Server {
   ReplicaId id;
@@ -138,7 +138,7 @@ void ZmqClientTransport::tend(Clock::time_point now) {
 }
 
 std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on_frame) {
-  std::size_t handed_over = 0, pieces = kPiecesPerPoll;
+  std::size_t handed_over = 0, pieces = kClientPiecesPerPoll;
   for (std::size_t packs = 0; packs < kFramesPerPoll && handed_over < kFramesPerPoll; ++packs) {
     const std::optional<ByteView> pack = server.link->receive(room_, pieces);
     if (!pack) break;

@@ -5,7 +5,7 @@
 namespace breakwater {
 
 namespace {
-constexpr int kStepsAtOnce = 16;  // of handshakes: votes wait for them
+constexpr int kStepsAtOnce = 16;                        // of handshakes: votes wait for them
 constexpr auto kLongestEnd = std::chrono::seconds(10);  // after it ZeroMQ will not tell of that end any more
 // ZeroMQ numbers connections in 32 bits, and ends the process when a number comes again that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;

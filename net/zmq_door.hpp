@@ -87,15 +87,15 @@ class Door {
   std::size_t other_pieces_ = 0;  // than those of owners
   DoorBacklog backlog_;
   std::set<std::string> kept_waiting_;  // addresses
-  std::optional<Id> reading_;  // its channel may hold whole messages
-  Bytes room_;                 // for the message that is looked at
+  std::optional<Id> reading_;           // its channel may hold whole messages
+  Bytes room_;                          // for the message that is looked at
   Connections connections_;
   HandshakeQueue handshakes_;
   ReadPace pace_;
   std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last look, by owner
   Clock::time_point next_look_;
   std::shared_ptr<Unread> unread_ = std::make_shared<Unread>(kMaxUnreadByClients);  // only clients are answered
-  std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;  // by owner
+  std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;                    // by owner
 };
 
 }  // namespace breakwater

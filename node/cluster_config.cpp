@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
 constexpr std::size_t kMaxLineBytes = 16 * 1024;  // a dotted key is as deep as it is long, and the parser goes there
-constexpr std::uint64_t kMostSlots = INT64_MAX;  // as TOML writes numbers
+constexpr std::uint64_t kMostSlots = INT64_MAX;   // as TOML writes numbers
 
 // Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
 class Section {
@@ -473,9 +473,8 @@ std::string to_toml(const ClusterConfig& config) {
     write_earlier(out, r);
   }
   for (const auto& [id, c] : config.clients) {
-    out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \""
-        << name_of(c.role) << "\"\nkey = \"" << to_hex(c.key.view())
-        << "\"\ncurve_key = \"" << to_hex(c.curve_key.view()) << "\"\n";
+    out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \"" << name_of(c.role)
+        << "\"\nkey = \"" << to_hex(c.key.view()) << "\"\ncurve_key = \"" << to_hex(c.curve_key.view()) << "\"\n";
   }
   return out.str();
 }

@@ -28,7 +28,7 @@ bool HistoryProbe::tick() {
   return due;
 }
 
-std::size_t HistoryProbe::count(bool Known::*what) const {
+std::size_t HistoryProbe::count(bool Known::* what) const {
   return static_cast<std::size_t>(
       std::ranges::count(known_, true, [&](const auto& entry) { return entry.second.*what; }));
 }

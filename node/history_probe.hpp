@@ -12,8 +12,8 @@ namespace breakwater {
 // What a peer's status says of the group.
 struct PeerReport {
   ReplicaId peer;
-  bool has_history;  // any proposal, entry, term or checkpoint beyond zero, or beyond what was imported
-  bool has_joined;   // it needs no one to vouch for it any more
+  bool has_history;             // any proposal, entry, term or checkpoint beyond zero, or beyond what was imported
+  bool has_joined;              // it needs no one to vouch for it any more
   bool begins_earlier = false;  // than this store was imported at
 };
 
@@ -69,7 +69,7 @@ class HistoryProbe {
   struct Known {
     bool has_history, has_joined, begins_earlier;
   };
-  std::size_t count(bool Known::*what) const;
+  std::size_t count(bool Known::* what) const;
 
   ReplicaId self_;
   Quorums quorums_;

@@ -39,8 +39,8 @@ bool is_operator(const Roster& roster, ClientId id) {
   return client != nullptr && client->role == ClientRole::operator_role;
 }
 
-AgreedTime wall_clock() {
-  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
+AgreedTime wall_clock(const Clocks& clocks) {
+  const auto since_epoch = clocks.wall().time_since_epoch();
   return AgreedTime(
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count()));
 }
@@ -51,8 +51,7 @@ Node::Node(NodeParts parts)
     : parts_(std::move(parts)),
       tick_length_(std::chrono::milliseconds(parts_.protocol.tick_ms)),
       events_(parts_.log),
-      pool_(parts_.kit.authenticator(), parts_.protocol.verify_threads,
-            [this](const Payer& payer, VerificationPool::Result result) { on_checked(payer, std::move(result)); }) {
+      pool_(parts_.kit.authenticator(), parts_.protocol.verify_threads, parts_.clocks) {
   parts_.transport.watch(pool_.wake_fd());
   for (const Readmission& readmission : parts_.replica.readmissions()) change_key(readmission);
   parts_.replica.watch_readmissions([this](const Readmission& readmission) { change_key(readmission); });
@@ -83,7 +82,7 @@ std::expected<int, ConfigError> Node::run() {
     parts_.log.info("the store {}: asking the other replicas whether the group has {} history",
                     given > 0 ? "was imported at slot " + std::to_string(given) : "is new", given > 0 ? "more" : "a");
   }
-  next_tick_ = Clock::now();
+  next_tick_ = parts_.clocks.steady();
   if (auto done = tick(); !done) return stop_after(done.error());  // an engine without the time of day proposes nothing
   for (;;) {
     if (const std::optional<int> signal = parts_.signals.take()) {
@@ -107,12 +106,12 @@ bool Node::take_input() {
   peer_was_heard_ = false;
   serving_time_.begin_round(std::exchange(effects_time_, {}));
   std::size_t taken = read_sockets();
-  const Clock::time_point end = Clock::now() + kLongestRound;
+  const Clock::time_point end = parts_.clocks.steady() + kLongestRound;
   for (;;) {
-    charged_to_ = Clock::now();
-    pool_.collect();
+    charged_to_ = parts_.clocks.steady();
+    for (auto& [payer, result] : pool_.collect()) on_checked(payer, std::move(result));
     serve();
-    if (intake_.empty() || peer_was_heard_ || Clock::now() >= end) break;
+    if (intake_.empty() || peer_was_heard_ || parts_.clocks.steady() >= end) break;
     taken = read_sockets();
   }
   return taken < kMaxFramesAtOnce && intake_.empty() && pool_.pending() == 0;
@@ -120,7 +119,7 @@ bool Node::take_input() {
 
 // Waits for input when nothing else is to be done before the next tick.
 std::size_t Node::read_sockets() {
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick_ - Clock::now());
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick_ - parts_.clocks.steady());
   const std::chrono::milliseconds none(0);
   return parts_.transport.poll(
       intake_.empty() ? std::max(left, none) : none, kMaxFramesAtOnce,
@@ -141,25 +140,25 @@ void Node::serve() {
   serving_time_.served_for(charged_to_ - begun);
 }
 
-// What an input costs is charged to who sent it: to take it in, and later what it comes to once it is checked. On a busy
-// host that includes time in which others had the processor: it meets everybody alike, and to ask for the processor's
-// own time takes longer than to take in a vote.
+// What an input costs is charged to who sent it: to take it in, and later what it comes to once it is checked. On a
+// busy host that includes time in which others had the processor: it meets everybody alike, and to ask for the
+// processor's own time takes longer than to take in a vote.
 void Node::charge(const Payer& payer) {
-  const Clock::time_point now = Clock::now();
+  const Clock::time_point now = parts_.clocks.steady();
   intake_.charge(payer, nanoseconds(now - charged_to_));
   charged_to_ = now;
 }
 
 std::expected<void, StoreError> Node::perform() {
   if (beginning_) return {};  // the engine got no input, and must send nothing
-  const Clock::time_point begun = Clock::now();
+  const Clock::time_point begun = parts_.clocks.steady();
   auto done = parts_.replica.run();
-  effects_time_ += Clock::now() - begun;
+  effects_time_ += parts_.clocks.steady() - begun;
   return done;
 }
 
 bool Node::tick_is_due(bool drained) {
-  const Clock::time_point now = Clock::now();
+  const Clock::time_point now = parts_.clocks.steady();
   if (now < next_tick_) return false;
   const bool paused = now - next_tick_ > kPauseTicks * tick_length_;
   if (paused && !drained && drain_rounds_ < kMaxDrainRounds) {
@@ -186,9 +185,9 @@ std::expected<void, StoreError> Node::tick() {
     beginning_.reset();
   }
   if (auto kept = keep_rules(); !kept) return kept;
-  parts_.replica.tick(wall_clock());
+  parts_.replica.tick(wall_clock(parts_.clocks));
   auto done = perform();
-  if (done) events_.observe(parts_.replica.status(), parts_.replica.counters(), Clock::now());
+  if (done) events_.observe(parts_.replica.status(), parts_.replica.counters(), parts_.clocks.steady());
   return done;
 }
 
@@ -217,8 +216,8 @@ std::optional<ConfigError> Node::judge_memory() const {
                      "): a replica that forgot what it promised must not vote again; " + mend_of_a_lost_store(parts_)};
 }
 
-// Where the rules differ, the same slots would come out differently, and the same suite be sold twice. Replicas that go by
-// others hear nothing of each other; so many of them are no liar's doing.
+// Where the rules differ, the same slots would come out differently, and the same suite be sold twice. Replicas that go
+// by others hear nothing of each other; so many of them are no liar's doing.
 std::optional<ConfigError> Node::judge_rules() {
   const std::set<ReplicaId>& others = parts_.transport.under_other_rules();
   const bool is_told = std::ranges::includes(under_other_rules_, others);
@@ -260,7 +259,7 @@ void Node::change_key(const Readmission& readmission) {
 // --- the gate
 
 void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
-  const std::uint64_t now = nanoseconds(Clock::now().time_since_epoch());
+  const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   auto reason = intake_.refusal(payer, frame.size(), now);
   if (reason && !payer.is_replica) parts_.transport.wasted(ClientId(payer.id));
   if (!reason) {
@@ -274,7 +273,7 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   if (parts_.partition != nullptr && parts_.partition->drops(from)) {
     return replica.count_rejected(RejectReason::partitioned);
   }
-  last_heard_[from] = Clock::now();
+  last_heard_[from] = parts_.clocks.steady();
   const std::expected<MessagePtr, RejectReason> message = parts_.kit.decode(frame);
   if (!message) return replica.count_rejected(message.error());
   // Its own lies come back to a liar: its store does not know them, which is no sign that it is an old copy.
@@ -313,6 +312,7 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
 }
 
 void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
+  if (!pool_.has_threads()) return on_checked(payer, pool_.check(payer, std::move(input)));
   if (const auto reason = pool_.submit(payer, std::move(input), bytes)) parts_.replica.count_rejected(*reason);
 }
 
@@ -334,7 +334,8 @@ void Node::step(const Payer& payer, VerificationPool::Result result) {
 }
 
 void Node::on_fault(const Payer& payer) {
-  const std::size_t dropped = intake_.fault(payer, nanoseconds(Clock::now().time_since_epoch())) + pool_.drop(payer);
+  const std::size_t dropped =
+      intake_.fault(payer, nanoseconds(parts_.clocks.steady().time_since_epoch())) + pool_.drop(payer);
   for (std::size_t i = 0; i < dropped; ++i) parts_.replica.count_rejected(RejectReason::throttled);
 }
 
@@ -365,10 +366,10 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
 
 // A digest hashes all leaves that have changed. Desks may keep a replica busy with that for a twentieth of its time.
 StatusReport& Node::recent_report_with_digest() {
-  const Clock::time_point begun = Clock::now();
+  const Clock::time_point begun = parts_.clocks.steady();
   if (begun < next_digest_) return digest_report_;
   digest_report_ = report_of_this_tick(true);
-  next_digest_ = begun + std::min<Clock::duration>(20 * (Clock::now() - begun), std::chrono::seconds(1));
+  next_digest_ = begun + std::min<Clock::duration>(20 * (parts_.clocks.steady() - begun), std::chrono::seconds(1));
   return digest_report_;
 }
 
@@ -378,7 +379,7 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   for (const auto& [peer, incarnation] : parts_.channels) {
     const auto heard = last_heard_.find(peer);
     const Clock::time_point since = heard == last_heard_.end() ? parts_.report.started : heard->second;
-    if (peer != parts_.self && Clock::now() - since > kSilence) report_->unheard.insert(peer);
+    if (peer != parts_.self && parts_.clocks.steady() - since > kSilence) report_->unheard.insert(peer);
   }
   if (beginning_) {
     report_->role = "joining";

@@ -1,4 +1,4 @@
-// The event loop of one replica: sockets and ticks in, effects out.
+// node/ runs one replica (replica/) as a process, with sockets, clocks and a configuration. This file: its event loop.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -36,6 +36,7 @@ struct NodeParts {
   EngineKit& kit;
   Replica& replica;
   ReportSources report;
+  Clocks clocks;
   StopSignals& signals;
   spdlog::logger& log;
 };
@@ -47,7 +48,7 @@ struct NodeParts {
 // verification pool's.
 class Node {
  public:
-  static constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before any is served
+  static constexpr std::size_t kMaxFramesAtOnce = 128;           // read from each socket before any is served
   static constexpr std::chrono::milliseconds kLongestRound{10};  // after it the sockets are not read again
 
   explicit Node(NodeParts parts);
@@ -106,7 +107,7 @@ class Node {
   Clock::time_point next_digest_;
   Intake<Input> intake_;
   std::map<ReplicaId, Clock::time_point> last_heard_;  // of those that ever were
-  std::set<ReplicaId> under_other_rules_;  // of whom it was told
+  std::set<ReplicaId> under_other_rules_;              // of whom it was told
   bool are_rules_kept_ = false;
   Clock::time_point charged_to_;    // time up to then has been charged to somebody, or is nobody's
   Clock::duration effects_time_{};  // what they took since inputs were served

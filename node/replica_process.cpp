@@ -34,6 +34,7 @@ struct Inputs {
   std::map<Incarnation, Seed> seeds;  // of the current incarnation, and of those before it that it still has
   std::optional<adversary::Strategy> strategy;
   std::filesystem::path home;  // replica-N/
+  Clocks clocks;
 };
 
 std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(const ReplicaOptions& options,
@@ -104,7 +105,7 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   const ReplicaEntry self = entry->second;
   auto seeds = read_seeds(home, self, *keys);
   if (!seeds) return std::unexpected(seeds.error());
-  return Inputs{std::move(*cluster), self, *keys, std::move(*seeds), std::move(*strategy), home};
+  return Inputs{std::move(*cluster), self, *keys, std::move(*seeds), std::move(*strategy), home, options.clocks};
 }
 
 ReplicaTransportConfig transport_config(const Inputs& in) {
@@ -152,19 +153,21 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
   ClientRoutes routes;
   Partition partition;
   NetOutlet outlet(transport, routes, *kit, partition, peers_of(in));
-  std::unique_ptr<Outlet> liar;
-  ReplicaParts parts{
-      in.entry.id, store, machine, kit->reply_signer(), roster, outlet, kit->factory(), in.cluster.group_rules(), {}};
+  const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(outlet, *in.strategy) : nullptr;
+  ReplicaParts parts{.self = in.entry.id,
+                     .store = store,
+                     .machine = machine,
+                     .signer = kit->reply_signer(),
+                     .roster = roster,
+                     .outlet = liar ? *liar : outlet,
+                     .factory = kit->factory(),
+                     .rules = in.cluster.group_rules()};
   parts.archive_bytes = in.cluster.protocol.archive_mib << 20;
   if (in.cluster.kind().needs_a_leader) parts.service_per_tick = kServicePerTickOfLeader;
   if (in.strategy) {
-    liar = adversary::decorate_outlet(outlet, *in.strategy);
     parts.decorate = [&](std::unique_ptr<Engine> correct) { return kit->corrupt(std::move(correct), *in.strategy); };
   }
-  const ReplicaParts lying{
-      parts.self,    parts.store, parts.machine,  parts.signer, parts.roster,        liar ? *liar : outlet,
-      parts.factory, parts.rules, parts.decorate, {},           parts.archive_bytes, parts.service_per_tick};
-  const auto replica = Replica::recover(lying);
+  const auto replica = Replica::recover(parts);
   if (!replica) return fault(replica.error().message);
   if (const auto error = transport.listen()) return fault(error->message);
   // Only now: the store's lock and the ports say that no other process runs this replica.
@@ -174,22 +177,36 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
              (in.home / "pid").string());
   }
   announce(log, in, **replica);
-  const ReportSources report{in.entry.id,
-                             in.entry.incarnation,
-                             **replica,
-                             transport,
-                             *kit,
-                             partition,
-                             in.cluster.engine,
-                             in.strategy ? in.strategy->text : "",
-                             std::chrono::steady_clock::now()};
-  Partition* const injected = in.cluster.fault_injection ? &partition : nullptr;
+  const ReportSources report{.self = in.entry.id,
+                             .incarnation = in.entry.incarnation,
+                             .replica = **replica,
+                             .transport = transport,
+                             .kit = *kit,
+                             .partition = partition,
+                             .engine = in.cluster.engine,
+                             .byzantine = in.strategy ? in.strategy->text : "",
+                             .started = in.clocks.steady(),
+                             .clocks = in.clocks};
   std::map<ReplicaId, Incarnation> channels;
   for (const auto& [id, entry] : in.cluster.replicas) channels[id] = entry.incarnation;
-  Rules rules = store_identity(in.cluster, in.entry.id).rules;
-  Node node({in.entry.id, in.cluster.quorums(), in.cluster.kind().readmits, in.cluster.protocol, store,
-             std::move(rules), transport, routes, outlet, injected, roster, std::move(channels), *kit, **replica,
-             report, signals, log});
+  Node node({.self = in.entry.id,
+             .quorums = in.cluster.quorums(),
+             .readmits = in.cluster.kind().readmits,
+             .protocol = in.cluster.protocol,
+             .store = store,
+             .rules = store_identity(in.cluster, in.entry.id).rules,
+             .transport = transport,
+             .routes = routes,
+             .outlet = outlet,
+             .partition = in.cluster.fault_injection ? &partition : nullptr,
+             .roster = roster,
+             .channels = std::move(channels),
+             .kit = *kit,
+             .replica = **replica,
+             .report = report,
+             .clocks = in.clocks,
+             .signals = signals,
+             .log = log});
   return node.run();
 }
 
@@ -231,8 +248,8 @@ std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOpt
 }  // namespace
 
 std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
-  StopSignals signals;  // before any thread starts
-  prefer_throughput();  // likewise
+  StopSignals signals;         // before any thread starts
+  prefer_throughput();         // likewise
   ::signal(SIGPIPE, SIG_IGN);  // a replica outlives whoever reads its log
   if (const auto failure = crypto_start()) return fault("this machine's cryptography does not work: " + *failure);
   const auto in = read_inputs(options);

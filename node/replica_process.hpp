@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "node/clocks.hpp"
 #include "node/cluster_config.hpp"
 
 namespace breakwater {
@@ -13,6 +14,7 @@ struct ReplicaOptions {
   std::filesystem::path harbor;  // holds cluster.toml and replica-N/
   ReplicaId id;
   std::optional<std::string> byzantine;  // "STRATEGY[:key=value,...]"
+  Clocks clocks;
 };
 
 // Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. Errors of the environment

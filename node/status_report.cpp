@@ -62,13 +62,13 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   report.suspects = {status.suspects.begin(), status.suspects.end()};
   report.byzantine = sources.byzantine;
   report.waiting_for = std::move(status.waiting_for);
-  const auto uptime = std::chrono::steady_clock::now() - sources.started;
+  const auto uptime = sources.clocks.steady() - sources.started;
   report.uptime_s = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(uptime).count());
   report.rss_bytes = resident_bytes();
   report.cut_off = sources.partition.peers();
   add_replica(report.counters, sources.replica.counters());
   const EngineKit::SignatureCounts signatures = sources.kit.signatures();
-  const auto clock = std::chrono::system_clock::now().time_since_epoch();
+  const auto clock = sources.clocks.wall().time_since_epoch();
   report.counters.emplace_back("clock_ms", std::chrono::duration_cast<std::chrono::milliseconds>(clock).count());
   report.counters.emplace_back("agreed_time_ahead_ms", sources.replica.time_ahead_us() / 1000);
   report.counters.emplace_back("signatures_made", signatures.made);

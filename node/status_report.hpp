@@ -6,6 +6,7 @@
 
 #include "net/codec.hpp"
 #include "net/transport.hpp"
+#include "node/clocks.hpp"
 #include "node/engine_kit.hpp"
 #include "node/partition.hpp"
 #include "replica/replica.hpp"
@@ -23,6 +24,7 @@ struct ReportSources {
   std::string engine;     // as the configuration names it
   std::string byzantine;  // the announced strategy, or empty
   std::chrono::steady_clock::time_point started;
+  Clocks clocks;
 };
 
 // Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ...; a rejection that never happened

@@ -9,8 +9,8 @@
 
 namespace breakwater {
 
-VerificationPool::VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Handler handler)
-    : authenticator_(authenticator), handler_(std::move(handler)) {
+VerificationPool::VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Clocks clocks)
+    : authenticator_(authenticator), clocks_(clocks) {
   if (threads == 0) return;
   wake_fd_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   BW_ASSERT(wake_fd_ >= 0);
@@ -28,10 +28,7 @@ VerificationPool::~VerificationPool() {
 }
 
 std::optional<RejectReason> VerificationPool::submit(const Payer& payer, Input input, std::size_t bytes) {
-  if (threads_.empty()) {
-    handler_(payer, check(payer, std::move(input)));
-    return std::nullopt;
-  }
+  BW_ASSERT(has_threads());
   bool is_full = false;
   {
     const std::lock_guard lock(mutex_);
@@ -46,8 +43,8 @@ std::size_t VerificationPool::drop(const Payer& payer) {
   return waiting_.drop(payer);
 }
 
-std::size_t VerificationPool::collect() {
-  if (threads_.empty()) return 0;
+std::vector<VerificationPool::Done> VerificationPool::collect() {
+  if (threads_.empty()) return {};
   // Cleared before the results are taken: one that comes in between sets it again.
   std::uint64_t ignored = 0;
   [[maybe_unused]] const ssize_t got = read(wake_fd_, &ignored, sizeof ignored);
@@ -56,8 +53,7 @@ std::size_t VerificationPool::collect() {
     const std::lock_guard lock(mutex_);
     done.swap(done_);
   }
-  for (Done& item : done) handler_(item.payer, std::move(item.result));
-  return done.size();
+  return done;
 }
 
 std::size_t VerificationPool::pending() const {
@@ -74,7 +70,6 @@ VerificationPool::Result VerificationPool::check(const Payer& payer, Input input
 }
 
 void VerificationPool::work() {
-  using Clock = std::chrono::steady_clock;
   std::unique_lock lock(mutex_);
   for (;;) {
     has_input_.wait(lock, [&] { return stopping_ || !waiting_.empty(); });
@@ -82,9 +77,9 @@ void VerificationPool::work() {
     auto next = waiting_.take();
     ++under_way_;
     lock.unlock();
-    const auto started = Clock::now();
+    const auto started = clocks_.steady();
     Result result = check(next->key, std::move(next->item));
-    const std::chrono::nanoseconds cost = Clock::now() - started;
+    const std::chrono::nanoseconds cost = clocks_.steady() - started;
     lock.lock();
     --under_way_;
     waiting_.charge(next->key, static_cast<std::uint64_t>(cost.count()));

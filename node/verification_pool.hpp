@@ -2,7 +2,6 @@
 #pragma once
 
 #include <condition_variable>
-#include <functional>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "crypto/authenticator.hpp"
+#include "node/clocks.hpp"
 #include "replication/fair_queue.hpp"
 #include "replication/shares.hpp"
 
@@ -17,48 +17,48 @@ namespace breakwater {
 
 // Authenticates what passed the cheap checks. With threads, inputs wait for one in a queue of their own, since threads
 // are a processor of their own: shared as the event loop's is, and charged for checks. Results come back through
-// collect(), in no particular order. Without threads, submit() itself calls the handler.
+// collect(), in no particular order. Without threads, the owner calls check().
 //
 // One owner thread calls every function; the threads touch nothing but the queue and the authenticator, which must
-// outlive the pool and whose checker must allow any thread. The handler runs on the owner's thread, inside submit() or
-// collect().
+// outlive the pool and whose checker must allow any thread.
 class VerificationPool {
  public:
   using Input = std::variant<MessagePtr, RequestPtr>;
   using RequestResult = std::expected<Verified<RequestPtr>, RejectReason>;
   using Result = std::variant<Authenticated, RequestResult>;
-  // `payer`: whose channel the input came over.
-  using Handler = std::function<void(const Payer& payer, Result)>;
+  struct Done {
+    Payer payer;  // whose channel the input came over
+    Result result;
+  };
 
-  VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Handler handler);
+  VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Clocks clocks);
   // Waits for the checks that are under way; what was not collected is lost.
   ~VerificationPool();
   VerificationPool(const VerificationPool&) = delete;
   VerificationPool& operator=(const VerificationPool&) = delete;
 
-  // `bytes`: the frame's size. `overloaded` when an input was dropped for it, as FairQueue says, or nothing.
+  bool has_threads() const { return !threads_.empty(); }
+  // Checks at once, on the calling thread.
+  Result check(const Payer& payer, Input input) const;
+  // Needs threads. `bytes`: the frame's size. `overloaded` when an input was dropped for it, as FairQueue says, or
+  // nothing.
   std::optional<RejectReason> submit(const Payer& payer, Input input, std::size_t bytes);
   // Drops what waits of `payer`; returns how many inputs that was.
   std::size_t drop(const Payer& payer);
 
-  // Hands every finished result to the handler. Returns how many.
-  std::size_t collect();
+  // Takes the finished results.
+  std::vector<Done> collect();
   // Inputs that wait, are being checked or are not collected yet.
   std::size_t pending() const;
   // Readable while results wait to be collected; -1 without threads.
   int wake_fd() const { return wake_fd_; }
 
  private:
-  struct Done {
-    Payer payer;
-    Result result;
-  };
-  Result check(const Payer& payer, Input input) const;
   void work();
   void wake();
 
   const GateAuthenticator& authenticator_;
-  Handler handler_;
+  Clocks clocks_;
   int wake_fd_ = -1;
 
   mutable std::mutex mutex_;

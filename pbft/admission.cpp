@@ -46,6 +46,11 @@ std::optional<RejectReason> PbftEngine::current_view_only(ViewNumber view) const
   return std::nullopt;
 }
 
+std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const {
+  if (mutant(Mutant::votes_after_asking) && view_changing_ && view.next() == view_) return std::nullopt;
+  return current_view_only(view);
+}
+
 // A statement on one slot counts from the incarnation that votes there.
 std::optional<RejectReason> PbftEngine::voting_incarnation_only(const StatementMessage& m) const {
   if (config_.votes_on(m.header.statement.signer, m.sequence())) return std::nullopt;
@@ -66,29 +71,24 @@ std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) c
   const Slot* slot = find_slot(n);
   if (slot != nullptr && slot->pre_prepare) {
     if (slot->pre_prepare->statement.digest == m.digest()) return RejectReason::duplicate;
-    if (is_known(EvidenceKind::conflicting_pre_prepares, m.header)) return RejectReason::known_evidence;
+    if (evidence_.is_known(EvidenceKind::conflicting_pre_prepares, m.header)) return RejectReason::known_evidence;
   }
   return std::nullopt;
 }
 
 // Rejects what changes nothing: an agreeing vote of a decided slot, a repeated vote, a contradiction that is proved.
 std::optional<RejectReason> PbftEngine::admit_vote(const StatementMessage& m, const Slot::Votes Slot::* votes) const {
-  [[maybe_unused]] const bool left_just_now = view_changing_ && m.view().next() == view_;
   if (const auto reason = voting_incarnation_only(m)) return reason;
-  if (const auto reason = current_view_only(m.view())) {
-    if (!(mutant(Mutant::votes_after_asking) && left_just_now)) return reason;
-  }
+  if (const auto reason = voting_view_only(m.view())) return reason;
   if (!in_window(m.sequence())) return RejectReason::outside_watermarks;
   const Slot* slot = find_slot(m.sequence());
   if (slot == nullptr) return std::nullopt;
   if (slot->decided && *slot->decided == m.digest()) return RejectReason::already_decided;
-  const auto held = (slot->*votes).find(m.sender());
-  if (held == (slot->*votes).end() || held->second.statement.view != m.view()) return std::nullopt;
-  if (mutant(Mutant::duplicate_signers)) return std::nullopt;
-  if (held->second.statement.digest == m.digest()) return RejectReason::duplicate;
+  if (!has_voted(slot->*votes, m)) return std::nullopt;
+  if ((slot->*votes).at(m.sender()).statement.digest == m.digest()) return RejectReason::duplicate;
   const bool is_prepare = m.header.statement.kind == StatementKind::prepare;
   const EvidenceKind kind = is_prepare ? EvidenceKind::conflicting_prepares : EvidenceKind::conflicting_commits;
-  if (is_known(kind, m.header)) return RejectReason::known_evidence;
+  if (evidence_.is_known(kind, m.header)) return RejectReason::known_evidence;
   return std::nullopt;
 }
 
@@ -100,9 +100,8 @@ std::optional<RejectReason> PbftEngine::admit_prepare(const Prepare& m) const {
   if (slot != nullptr && slot->prepared_in(m.view()) && slot->prepared->digest() == m.digest()) {
     return RejectReason::already_prepared;
   }
-  // The primary's pre-prepare stands for its prepare; it sends none.
   const ReplicaId primary = config_.primary_of(m.view());
-  if (m.sender() == primary && !mutant(Mutant::primary_prepare_counted)) return RejectReason::bad_structure;
+  if (!may_prepare(m.sender(), m.view(), config_)) return RejectReason::bad_structure;
   if (m.primary != config_.signatory(primary, m.sequence())) return RejectReason::bad_structure;
   return std::nullopt;
 }
@@ -147,7 +146,7 @@ std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage
   if (m.view() == ViewNumber(0)) return RejectReason::bad_structure;
   const bool has_body = m.kind() == MessageKind::view_change;
   if (has_body &&
-      is_known(EvidenceKind::bad_view_change, m.header, static_cast<const ViewChange&>(m).encoded_body)) {
+      evidence_.is_known(EvidenceKind::bad_view_change, m.header, static_cast<const ViewChange&>(m).encoded_body)) {
     return RejectReason::known_evidence;
   }
   if (!knows_signers_in(m, config_)) return RejectReason::unknown_incarnation;
@@ -158,7 +157,7 @@ std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage
   if (is_of_later_incarnation(asked->second, m.header) || held.view > m.view()) return RejectReason::superseded;
   if (held.view < m.view()) return std::nullopt;
   if (held != m.header.statement) {
-    if (is_known(EvidenceKind::conflicting_view_changes, m.header)) return RejectReason::known_evidence;
+    if (evidence_.is_known(EvidenceKind::conflicting_view_changes, m.header)) return RejectReason::known_evidence;
     return std::nullopt;
   }
   const auto checked = view_changes_.find(m.sender());
@@ -172,12 +171,13 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
   if (m.sender() != config_.primary_of(m.view())) return RejectReason::not_primary;
   if (m.view() < view_) return RejectReason::stale_view;
   // Even a liar's may be good: others have followed it then.
-  if (has_said_enough(m.header, m.encoded_body) && !have_others_entered(m.view())) return RejectReason::known_evidence;
+  if (evidence_.has_enough(m.header, m.encoded_body) && !have_others_entered(m.view()))
+    return RejectReason::known_evidence;
   if (!knows_signers_in(m, config_)) return RejectReason::unknown_incarnation;
   if (!config_.asks(m.header.statement.signer, m.sequence(), m.sequence())) return RejectReason::wrong_incarnation;
   if (m.view() == view_ && !view_changing_) {
     if (new_view_ == nullptr || new_view_->header.statement == m.header.statement) return RejectReason::duplicate;
-    if (is_known(EvidenceKind::conflicting_new_views, m.header)) return RejectReason::known_evidence;
+    if (evidence_.is_known(EvidenceKind::conflicting_new_views, m.header)) return RejectReason::known_evidence;
   }
   return std::nullopt;
 }
@@ -212,7 +212,7 @@ std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) cons
       const auto& proof = static_cast<const Proof&>(m);
       const std::optional<Evidence> evidence = contradiction(proof.first, proof.second, proof.body);
       if (!evidence || !config_.knows(evidence->first.statement.signer)) return RejectReason::bad_evidence;
-      if (is_known(evidence->kind, evidence->first)) return RejectReason::known_evidence;
+      if (evidence_.is_known(evidence->kind, evidence->first)) return RejectReason::known_evidence;
       return std::nullopt;
     }
     default: return RejectReason::unexpected_message;

@@ -4,14 +4,13 @@
 
 #include "pbft/engine.hpp"
 #include "replication/assert.hpp"
-#include "replication/mutant.hpp"
 
 namespace breakwater::pbft {
 
 void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   const SequenceNumber sequence = slot.sequence;
   const std::optional<Digest>& state = execution.state;
-  BW_ASSERT((sequence == executed_.next() || mutant(Mutant::out_of_order)) && sequence <= delivered_);
+  BW_ASSERT(follows_in_order(sequence, executed_) && sequence <= delivered_);
   BW_ASSERT(state.has_value() == config_.is_checkpoint(sequence));
   const bool was_behind = executed_ < stable_;
   executed_ = sequence;
@@ -25,8 +24,8 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   }
   for (const Execution::Fresh& fresh : execution.fresh) {
     const bool was_great = great.contains({fresh.client, fresh.number});
-    requests_.served({fresh.client, fresh.number}, was_great, request_ticks_);
-    patience_.worked(fresh.work, fresh.extra_work);
+    requests_.served({fresh.client, fresh.number}, was_great, request_clock_.now());
+    request_clock_.worked(fresh.work, fresh.extra_work);
   }
   for (const auto& [client, last] : execution.spent) requests_.spent(client, last);
   recess_.executed(sequence, ticks_, requests_.took(execution));
@@ -116,7 +115,7 @@ void PbftEngine::check_stable(SequenceNumber n) {
   }
   for (const auto& [signer, vote] : votes) {
     std::vector<Certificate::Entry> entries = matching(votes, ViewNumber(0), vote.statement.digest);
-    const std::size_t needed = mutant(Mutant::stable_at_f_plus_1) ? config_.quorums.weak : config_.quorums.quorum;
+    const std::size_t needed = checkpoints_needed(config_);
     if (entries.size() < needed) continue;
     entries.resize(needed);
     return make_stable({without_signer(vote.statement), std::move(entries)});

@@ -5,6 +5,7 @@
 
 #include "crypto/incarnations.hpp"
 #include "crypto/statement.hpp"
+#include "replication/assert.hpp"
 #include "replication/quorum.hpp"
 
 namespace breakwater::pbft {
@@ -35,6 +36,7 @@ struct Config {
   std::uint64_t view_change_timeout_cap_ticks = 3000;
   std::uint64_t status_interval_ticks = 10;  // while something is outstanding
   std::uint64_t idle_status_interval_ticks = 100;
+  bool checks_all_invariants = kIsDebugBuild;  // else only the cheap ones
 
   ReplicaId primary_of(ViewNumber view) const { return ReplicaId(static_cast<std::uint32_t>(view.value % quorums.n)); }
   // In its latest incarnation, and in the one that votes on slot `n`.

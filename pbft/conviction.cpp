@@ -7,23 +7,6 @@
 
 namespace breakwater::pbft {
 
-bool PbftEngine::is_known(EvidenceKind kind, const SignedStatement& s, ByteView body) const {
-  if (has_said_enough(s, body)) return true;
-  const auto kept = evidence_.find(s.statement.signer);
-  return kept != evidence_.end() && kept->second.keys.contains(evidence_key({kind, s, std::nullopt, {}}));
-}
-
-// Its signer was convicted so often, or by so many bytes, that `body` would add nothing. Asked before that is looked at.
-bool PbftEngine::has_said_enough(const SignedStatement& s, ByteView body) const {
-  const auto kept = evidence_.find(s.statement.signer);
-  return kept != evidence_.end() && !has_room_for_evidence(kept->second, body.size());
-}
-
-// More adds nothing to a conviction, and a liar would have each correct replica write it down and send it to all others.
-bool PbftEngine::has_room_for_evidence(const Convicted& kept, std::size_t body_bytes) const {
-  return kept.keys.size() < kMaxEvidencePerAccused && kept.body_bytes + body_bytes <= most_evidence_bytes();
-}
-
 // Both statements are authentic. Keeps and spreads the contradiction, if there is one.
 void PbftEngine::look_for_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body) {
   const std::optional<Evidence> evidence = contradiction(a, b, view_change_body);
@@ -47,7 +30,7 @@ void PbftEngine::look_for_hidden_prepared(const ViewChange& m) {
     if (commit == slot.commits.end() || n <= m.sequence()) continue;
     const auto carried = std::ranges::find(m.body.prepared, n, &PreparedCertificate::sequence);
     const bool is_shown = carried != m.body.prepared.end() && carried->view() >= commit->second.statement.view;
-    if (is_shown || is_known(EvidenceKind::hidden_prepared, commit->second)) continue;
+    if (is_shown || evidence_.is_known(EvidenceKind::hidden_prepared, commit->second)) continue;
     look_for_contradiction(commit->second, m.header, m.encoded_body);
   }
 }
@@ -55,15 +38,11 @@ void PbftEngine::look_for_hidden_prepared(const ViewChange& m) {
 // True when it was new, and there was room for it.
 bool PbftEngine::keep_evidence(const Evidence& evidence) {
   if (evidence.accused() == config_.self) return false;  // a correct replica has nothing to convict itself of
-  const std::size_t body_bytes = evidence.body.size() + evidence.new_view.size();
-  if (body_bytes > most_evidence_bytes()) return false;
-  Convicted& kept = evidence_[evidence.signer()];
+  if (!evidence_.add(evidence)) return false;
   Bytes key = evidence_key(evidence);
-  if (!has_room_for_evidence(kept, body_bytes) || !kept.keys.insert(key).second) return false;
-  kept.body_bytes += body_bytes;
   Bytes bytes = encode(evidence);
-  put(Table::evidence, key, bytes);
-  ready_.evidence.push_back(
+  outbox_.put(Table::evidence, key, bytes);
+  outbox_.ready().evidence.push_back(
       {evidence.accused(), std::string(name_of(evidence.kind)), std::move(key), std::move(bytes)});
   return true;
 }
@@ -72,7 +51,7 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
 // others is a doubt like any other.
 void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool others_are_told) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
-  if (others_are_told) return start_view_change(view_.next(), "its primary lies");
+  if (others_are_told) return leave_view_unless_silent(view_.next(), "its primary lies");
   if (!judge_.doubts()) next_status_tick_ = ticks_;
   judge_.lied();
   leave_if_others_doubt();
@@ -80,8 +59,8 @@ void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool others_a
 
 // The channel vouches that the primary said it, to this replica at least. No correct primary does. Evidence it is none.
 // Of a new-view somebody else may have got a good one, and passes it on.
-void PbftEngine::distrust(Verified<Garbled> garbled) {
-  const auto* m = dynamic_cast<const StatementMessage*>(garbled->message.get());
+void PbftEngine::distrust(Verified<UnsignedLie> unsigned_lie) {
+  const auto* m = dynamic_cast<const StatementMessage*>(unsigned_lie->message.get());
   if (m != nullptr) leave_view_of(m->sender(), m->view(), false);
 }
 
@@ -89,8 +68,8 @@ void PbftEngine::on_proof(const Proof& m) { look_for_contradiction(m.first, m.se
 
 // A message whose outer signature holds although one inside the signed body does not: its sender signed a lie.
 // It is passed on as it is, so that every correct replica convicts from the same bytes.
-void PbftEngine::convict(Verified<Spoiled> spoiled) {
-  const MessagePtr& message = spoiled->message;
+void PbftEngine::convict(Verified<SignedLie> signed_lie) {
+  const MessagePtr& message = signed_lie->message;
   const auto m = std::dynamic_pointer_cast<const StatementMessage>(message);
   RejectReason reason = RejectReason::bad_nested_signature;
   if (!is_sound(*message, config_)) {
@@ -126,7 +105,7 @@ void PbftEngine::convict(Verified<Spoiled> spoiled) {
 // A new-view that nobody correct can follow: on to the next primary at once.
 void PbftEngine::skip_view_of(const StatementMessage& bad_new_view) {
   if (bad_new_view.view() != view_ || bad_new_view.sender() == config_.self) return;
-  start_view_change(view_.next(), "nobody can follow its new-view");
+  leave_view_unless_silent(view_.next(), "nobody can follow its new-view");
 }
 
 }  // namespace breakwater::pbft

@@ -8,6 +8,12 @@
 
 namespace breakwater::pbft {
 
+namespace {
+
+bool waits_until_new_key_counts() { return !mutant(Mutant::speaks_at_once); }
+
+}  // namespace
+
 std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Config config, Signer& signer,
                                                                            const Recovered& recovered) {
   BW_ASSERT(config.quorums.n >= 4 && config.incarnations != nullptr &&
@@ -22,13 +28,18 @@ std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Confi
   return engine;
 }
 
-void PbftEngine::step(Verified<MessagePtr> verified) {
-  const Message& message = **verified;
+void PbftEngine::step(Verified<MessagePtr> message) {
+  dispatch(*message);
+  if (config_.checks_all_invariants) check_invariants();
+}
+
+void PbftEngine::dispatch(const MessagePtr& verified) {
+  const Message& message = *verified;
   // The state may have moved since the gate admitted it: ask again.
   if (const std::optional<RejectReason> reason = admit(message)) {
     return reject(*reason, message.name(), message.sender());
   }
-  const PbftMessagePtr m = std::dynamic_pointer_cast<const PbftMessage>(*verified);
+  const PbftMessagePtr m = std::dynamic_pointer_cast<const PbftMessage>(verified);
   BW_ASSERT(m != nullptr);  // admit() refuses other engines' messages
   if (m->sender() == config_.self) return on_own_words(static_cast<const StatementMessage&>(*m));
   switch (m->kind()) {
@@ -50,50 +61,15 @@ void PbftEngine::step(Verified<MessagePtr> verified) {
 
 void PbftEngine::tick(AgreedTime wall_clock) {
   ++ticks_;
-  for (std::int64_t& room : room_for_relays_) room = std::min<std::int64_t>(room, 0) + kMaxRelayedBytes;
   proposer_.tick();
   const std::uint64_t last = wall_clock_ == AgreedTime(0) ? wall_clock.value : wall_clock_.value;
   const std::uint64_t passed_us = wall_clock.value - std::min(wall_clock.value, last);
-  passed_ticks_ = std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks);
   wall_clock_ = wall_clock;
   recollect();
-  is_catching_up_ = timers_are_held();
-  clock_runs_ = !is_catching_up_ && !patience_.excuses_tick();
-  if (clock_runs_) {
-    ++request_ticks_;
-    requests_.relay_again(request_ticks_, std::max<std::uint64_t>(1, judged_time().longest_way()));
-  }
-  relay();
-
-  // Others may have left its view while nobody counted what it asks for, and they do not say it anew.
-  if (!mutant(Mutant::left_while_silent)) {
-    join_if_weak_quorum_left();
-    consider_view_changes();
-  }
-  if (!may_ask_for_views()) {
-    // Nobody would count what it asks for.
-  } else if (view_changing_) {
-    if (new_view_deadline_ && ticks_ >= *new_view_deadline_) {
-      start_view_change(view_.next(), "its new-view did not come in time");
-    }
-  } else if (!is_primary()) {
-    const bool doubted = judge_.doubts();
-    judge_.tick(look_at_primary(), requests_, judged_time());
-    if (judge_.doubts() && !doubted) next_status_tick_ = ticks_;  // the others wait to hear of it
-    leave_if_others_doubt();
-  }
-  if (active()) back_off_.tick_in_view(requests_);
-  consider_fetch();
-  const Slot* const next = find_slot(delivered_.next());
-  if (next != nullptr && ticks_ == next->claimed_at + kProposalTicks && is_withheld(delivered_.next(), *next)) {
-    next_status_tick_ = ticks_;  // everything waits for it
-  }
-  if (ticks_ >= next_status_tick_) {
-    send_status(std::nullopt);
-    next_status_tick_ = ticks_ + (busy() ? config_.status_interval_ticks : config_.idle_status_interval_ticks);
-  } else if (busy()) {
-    next_status_tick_ = std::min(next_status_tick_, ticks_ + config_.status_interval_ticks);
-  }
+  tick_requests();
+  tick_view(std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks));
+  tick_transfer();
+  tick_status();
   // What was decided goes to the archive with the next transaction, or in one of its own if none came since the last
   // tick.
   if (archive_is_due_) persist_deferred();
@@ -108,7 +84,7 @@ void PbftEngine::persist_deferred() {
                                        config_.checkpoint_interval);
   const auto end =
       std::ranges::find_if(deferred_, [&](const Deferred& d) { return d.slot >= next_checkpoint && d.slot > stable_; });
-  for (auto it = deferred_.begin(); it != end; ++it) ready_.persist.push_back(std::move(it->record));
+  for (auto it = deferred_.begin(); it != end; ++it) outbox_.persist(std::move(it->record));
   deferred_.erase(deferred_.begin(), end);
   archive_is_due_ = false;
 }
@@ -116,17 +92,25 @@ void PbftEngine::persist_deferred() {
 // Effects that wait are held back by the loop, which names the token; the engine itself waits for nothing.
 void PbftEngine::persisted(PersistToken) {}
 
-Ready PbftEngine::take_ready() {
+Ready PbftEngine::finish_round() {
   take_up_early();
   propose_batches();
-  if (!ready_.persist.empty()) {
+  if (outbox_.has_records()) {
     if (archive_is_due_ || deferred_.size() >= kMaxDeferredRecords) persist_deferred();
-    ++next_token_;
   }
-  ready_.token = PersistToken(next_token_ - 1);
-  Ready out = std::move(ready_);
-  ready_ = Ready{};
-  return out;
+  check_invariants();
+  return outbox_.take();
+}
+
+void PbftEngine::check_invariants() {
+  if (is_any_mutant_active()) return;  // a test must catch it by the harm that it does
+  const Invariants::State state{.view = view_,
+                                .is_changing_view = view_changing_,
+                                .is_quarantined = quarantined_,
+                                .low_watermark = stable_,
+                                .delivered = delivered_,
+                                .executed = executed_};
+  if (const char* broken = invariants_.check(config_, state, log_)) assertion_failed(broken, __FILE__, __LINE__);
 }
 
 EngineStatus PbftEngine::status() const {
@@ -143,7 +127,7 @@ EngineStatus PbftEngine::status() const {
   status.chosen = highest_decided();
   status.executed = executed_;
   status.stable_checkpoint = stable_;
-  for (const auto& [accused, kept] : evidence_) {
+  for (const Signatory& accused : evidence_.convicted()) {
     if (speaks_now(accused)) status.suspects.emplace_back(accused.id);
   }
   if (quarantined_) {
@@ -167,11 +151,7 @@ EngineStatus PbftEngine::status() const {
 
 std::vector<Held> PbftEngine::held() const {
   const std::size_t n = config_.quorums.n;
-  std::size_t evidence = 0, evidence_bytes = 0, bodies = 0;
-  for (const auto& [accused, kept] : evidence_) {
-    evidence = std::max(evidence, kept.keys.size());
-    evidence_bytes = std::max(evidence_bytes, kept.body_bytes);
-  }
+  std::size_t bodies = 0;
   for (const auto& [sequence, slot] : log_) bodies = std::max(bodies, slot.bodies.size());
   return {
       {"slots", log_.size(), config_.log_window},
@@ -187,24 +167,18 @@ std::vector<Held> PbftEngine::held() const {
       {"requests", requests_.size(), kMaxWaitingRequests},
       {"work of requests", requests_.work(), kMaxWaitingWork + kLeastRequestWork + kMaxRequestBodyBytes},
       {"peers", peers_.size(), n},
-      {"pieces of evidence on one signer", evidence, kMaxEvidencePerAccused},
-      {"bytes of evidence on one signer", evidence_bytes, most_evidence_bytes()}};
+      evidence_.most_pieces(),
+      evidence_.most_bytes()};
 }
 
 void PbftEngine::reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender) {
-  ready_.rejected.push_back({reason, message, sender});
+  outbox_.reject(reason, message, sender);
 }
-
-void PbftEngine::put(Table table, Bytes key, Bytes value) {
-  ready_.persist.push_back({table, std::move(key), std::move(value)});
-}
-
-void PbftEngine::erase(Table table, Bytes key) { ready_.persist.push_back({table, std::move(key), std::nullopt}); }
 
 void PbftEngine::send_after_persist(MessagePtr message, std::optional<ReplicaId> to) {
   // The promise must be among this Ready's records, or in an earlier one.
-  BW_ASSERT(!ready_.persist.empty());
-  ready_.send.push_back({to, std::move(message), PersistToken(next_token_)});
+  BW_ASSERT(outbox_.has_records());
+  outbox_.send_after_persist(std::move(message), to);
 }
 
 // What promises nothing, or was promised before. A statement of this replica's own waits all the same for the last
@@ -214,15 +188,15 @@ void PbftEngine::send_now(MessagePtr message, std::optional<ReplicaId> to) {
   const auto* statement = dynamic_cast<const StatementMessage*>(message.get());
   const bool own = statement != nullptr ? statement->sender() == config_.self
                                         : dynamic_cast<const StableCheckpoint*>(message.get()) != nullptr;
-  const std::uint64_t last = ready_.persist.empty() ? next_token_ - 1 : next_token_;
-  ready_.send.push_back({to, std::move(message), own ? std::optional(PersistToken(last)) : std::nullopt});
+  if (own) outbox_.send_after_persist(std::move(message), to);
+  else outbox_.send_now(std::move(message), to);
 }
 
 SignedStatement PbftEngine::sign(StatementKind kind, ViewNumber view, SequenceNumber sequence, const Digest& digest) {
   const bool for_views = kind == StatementKind::view_change || kind == StatementKind::new_view;
   std::optional<Incarnation> incarnation =
       for_views ? own_incarnation_asking_from(sequence) : config_.incarnations->at(config_.self, sequence);
-  if (mutant(Mutant::speaks_at_once)) incarnation = signer_.identity().incarnation;
+  if (!waits_until_new_key_counts()) incarnation = signer_.identity().incarnation;
   BW_ASSERT(incarnation && *incarnation >= config_.remembered);  // never for one whose promises it does not know
   const Signatory self{SignerRole::replica, config_.self.value, *incarnation};
   const Statement statement{kind, config_.cluster, self, view, sequence, digest};

@@ -11,22 +11,22 @@
 #include "crypto/signer.hpp"
 #include "pbft/back_off.hpp"
 #include "pbft/config.hpp"
-#include "pbft/evidence.hpp"
+#include "pbft/invariants.hpp"
+#include "pbft/kept_evidence.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/messages.hpp"
-#include "pbft/patience.hpp"
 #include "pbft/primary_judge.hpp"
+#include "pbft/request_clock.hpp"
 #include "pbft/rules.hpp"
 #include "pbft/slot.hpp"
 #include "replication/engine.hpp"
+#include "replication/outbox.hpp"
 #include "replication/proposer.hpp"
 #include "replication/recess.hpp"
 
 namespace breakwater::pbft {
 
-// One replica's engine. One thread; `signer` must outlive it. The parts of the protocol are in files of their own:
-// normal_case.cpp, checkpointing.cpp, view_change.cpp, transfer.cpp, retransmission.cpp, readmission.cpp,
-// recollection.cpp, conviction.cpp, recovery.cpp.
+// One replica's engine. One thread; `signer` must outlive it. Each part of the protocol has its own file, named below.
 class PbftEngine final : public Engine {
  public:
   // The error names what in the journal does not decode: then the store is not to be trusted.
@@ -37,16 +37,16 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   MessagePtr worth_checking(MessagePtr message) const override;
   void step(Verified<MessagePtr> message) override;
-  void convict(Verified<Spoiled> spoiled) override;
-  void distrust(Verified<Garbled> garbled) override;
-  void propose(Verified<RequestPtr> request, bool relayed) override;
+  void convict(Verified<SignedLie> signed_lie) override;
+  void distrust(Verified<UnsignedLie> unsigned_lie) override;
+  void submit(Verified<RequestPtr> request, bool relayed) override;
   void tick(AgreedTime wall_clock) override;
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void archive_begins(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
   void fetched(SequenceNumber sequence, bool whole) override;
   void installed(bool ok) override;
-  Ready take_ready() override;
+  Ready finish_round() override;
   EngineStatus status() const override;
   std::vector<Held> held() const override;
 
@@ -69,11 +69,22 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit_channel(const PbftMessage& m) const;
   std::optional<RejectReason> admit_vote(const StatementMessage& m, const Slot::Votes Slot::* votes) const;
   std::optional<RejectReason> current_view_only(ViewNumber view) const;
+  std::optional<RejectReason> voting_view_only(ViewNumber view) const;
   std::optional<RejectReason> voting_incarnation_only(const StatementMessage& m) const;
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
 
+  // --- requests.cpp (section 4.1)
+  void on_relayed_request(const RelayedRequest& m);
+  void enqueue(RequestPtr request, bool relayed);
+  bool is_proposed(const RequestQueue::Key& key) const;
+  void relay();
+  void resume_requests();
+  void stop_timers_of(const Batch& batch);
+  void tick_requests();
+
   // --- normal_case.cpp (section 4.2)
   bool may_vote_on(SequenceNumber n) const;
+  bool has_stopped_voting() const;
   bool has_room_ahead(const PrePrepare& m) const;
   void take_up_early();
   void on_pre_prepare(const PrePrepare& m);
@@ -81,7 +92,7 @@ class PbftEngine final : public Engine {
   void on_commit(const Commit& m);
   void propose_batches();
   Proposer::Sight look_at_log() const;
-  void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool may_prepare);
+  void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool is_timely);
   void note_proposals();
   void send_prepare(Slot& slot);
   void check_prepared(Slot& slot);
@@ -103,12 +114,27 @@ class PbftEngine final : public Engine {
   void forget_old_checkpoints();
 
   // --- transfer.cpp
+  void tick_transfer();
   void consider_fetch();
   Statement checkpoint_to_fetch() const;
   void resume_slots();
 
+  // --- doubt.cpp
+  void tick_view(std::uint64_t passed_ticks);
+  bool is_next_in_flight() const;
+  void judge_turns();
+  bool owes_word_of_primary() const;
+  bool is_far_behind() const;
+  std::vector<Signatory> others_ahead() const;
+  PrimaryJudge::Sight look_at_primary(std::uint64_t passed_ticks) const;
+  bool is_doubt_shared() const;
+  ViewNumber next_led_view() const;
+  void leave_if_others_doubt();
+  PrimaryJudge::Time judged_time() const { return {request_clock_.now(), timeout_ticks()}; }
+  std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
+
   // --- view_change.cpp (section 4.4)
-  void start_view_change(ViewNumber next, std::string_view why);
+  void leave_view_unless_silent(ViewNumber next, std::string_view why);
   void close_view();
   void ask_for_view();
   void on_view_change_header(const ViewChangeHeader& m);
@@ -123,21 +149,10 @@ class PbftEngine final : public Engine {
   void enter_view(std::shared_ptr<const NewView> m);
   void judge_view_changes_in(const NewView& m);
   void adopt_proposal(const SignedStatement& pre_prepare);
-  void resume_requests();
-  bool is_next_in_flight() const;
-  bool is_far_behind() const;
   bool have_others_entered(ViewNumber view) const;
-  bool owes_word_of_primary() const;
-  std::vector<Signatory> others_ahead() const;
-  bool is_doubt_shared() const;
-  ViewNumber next_led_view() const;
-  void leave_if_others_doubt();
-  PrimaryJudge::Sight look_at_primary() const;
-  PrimaryJudge::Time judged_time() const { return {request_ticks_, timeout_ticks()}; }
-  void judge_turns();
-  std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
 
   // --- retransmission.cpp
+  void tick_status();
   void on_status(const Status& m);
   void send_status(std::optional<ReplicaId> to);
   void retransmit_view_state(const Status& m);
@@ -147,16 +162,10 @@ class PbftEngine final : public Engine {
   void pass_on_prepares(const PreparedCertificate& prepared, ReplicaId to);
   void pass_on(MessagePtr message, ReplicaId to);
   bool is_new_view_late() const;
-  void relay();
   void on_batch_body(const BatchBody& m);
   void on_decided_slot(const DecidedSlot& m);
-  void on_relayed_request(const RelayedRequest& m);
-  bool is_proposed(const RequestQueue::Key& key) const;
-  void enqueue(RequestPtr request, bool relayed);
   bool busy() const;
-  bool is_fed() const;
   bool is_withheld(SequenceNumber n, const Slot& slot) const;
-  bool timers_are_held();
 
   // --- readmission.cpp
   SequenceNumber silent_until() const;
@@ -179,23 +188,12 @@ class PbftEngine final : public Engine {
   void recollect();
 
   // --- conviction.cpp
-  struct Convicted {
-    std::set<Bytes> keys;  // of the evidence
-    std::size_t body_bytes = 0;
-  };
   void on_proof(const Proof& m);
   void look_for_contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
   void look_for_hidden_prepared(const ViewChange& m);
   bool keep_evidence(const Evidence& evidence);
   void leave_view_of(ReplicaId accused, ViewNumber view, bool others_are_told);
   void skip_view_of(const StatementMessage& bad_new_view);
-  bool is_known(EvidenceKind kind, const SignedStatement& s, ByteView body = {}) const;
-  bool has_said_enough(const SignedStatement& s, ByteView body) const;
-  bool has_room_for_evidence(const Convicted& kept, std::size_t body_bytes) const;
-  // On one signer: a new-view, and a batch of forged requests.
-  std::size_t most_evidence_bytes() const {
-    return body_limits(config_.quorums.quorum, config_.log_window).new_view + kMaxBatchBytes;
-  }
   bool speaks_now(const Signatory& signer) const;
 
   // --- recovery.cpp: the journal's keys
@@ -217,9 +215,9 @@ class PbftEngine final : public Engine {
 
   // --- engine.cpp: effects
   void reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender);
+  void dispatch(const MessagePtr& verified);
+  void check_invariants();
   void persist_deferred();
-  void put(Table table, Bytes key, Bytes value);
-  void erase(Table table, Bytes key);
   void send_after_persist(MessagePtr message, std::optional<ReplicaId> to = std::nullopt);
   void send_now(MessagePtr message, std::optional<ReplicaId> to = std::nullopt);
   SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber sequence, const Digest& digest);
@@ -235,8 +233,8 @@ class PbftEngine final : public Engine {
 
   Config config_;
   Signer& signer_;
-  Ready ready_;
-  std::uint64_t next_token_ = 1;
+  Outbox outbox_;
+  Invariants invariants_;
   // Archive records. Nothing waits for them, since the journal holds what decided their slots: they are written many at
   // a time, with a transaction that is made anyway; at once when the journal is to forget those slots.
   struct Deferred {
@@ -272,7 +270,7 @@ class PbftEngine final : public Engine {
   std::map<SequenceNumber, Decision> decided_;  // not yet delivered; at most kMaxCatchUpSlots above delivered_
   SequenceNumber delivered_;
   SequenceNumber executed_;
-  SequenceNumber archived_from_;  // the first slot that this replica can still give
+  SequenceNumber archived_from_;    // the first slot that this replica can still give
   SequenceNumber oldest_archived_;  // no older slot is on the disk
 
   // Checkpoints.
@@ -294,6 +292,7 @@ class PbftEngine final : public Engine {
   };
   std::optional<Installation> installing_;
   std::uint64_t next_fetch_tick_ = 0;
+  std::uint64_t stuck_ticks_ = 0;  // behind the stable checkpoint, and no peer sends the next slot
   bool old_copy_ = false;
   bool recollects_ = false;          // after a restart, until the peers had their chance to say what they hold of it
   std::set<ReplicaId> recollected_;  // whose status came meanwhile
@@ -303,17 +302,11 @@ class PbftEngine final : public Engine {
   RequestQueue requests_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
-  std::uint64_t request_ticks_ = 0;  // see clock_runs_
-  std::uint64_t last_catch_up_tick_ = 0;
-  std::uint64_t held_ticks_ = 0;       // how long catch-up has held the timers; bounded
-  bool is_catching_up_ = false;        // in this tick
-  std::uint64_t passed_ticks_ = 1;     // since the last one: more where this replica had no time for them
-  bool clock_runs_ = true;             // in this tick: that of requests, and of what is held against the primary
   std::string_view why_left_ = "before this replica restarted";  // the last view
   PrimaryJudge judge_;
   SequenceNumber judged_;  // the last slot that it saw
   BackOff back_off_{config_};
-  Patience patience_;
+  RequestClock request_clock_;
   Recess recess_;
   // In this tick, for small requests and for great ones; below 0 when the last one sent too much.
   std::array<std::int64_t, 2> room_for_relays_{};
@@ -329,7 +322,7 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, Peer> peers_;
   std::uint64_t next_status_tick_ = 0;
 
-  std::map<Signatory, Convicted> evidence_;  // that is kept, by who signed it
+  KeptEvidence evidence_{config_};
 };
 
 }  // namespace breakwater::pbft

@@ -103,7 +103,7 @@ void PbftEngine::take_up_early() {
 
 // Logs a proposal of the current view: a primary's own, a backup's accepted one, or one of a new-view's O set whose
 // body is at hand.
-void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool may_prepare) {
+void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool is_timely) {
   BW_ASSERT(!slot.pre_prepare && pre_prepare.statement.view == view_);
   slot.pre_prepare = pre_prepare;
   slot.claimed = pre_prepare;
@@ -116,7 +116,7 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
 
   if (!slot.has_body()) return;  // retransmission.cpp fetches it; then adopt_proposal() goes on
   journal_body(slot, pre_prepare.statement.sequence, slot.batch);
-  if (may_prepare && !is_primary() && !quarantined_ && speaks_on(pre_prepare.statement.sequence)) {
+  if (is_timely && !is_primary() && !quarantined_ && speaks_on(pre_prepare.statement.sequence)) {
     send_prepare(slot);
   } else {
     journal_proposal(slot);
@@ -143,6 +143,8 @@ void PbftEngine::send_prepare(Slot& slot) {
   send_after_persist(slot.own_prepare);
 }
 
+bool PbftEngine::has_stopped_voting() const { return view_changing_ && !mutant(Mutant::votes_after_asking); }
+
 void PbftEngine::on_prepare(const Prepare& m) {
   Slot& slot = log_[m.sequence()];
   const auto held = slot.prepares.find(m.sender());
@@ -152,12 +154,12 @@ void PbftEngine::on_prepare(const Prepare& m) {
   // The carried pre-prepare: two backups with different proposals hold the primary's two signatures between them.
   const SignedStatement answered = m.answered();
   if (slot.claimed) look_for_contradiction(*slot.claimed, answered);
-  if (view_changing_ && !mutant(Mutant::votes_after_asking)) return;
+  if (has_stopped_voting()) return;
   if (!slot.claimed) {
     slot.claimed = answered;
     slot.claimed_at = ticks_;
   }
-  if (held != slot.prepares.end() && held->second.statement.view == m.view() && !mutant(Mutant::duplicate_signers)) {
+  if (has_voted(slot.prepares, m)) {
     return reject(RejectReason::contradicts_vote, m.name(), m.sender());
   }
   keep_vote(slot.prepares, m.header);
@@ -169,11 +171,9 @@ void PbftEngine::check_prepared(Slot& slot) {
   if (!slot.has_body() || slot.prepared_in(slot.pre_prepare->statement.view) || quarantined_) return;
   const Statement& proposal = slot.pre_prepare->statement;
   if (!speaks_on(proposal.sequence)) return;
-  const std::size_t needed = config_.quorums.quorum - (mutant(Mutant::prepared_early) ? 2 : 1);
+  const std::size_t needed = prepares_needed(config_);
   std::vector<Certificate::Entry> votes = matching(slot.prepares, proposal.view, proposal.digest);
-  if (!mutant(Mutant::primary_prepare_counted)) {
-    std::erase_if(votes, [&](const Certificate::Entry& e) { return e.signer == config_.primary_of(proposal.view); });
-  }
+  std::erase_if(votes, [&](const Certificate::Entry& e) { return !may_prepare(e.signer, proposal.view, config_); });
   if (votes.size() < needed) return;
   votes.resize(needed);
 
@@ -195,8 +195,8 @@ void PbftEngine::on_commit(const Commit& m) {
   if (prepare != slot.prepares.end()) look_for_contradiction(prepare->second, m.header);
   const auto held = slot.commits.find(m.sender());
   if (held != slot.commits.end()) look_for_contradiction(held->second, m.header);
-  if (view_changing_ && !mutant(Mutant::votes_after_asking)) return;
-  if (held != slot.commits.end() && held->second.statement.view == m.view() && !mutant(Mutant::duplicate_signers)) {
+  if (has_stopped_voting()) return;
+  if (has_voted(slot.commits, m)) {
     return reject(RejectReason::contradicts_vote, m.name(), m.sender());
   }
   keep_vote(slot.commits, m.header);
@@ -208,7 +208,7 @@ void PbftEngine::on_commit(const Commit& m) {
 void PbftEngine::check_decided(Slot& slot) {
   if (slot.decided || !slot.has_body()) return;
   const Statement& proposal = slot.pre_prepare->statement;
-  const std::size_t needed = config_.quorums.quorum - (mutant(Mutant::commit_at_2f) ? 1 : 0);
+  const std::size_t needed = commits_needed(config_);
   std::vector<Certificate::Entry> votes = matching(slot.commits, proposal.view, proposal.digest);
   if (votes.size() < needed) return;
   votes.resize(needed);
@@ -237,7 +237,7 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
 void PbftEngine::deliver() {
   if (installing_) return;
   const auto is_next = [&](SequenceNumber n) {
-    return (n == delivered_.next() || mutant(Mutant::out_of_order)) && n <= executed_.plus(config_.log_window);
+    return follows_in_order(n, delivered_) && n <= executed_.plus(config_.log_window);
   };
   for (auto it = decided_.begin(); it != decided_.end() && is_next(it->first); it = decided_.erase(it)) {
     Decision& decision = it->second;
@@ -248,18 +248,13 @@ void PbftEngine::deliver() {
       return;
     }
     delivered_ = it->first;
+    stuck_ticks_ -= std::min(stuck_ticks_, config_.status_interval_ticks);  // not to 0: a liar may send slots slowly
     proposer_.decided(delivered_);
     archive(decision.commits, decision.batch);
-    ready_.execute.push_back(
+    outbox_.ready().execute.push_back(
         {delivered_, decision.commits.statement.view, decision.batch, config_.is_checkpoint(delivered_)});
     if (decision.batch == nullptr) continue;
-    for (const RequestPtr& request : decision.batch->requests) {
-      requests_.decided({request->client, request->number});
-    }
-    if (mutant(Mutant::timer_reset_by_any)) {
-      requests_.disarm_all();
-      requests_.arm_all(request_ticks_);
-    }
+    stop_timers_of(*decision.batch);
     if (!view_changing_ && decision.commits.statement.view == view_) {
       has_decided_ = true;
       owed_body_in_.clear();

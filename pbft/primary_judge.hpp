@@ -29,13 +29,13 @@ class PrimaryJudge {
   // What a backup sees of it in one tick.
   struct Sight {
     std::uint64_t passed;  // ticks since the last one: more than one where this backup had no time for them
-    bool counts;      // the clock of requests runs
-    bool follows;     // this backup does not catch up
-    bool may_propose; // the window has room
-    bool in_flight;   // the next slot is
-    bool owes_word;  // nothing but the primary's own is missing to decide the next slot
-    bool recess;     // it may be idle, and slower
-    bool has_lost_one;  // another replica waits in a later view, and votes in this one no more
+    bool counts;           // the clock of requests runs
+    bool follows;          // this backup does not catch up
+    bool may_propose;      // the window has room
+    bool in_flight;        // the next slot is
+    bool owes_word;        // nothing but the primary's own is missing to decide the next slot
+    bool recess;           // it may be idle, and slower
+    bool has_lost_one;     // another replica waits in a later view, and votes in this one no more
   };
 
   explicit PrimaryJudge(const Config& config)

@@ -44,7 +44,7 @@ void PbftEngine::speak_up() {
   // It could not judge the primary: what waited meanwhile gets a whole timeout, or a replica that the group has just
   // taken back would doubt it.
   requests_.disarm_all();
-  requests_.arm_all(request_ticks_);
+  requests_.arm_all(request_clock_.now());
   resume_slots();
 }
 

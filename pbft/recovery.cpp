@@ -66,6 +66,11 @@ std::shared_ptr<const M> decode_optional(Reader& in, Decode decode_body) {
   return std::make_shared<M>(header, std::move(*body), Bytes(encoded.begin(), encoded.end()));
 }
 
+bool survives_restart(char kind) {
+  if (kind == 'V' || kind == 'c') return !mutant(Mutant::forget_view);
+  return kind != 'a' || !mutant(Mutant::forget_votes);
+}
+
 }  // namespace
 
 void PbftEngine::journal_view() {
@@ -74,23 +79,24 @@ void PbftEngine::journal_view() {
   const auto own = view_changes_.find(config_.self);
   encode_optional(out, own == view_changes_.end() ? ViewChangePtr{} : own->second);
   encode_optional(out, new_view_);
-  put(Table::journal, to_bytes("V"), out.take());
+  outbox_.put(Table::journal, to_bytes("V"), out.take());
 }
 
 // The new-view that was entered, for audits after more than f lied: it holds what a quorum said on leaving the views
 // before. In a ring by view number, so that a bound holds without knowing what is kept.
 void PbftEngine::keep_transcript() {
-  put(Table::transcripts, Writer().ordered_u64(view_.value % kTranscriptsKept).take(), encode_transcript(*new_view_));
+  outbox_.put(Table::transcripts, Writer().ordered_u64(view_.value % kTranscriptsKept).take(),
+              encode_transcript(*new_view_));
 }
 
 void PbftEngine::journal_body(Slot& slot, SequenceNumber n, const BatchPtr& batch) {
   if (batch == nullptr || std::ranges::find(slot.bodies, batch->digest, &Batch::digest) != slot.bodies.end()) return;
   slot.bodies.push_back(batch);
-  put(Table::journal, body_key(n, batch->digest), batch->encoded);
+  outbox_.put(Table::journal, body_key(n, batch->digest), batch->encoded);
   const auto unused = [&](const BatchPtr& body) { return !slot.refers_to(body->digest); };
   if (static_cast<std::size_t>(std::ranges::count_if(slot.bodies, unused)) <= kMaxBodiesPerSlot) return;
   const auto oldest = std::ranges::find_if(slot.bodies, unused);
-  erase(Table::journal, body_key(n, (*oldest)->digest));
+  outbox_.erase(Table::journal, body_key(n, (*oldest)->digest));
   slot.bodies.erase(oldest);
 }
 
@@ -99,14 +105,14 @@ void PbftEngine::journal_proposal(Slot& slot) {
   encode(out, *slot.pre_prepare);
   out.u8(slot.own_prepare != nullptr ? 1 : 0);
   if (slot.own_prepare != nullptr) encode(out, slot.own_prepare->header);
-  put(Table::journal, slot_key(slot.pre_prepare->statement.sequence, 'a'), out.take());
+  outbox_.put(Table::journal, slot_key(slot.pre_prepare->statement.sequence, 'a'), out.take());
 }
 
 void PbftEngine::journal_prepared(Slot& slot) {
   Writer out;
   encode(out, *slot.prepared);
   encode(out, slot.own_commit->header);
-  put(Table::journal, slot_key(slot.prepared->sequence(), 'c'), out.take());
+  outbox_.put(Table::journal, slot_key(slot.prepared->sequence(), 'c'), out.take());
 }
 
 Record PbftEngine::checkpoint_record(const SignedStatement& vote) {
@@ -115,14 +121,12 @@ Record PbftEngine::checkpoint_record(const SignedStatement& vote) {
   return {Table::journal, checkpoint_key(vote.statement.sequence), out.take()};
 }
 
-void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) {
-  ready_.persist.push_back(checkpoint_record(vote));
-}
+void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) { outbox_.persist(checkpoint_record(vote)); }
 
 void PbftEngine::journal_stable() {
   Writer out;
   encode(out, *stable_certificate_);
-  put(Table::journal, to_bytes("S"), out.take());
+  outbox_.put(Table::journal, to_bytes("S"), out.take());
 }
 
 // The slot that was just delivered. The oldest slots make way for it, also those from before a state transfer.
@@ -147,15 +151,15 @@ void PbftEngine::forget_journal(SequenceNumber up_to) {
   archive_is_due_ = true;  // in the same transaction: what is decided must not be in neither
   for (const auto& [n, slot] : log_) {
     if (n > up_to) break;
-    erase(Table::journal, slot_key(n, 'a'));
-    erase(Table::journal, slot_key(n, 'c'));
-    for (const BatchPtr& body : slot.bodies) erase(Table::journal, body_key(n, body->digest));
+    outbox_.erase(Table::journal, slot_key(n, 'a'));
+    outbox_.erase(Table::journal, slot_key(n, 'c'));
+    for (const BatchPtr& body : slot.bodies) outbox_.erase(Table::journal, body_key(n, body->digest));
   }
 }
 
 Record PbftEngine::forgotten_checkpoint(SequenceNumber n) { return {Table::journal, checkpoint_key(n), std::nullopt}; }
 
-void PbftEngine::forget_own_checkpoint(SequenceNumber n) { ready_.persist.push_back(forgotten_checkpoint(n)); }
+void PbftEngine::forget_own_checkpoint(SequenceNumber n) { outbox_.persist(forgotten_checkpoint(n)); }
 
 std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   delivered_ = executed_ = recovered.delivered;
@@ -164,9 +168,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   // The view first: what a slot holds is of the current view, or not. Unknown keys last: they are damage.
   for (const char kind : {'V', 'S', 'a', 'b', 'c', 'k', '\0'}) {
     for (const auto& [key, value] : recovered.journal) {
-      if (read_key(key).kind != kind) continue;
-      if (mutant(Mutant::forget_view) && (kind == 'V' || kind == 'c')) continue;
-      if (mutant(Mutant::forget_votes) && kind == 'a') continue;
+      if (read_key(key).kind != kind || !survives_restart(kind)) continue;
       if (auto damage = recover_record(key, value)) return damage;
     }
   }
@@ -176,9 +178,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
       reject(RejectReason::bad_evidence, "evidence", std::nullopt);
       continue;
     }
-    Convicted& kept = evidence_[evidence->signer()];
-    kept.keys.insert(evidence_key(*evidence));
-    kept.body_bytes += evidence->body.size() + evidence->new_view.size();
+    evidence_.restore(*evidence);
   }
   for (auto& [n, slot] : log_) {
     if (slot.prepared && slot.prepared_batch == nullptr && slot.prepared->digest() != kNullDigest) {

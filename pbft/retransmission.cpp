@@ -10,9 +10,11 @@
 namespace breakwater::pbft {
 
 namespace {
-constexpr std::uint64_t kCatchUpGraceTicks = 20;  // how long progress by catch-up holds the request timers
 std::size_t bytes_in(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
 constexpr std::size_t kSlotVotesBytes = 4 * 1024;  // what a slot's votes cost to send, against a batch
+bool resends_what_peers_lack() { return !mutant(Mutant::no_retransmission); }
+bool passes_on_words_of_others() { return !mutant(Mutant::words_kept); }
+
 }  // namespace
 
 bool PbftEngine::busy() const {
@@ -21,24 +23,17 @@ bool PbftEngine::busy() const {
          std::ranges::any_of(log_, [&](const auto& entry) { return entry.second.claimed && !entry.second.decided; });
 }
 
-// Decided slots are what it gets, instead of proposals.
-bool PbftEngine::is_fed() const {
-  return last_catch_up_tick_ != 0 && ticks_ - last_catch_up_tick_ <= kCatchUpGraceTicks;
-}
-
-// Only certified facts hold the request timers: a liar cannot by claiming to be ahead. And only a certified checkpoint
-// ahead holds them for as long as it takes: decided slots may be what a primary sends instead of its proposals, for
-// ever, or again and again. So they hold the timers for one timeout, and after that for a small share of the time.
-bool PbftEngine::timers_are_held() {
-  constexpr std::uint64_t kTicksForOne = 16;
-  if (stable_ > delivered_) return true;
-  if (!is_fed()) {
-    if (ticks_ % kTicksForOne == 0) held_ticks_ -= std::min<std::uint64_t>(held_ticks_, 1);
-    return false;
+void PbftEngine::tick_status() {
+  const Slot* const next = find_slot(delivered_.next());
+  if (next != nullptr && ticks_ == next->claimed_at + kProposalTicks && is_withheld(delivered_.next(), *next)) {
+    next_status_tick_ = ticks_;  // everything waits for it
   }
-  if (held_ticks_ >= timeout_ticks()) return false;
-  ++held_ticks_;
-  return true;
+  if (ticks_ >= next_status_tick_) {
+    send_status(std::nullopt);
+    next_status_tick_ = ticks_ + (busy() ? config_.status_interval_ticks : config_.idle_status_interval_ticks);
+  } else if (busy()) {
+    next_status_tick_ = std::min(next_status_tick_, ticks_ + config_.status_interval_ticks);
+  }
 }
 
 void PbftEngine::send_status(std::optional<ReplicaId> to) {
@@ -82,7 +77,7 @@ void PbftEngine::on_status(const Status& m) {
   peer.doubted = m.doubts ? std::optional(m.view) : std::nullopt;
   peer.entered = m.view_changing ? std::nullopt : std::optional(m.view);
   if (recollects_) recollected_.insert(m.sender());
-  if (!mutant(Mutant::no_retransmission)) {
+  if (resends_what_peers_lack()) {
     retransmit_view_state(m);
     retransmit_checkpoints(m);
     retransmit_slots(m);
@@ -96,7 +91,7 @@ void PbftEngine::on_status(const Status& m) {
   peer.decided = m.decided;
   if (!m.fetching && m.decided < executed_ && (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
     const std::uint64_t last = std::min(executed_.value, m.decided.value + kMaxServedSlots);
-    ready_.serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
+    outbox_.ready().serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
   }
   leave_if_others_doubt();
 }
@@ -187,7 +182,7 @@ void PbftEngine::pass_on_prepares(const PreparedCertificate& prepared, ReplicaId
 // it.
 void PbftEngine::pass_on(MessagePtr message, ReplicaId to) {
   const bool is_of_third = message->sender() != to && message->sender() != config_.self;
-  if (is_of_third && !mutant(Mutant::words_kept)) send_now(std::move(message), to);
+  if (is_of_third && passes_on_words_of_others()) send_now(std::move(message), to);
 }
 
 void PbftEngine::on_batch_body(const BatchBody& m) {
@@ -209,57 +204,11 @@ void PbftEngine::on_batch_body(const BatchBody& m) {
 
 // A commit certificate of any view decides its slot, in mid view change too; it changes no view-change already signed.
 void PbftEngine::on_decided_slot(const DecidedSlot& m) {
-  last_catch_up_tick_ = ticks_;
+  request_clock_.got_decided_slot();
   const SequenceNumber before = delivered_;
   decide(m.commits, m.batch);
   // More is to come from where this came: ask as soon as the answer's last slot was delivered.
   if (delivered_ > before && delivered_.value % kMaxServedSlots == 0) send_status(m.sender());
-}
-
-// Whole windows of great requests, from every backup, would keep the primary from proposing: so only a few in each tick.
-void PbftEngine::relay() {
-  constexpr std::int64_t kLeastBytes = 512;  // what a small one costs in its own right
-  for (const bool great : {false, true}) {
-    std::int64_t& room = room_for_relays_[great ? 1 : 0];
-    while (room > 0) {
-      RequestPtr request = requests_.take_relay(great, request_ticks_);
-      if (request == nullptr) break;
-      if (!requests_.is_unproposed({request->client, request->number})) continue;
-      room -= kLeastBytes + static_cast<std::int64_t>(request->body.size());
-      send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), config_.primary_of(view_));
-    }
-  }
-}
-
-void PbftEngine::on_relayed_request(const RelayedRequest& m) { enqueue(m.request, true); }
-
-void PbftEngine::propose(Verified<RequestPtr> request, bool relayed) {
-  if (const auto reason = admit(**request)) return reject(*reason, "request", std::nullopt);
-  enqueue(*request, relayed);
-}
-
-// In this view, in a slot that is not decided, with none missing before it.
-bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
-  const auto end = log_.upper_bound(std::max(proposed_, delivered_));
-  return std::any_of(log_.upper_bound(delivered_), end, [&](const auto& entry) {
-    const Slot& slot = entry.second;
-    if (!slot.pre_prepare || slot.batch == nullptr || slot.pre_prepare->statement.view != view_) return false;
-    return std::ranges::binary_search(slot.batch->keys, key);
-  });
-}
-
-void PbftEngine::enqueue(RequestPtr request, bool relayed) {
-  // What another backup relays is the primary's business only; the client itself tells everybody when it retries.
-  if (relayed && !is_primary()) return reject(RejectReason::not_primary, "relayed-request", std::nullopt);
-  const RequestQueue::Key key{request->client, request->number};
-  for (std::size_t displaced = requests_.add(std::move(request)).size(); displaced > 0; --displaced) {
-    reject(RejectReason::overloaded, "request", std::nullopt);
-  }
-  if (is_proposed(key)) requests_.mark_proposed(key);
-  proposer_.asked(requests_, key.first);
-  if (view_changing_ || is_primary()) return;
-  requests_.relay(key);
-  relay();
 }
 
 }  // namespace breakwater::pbft

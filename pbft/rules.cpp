@@ -22,6 +22,11 @@ bool is_quorum_of(StatementKind kind, const Certificate& certificate, std::size_
          certificate.has_distinct_signers(at_least, config.quorums.n) && signers_vote_there(certificate, config);
 }
 
+bool fills_gaps_with_null_requests() { return !mutant(Mutant::gaps_not_filled); }
+bool wins_over(const PreparedCertificate& a, const PreparedCertificate& b) {
+  return mutant(Mutant::lowest_view_wins) ? a.view() < b.view() : a.view() > b.view();
+}
+
 }  // namespace
 
 bool is_valid(const PreparedCertificate& certificate, const Config& config) {
@@ -90,8 +95,7 @@ NewViewPlan plan_new_view(const std::vector<ViewChangePtr>& view_changes) {
     for (const PreparedCertificate& certificate : view_change->body.prepared) {
       if (certificate.sequence() <= plan.min_s) continue;
       const PreparedCertificate*& best = highest[certificate.sequence()];
-      const bool is_better = best != nullptr && (mutant(Mutant::lowest_view_wins) ? certificate.view() < best->view()
-                                                                                  : certificate.view() > best->view());
+      const bool is_better = best != nullptr && wins_over(certificate, *best);
       if (best == nullptr || is_better) best = &certificate;
     }
   }
@@ -112,7 +116,7 @@ void keep_those_that_count(std::vector<ViewChangePtr>& view_changes, const Confi
 std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view, const Config& config) {
   std::vector<Statement> out;
   for (std::size_t i = 0; i < plan.digests.size(); ++i) {
-    if (mutant(Mutant::gaps_not_filled) && plan.digests[i] == kNullDigest) continue;
+    if (!fills_gaps_with_null_requests() && plan.digests[i] == kNullDigest) continue;
     const SequenceNumber n = plan.min_s.plus(i + 1);
     out.push_back({StatementKind::pre_prepare, config.cluster, config.signatory(config.primary_of(view), n), view, n,
                    plan.digests[i]});

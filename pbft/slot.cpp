@@ -19,4 +19,29 @@ std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber vi
   return entries;
 }
 
+std::size_t prepares_needed(const Config& config) {
+  return config.quorums.quorum - (mutant(Mutant::prepared_early) ? 2 : 1);
+}
+
+bool may_prepare(ReplicaId replica, ViewNumber view, const Config& config) {
+  return replica != config.primary_of(view) || mutant(Mutant::primary_prepare_counted);
+}
+
+std::size_t commits_needed(const Config& config) {
+  return config.quorums.quorum - (mutant(Mutant::commit_at_2f) ? 1 : 0);
+}
+
+std::size_t checkpoints_needed(const Config& config) {
+  return mutant(Mutant::stable_at_f_plus_1) ? config.quorums.weak : config.quorums.quorum;
+}
+
+bool has_voted(const Slot::Votes& votes, const StatementMessage& vote) {
+  const auto held = votes.find(vote.sender());
+  return held != votes.end() && held->second.statement.view == vote.view() && !mutant(Mutant::duplicate_signers);
+}
+
+bool follows_in_order(SequenceNumber n, SequenceNumber last) {
+  return n == last.next() || mutant(Mutant::out_of_order);
+}
+
 }  // namespace breakwater::pbft

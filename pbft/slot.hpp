@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "pbft/config.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::pbft {
@@ -76,5 +77,16 @@ void keep_vote(Slot::Votes& votes, const SignedStatement& vote);
 
 // The votes of `votes` for (view, digest), as certificate entries.
 std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber view, const Digest& digest);
+
+// The primary's pre-prepare stands for its prepare.
+std::size_t prepares_needed(const Config& config);
+bool may_prepare(ReplicaId replica, ViewNumber view, const Config& config);
+
+std::size_t commits_needed(const Config& config);
+std::size_t checkpoints_needed(const Config& config);
+// Each replica has one vote in a view.
+bool has_voted(const Slot::Votes& votes, const StatementMessage& vote);
+// Slots execute without gaps.
+bool follows_in_order(SequenceNumber n, SequenceNumber last);
 
 }  // namespace breakwater::pbft

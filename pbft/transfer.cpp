@@ -9,6 +9,18 @@ namespace breakwater::pbft {
 
 namespace {
 constexpr std::uint64_t kRetryTicks = 20;  // after a fetch that found no donor
+constexpr std::uint64_t kStuckTicks = 500;
+}  // namespace
+
+// A replica that is less than a window behind waits for the slots. But its peers may have lost them, after a repair of
+// their archives for example. So it counts how long it waits in vain while it hears a peer that is ahead.
+void PbftEngine::tick_transfer() {
+  const auto is_ahead = [&](const auto& peer) {
+    return peer.second.decided >= stable_ && ticks_ - peer.second.heard <= config_.idle_status_interval_ticks;
+  };
+  if (stable_ <= delivered_ || fetching_) stuck_ticks_ = 0;
+  else if (std::ranges::any_of(peers_, is_ahead)) ++stuck_ticks_;
+  consider_fetch();
 }
 
 // One fetch at a time: its checkpoint stays the right one to fetch while the group moves on, since donors keep what is
@@ -17,9 +29,10 @@ void PbftEngine::consider_fetch() {
   if (fetching_ || installing_ || !stable_certificate_ || ticks_ < next_fetch_tick_) return;
   const bool is_behind = stable_.value >= delivered_.value + config_.log_window;
   const bool is_wrong = quarantined_ && wrong_at_ && stable_ >= *wrong_at_;
-  if (!is_behind && !is_wrong) return;
+  const bool is_stuck = stable_ > delivered_ && stuck_ticks_ >= kStuckTicks;
+  if (!is_behind && !is_wrong && !is_stuck) return;
   fetching_ = checkpoint_to_fetch();
-  ready_.fetch = Fetch{fetching_->sequence, fetching_->digest};
+  outbox_.ready().fetch = Fetch{fetching_->sequence, fetching_->digest};
 }
 
 // The stable one, unless no donor had it. Peers keep their latest states, and a liar can keep those from becoming
@@ -62,14 +75,14 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
     installing_->own_vote = own_vote_on(sequence, checkpoint.digest);
     install.records.push_back(checkpoint_record(*installing_->own_vote));
   }
-  ready_.install = std::move(install);
+  outbox_.ready().install = std::move(install);
 }
 
 void PbftEngine::installed(bool ok) {
   BW_ASSERT(installing_);
   const auto [n, own_vote] = *installing_;
   installing_.reset();
-  BW_ASSERT(ready_.execute.empty());
+  BW_ASSERT(outbox_.ready().execute.empty());
   if (!ok) {
     reject(RejectReason::bad_snapshot, "state", config_.self);
     return deliver();  // what was decided meanwhile
@@ -87,6 +100,7 @@ void PbftEngine::installed(bool ok) {
   archive_is_due_ = false;
   next_sequence_ = std::max(next_sequence_, n.next());
   requests_.clear();  // which of them executed, only the state knows: clients ask again
+  back_off_.queue_was_cleared(request_clock_.now());
   if (quarantined_) {
     quarantined_ = false;
     quarantine_reason_.clear();

@@ -9,47 +9,15 @@
 
 namespace breakwater::pbft {
 
-// Only the next slot counts: a primary that proposes one far ahead, and nothing before it, keeps everybody waiting.
-bool PbftEngine::is_next_in_flight() const {
-  if (executed_ < delivered_) return true;
-  const Slot* const next = find_slot(delivered_.next());
-  return next != nullptr && (next->claimed || next->pre_prepare || next->decided);
+namespace {
+
+bool stops_voting_on(const Slot& slot) { return !mutant(Mutant::votes_after_asking) || !slot.has_body(); }
+bool belongs_in_p(const Slot& slot) { return slot.prepared && !mutant(Mutant::drop_p); }
+bool are_enough_to_join(std::size_t askers, const Config& config) {
+  return askers >= config.quorums.weak && !mutant(Mutant::no_join);
 }
 
-// Slot after slot, whatever the order in which they came: what seems to be left out may be in one that is to come.
-void PbftEngine::judge_turns() {
-  for (judged_ = std::max(judged_, stable_);; judged_ = judged_.next()) {
-    const Slot* const slot = find_slot(judged_.next());
-    if (slot == nullptr) return;
-    const BatchPtr batch = slot->decided ? slot->decided_batch : slot->batch;
-    if (batch != nullptr) judge_.proposed(*batch, requests_, judged_time(), !is_catching_up_);
-    else if (!slot->decided && !slot->proposes_null()) return;
-  }
-}
-
-// The next slot lacks nothing but the primary's own word: its proposal, though another backup has answered it or later
-// ones are here; or its commit. A proposal whose time is refused here is none: else a lying primary could make it look
-// busy to one backup, and tell the others late.
-bool PbftEngine::owes_word_of_primary() const {
-  const Slot* const next = find_slot(delivered_.next());
-  if (next != nullptr && next->decided) return false;
-  if (next == nullptr || !next->claimed) {
-    return std::any_of(log_.upper_bound(delivered_), log_.end(),
-                       [](const auto& later) { return later.second.claimed.has_value(); });
-  }
-  if (!next->pre_prepare || next->is_untimely) return true;
-  const ReplicaId primary = config_.primary_of(view_);
-  const auto votes = matching(next->commits, view_, next->pre_prepare->statement.digest);
-  const bool has_voted = std::ranges::find(votes, primary, &Certificate::Entry::signer) != votes.end();
-  return !has_voted && votes.size() + 1 >= config_.quorums.quorum;
-}
-
-// After it stood still, or was cut off, a replica hears what is long past. f+1 others tell of it, so a correct one
-// does. A lying primary cannot keep a backup in that state: it gets from the others what they have decided.
-bool PbftEngine::is_far_behind() const {
-  const auto is_ahead = [&](const auto& peer) { return peer.second.decided > delivered_.plus(kFarBehindSlots); };
-  return std::ranges::count_if(peers_, is_ahead) >= config_.quorums.weak && !mutant(Mutant::blames_from_memory);
-}
+}  // namespace
 
 // This view or a later one. One peer is enough: a lying primary may give its new-view to a single correct replica,
 // which must then be able to bring in all the others.
@@ -58,68 +26,14 @@ bool PbftEngine::have_others_entered(ViewNumber view) const {
       peers_, [&](const auto& peer) { return peer.first != config_.primary_of(view) && peer.second.entered >= view; });
 }
 
-// They wait in a later view.
-std::vector<Signatory> PbftEngine::others_ahead() const {
-  std::vector<Signatory> others;
-  for (const auto& [id, asked] : asked_) {
-    if (id != config_.self && asked.statement.view > view_) others.push_back(asked.statement.signer);
-  }
-  return others;
-}
-
-// Ticks in which this replica catches up, or has much to execute, say nothing.
-PrimaryJudge::Sight PbftEngine::look_at_primary() const {
-  const bool follows = !is_catching_up_ && !is_far_behind();
-  const bool is_one_ahead =
-      std::ranges::any_of(others_ahead(), [&](const Signatory& other) { return !evidence_.contains(other); });
-  return {.passed = passed_ticks_,
-          .counts = clock_runs_ && follows,
-          .follows = follows && !back_off_.shields_view(request_ticks_),
-          .may_propose = delivered_ < last_to_propose(),
-          .in_flight = is_next_in_flight(),
-          .owes_word = owes_word_of_primary(),
-          .recess = recess_.lasts(ticks_),
-          .has_lost_one = has_decided_ && is_one_ahead};
-}
-
-// f others do as well, or have left it; the primary does not count. One backup alone is misled now and then, by clients
-// or by its own machine; and if it left alone, it would stay away until enough others had been misled in their turn.
-bool PbftEngine::is_doubt_shared() const {
-  std::set<ReplicaId> others;
-  for (const Signatory& other : others_ahead()) others.insert(ReplicaId(other.id));
-  for (const auto& [id, peer] : peers_) {
-    if (peer.doubted == view_ || peer.entered > view_) others.insert(id);
-  }
-  others.erase(config_.primary_of(view_));
-  return others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone);
-}
-
-// Not one whose primary has said nothing for long: its clients would wait for a timeout each time that it has its turn.
-ViewNumber PbftEngine::next_led_view() const {
-  const std::uint64_t long_time = std::max(config_.view_change_timeout_ticks, config_.idle_status_interval_ticks);
-  const std::uint64_t since = ticks_ - std::min(ticks_, 5 * long_time);
-  for (ViewNumber view = view_.next(); view.value <= view_.value + config_.quorums.f + 1; view = view.next()) {
-    const ReplicaId primary = config_.primary_of(view);
-    const auto peer = peers_.find(primary);
-    const std::uint64_t heard = peer == peers_.end() ? 0 : peer->second.heard;
-    if (primary == config_.self || heard >= since) return view;
-  }
-  return view_.next();
-}
-
-void PbftEngine::leave_if_others_doubt() {
-  if (!judge_.doubts() || !may_ask_for_views() || !is_doubt_shared()) return;
-  start_view_change(next_led_view(), judge_.why());
-}
-
 // Every way out of a view passes through here.
 void PbftEngine::close_view() {
-  back_off_.leave_view(view_changing_ || judge_.blames(), request_ticks_);
+  back_off_.leave_view(view_changing_ || judge_.blames(), request_clock_.now());
   judge_.left_view();
 }
 
 // Leaves the current view for `next`: from here on this replica votes in no view below it.
-void PbftEngine::start_view_change(ViewNumber next, std::string_view why) {
+void PbftEngine::leave_view_unless_silent(ViewNumber next, std::string_view why) {
   BW_ASSERT(next > view_);
   if (!may_ask_for_views()) return;
   close_view();
@@ -131,7 +45,7 @@ void PbftEngine::start_view_change(ViewNumber next, std::string_view why) {
   requests_.disarm_all();
   early_.clear();
   for (auto& [n, slot] : log_) {
-    if (!mutant(Mutant::votes_after_asking) || !slot.has_body()) slot.leave_view();
+    if (stops_voting_on(slot)) slot.leave_view();
   }
   ask_for_view();
 }
@@ -141,7 +55,7 @@ void PbftEngine::ask_for_view() {
   ViewChange::Body body;
   body.stable_checkpoint = stable_certificate_;
   for (auto& [n, slot] : log_) {
-    if (slot.prepared && !mutant(Mutant::drop_p)) body.prepared.push_back(*slot.prepared);
+    if (belongs_in_p(slot)) body.prepared.push_back(*slot.prepared);
   }
   Bytes encoded = encode_body(body);
   const SignedStatement header = sign(StatementKind::view_change, view_, stable_, view_change_body_digest(encoded));
@@ -195,10 +109,10 @@ void PbftEngine::join_if_weak_quorum_left() {
   for (const auto& [signer, view_change] : asked_) {
     if (signer != config_.self) asked.push_back(view_change.statement.view);
   }
-  if (asked.size() < config_.quorums.weak || mutant(Mutant::no_join)) return;
+  if (!are_enough_to_join(asked.size(), config_)) return;
   std::ranges::sort(asked, std::greater{});
   const ViewNumber supported = asked[config_.quorums.weak - 1];
-  if (supported > view_) start_view_change(supported, "others left it");
+  if (supported > view_) leave_view_unless_silent(supported, "others left it");
 }
 
 // With a quorum asking for view_ or beyond: the timer runs, and the view's primary proposes the new view.
@@ -305,14 +219,14 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
   for (auto& [n, slot] : log_) slot.leave_view();
   if (m->view() > view_) close_view();
-  back_off_.enter_view(requests_, request_ticks_);
+  back_off_.enter_view(requests_, request_clock_.now());
   view_ = m->view();
   view_changing_ = false;
   new_view_ = m;
   new_view_deadline_.reset();
   early_.clear();
   requests_.disarm_all();
-  held_ticks_ = 0;
+  request_clock_.enter_view();
   has_decided_ = false;
   requests_.forget_proposals();
   proposed_ = delivered_;
@@ -339,13 +253,6 @@ void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
                       std::to_string(pre_prepare.statement.sequence.value) + ": more than f replicas lie");
   }
   accept_pre_prepare(slot, pre_prepare, slot.find_body(digest), true);
-}
-
-// What still waits goes to the new primary, each with a fresh timer.
-void PbftEngine::resume_requests() {
-  if (is_primary()) return;
-  requests_.relay_all();
-  relay();
 }
 
 }  // namespace breakwater::pbft

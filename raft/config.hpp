@@ -1,6 +1,7 @@
 // What one Raft replica is told once, at start.
 #pragma once
 
+#include "replication/assert.hpp"
 #include "replication/ids.hpp"
 #include "replication/quorum.hpp"
 
@@ -24,6 +25,7 @@ struct Config {
   // The first leader of a new group needs the pre-vote of every member (election.cpp). Off in groups of the simulator
   // and of tests, which begin with members that are known to be new.
   bool begins_with_all = true;
+  bool checks_all_invariants = kIsDebugBuild;  // else only the cheap ones
 
   bool is_member(ReplicaId id) const { return id.value < quorums.n; }
   bool is_checkpoint(SequenceNumber n) const { return n.value != 0 && n.value % checkpoint_interval == 0; }

@@ -7,6 +7,13 @@
 
 namespace breakwater::raft {
 
+namespace {
+
+bool keeps_vote_within_term() { return !mutant(Mutant::raft_vote_cleared); }
+bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_leads); }
+
+}  // namespace
+
 // Between one and two timeouts, another each time and for each replica, so that votes are not split for ever.
 void RaftEngine::set_election_deadline() {
   Random spread((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
@@ -24,7 +31,7 @@ bool RaftEngine::is_up_to_date(const RequestVote& m) const {
 
 void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leader) {
   const bool is_new_term = term > term_;
-  if (is_new_term || mutant(Mutant::raft_vote_cleared)) {
+  if (is_new_term || !keeps_vote_within_term()) {
     term_ = term;
     voted_for_.reset();
     journal_vote();
@@ -66,8 +73,8 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
   }
   set_election_deadline();
   const ViewNumber asked = pre_vote ? term_.next() : term_;
-  send_after_persist(std::make_shared<RequestVote>(config_.self, asked, pre_vote, log_.last(), log_.last_term()),
-                     std::nullopt);
+  outbox_.send_after_persist(
+      std::make_shared<RequestVote>(config_.self, asked, pre_vote, log_.last(), log_.last_term()), std::nullopt);
   count_votes();
 }
 
@@ -109,8 +116,8 @@ void RaftEngine::on_request_vote(const RequestVote& m) {
   }
   if (refusal) reject(*refusal, m);
   const ViewNumber term = m.pre_vote && !refusal ? m.term : term_;
-  send_after_persist(std::make_shared<RequestVoteResult>(config_.self, term, m.pre_vote, !refusal, wall_clock_),
-                     m.sender());
+  outbox_.send_after_persist(std::make_shared<RequestVoteResult>(config_.self, term, m.pre_vote, !refusal, wall_clock_),
+                             m.sender());
 }
 
 void RaftEngine::on_request_vote_result(const RequestVoteResult& m) {
@@ -146,7 +153,7 @@ void RaftEngine::check_quorum() {
   std::size_t heard = 1;
   for (const auto& [peer, progress] : progress_) {
     const bool is_heard = ticks_ - progress.heard_tick < config_.election_timeout_ticks;
-    heard += is_heard && (agrees_with(peer) || mutant(Mutant::raft_any_clock_leads)) ? 1 : 0;
+    heard += is_heard && (agrees_with(peer) || !leader_needs_agreeing_clocks()) ? 1 : 0;
   }
   if (heard < config_.quorums.quorum) become_follower(term_, std::nullopt);
 }

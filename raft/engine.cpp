@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replication/assert.hpp"
+#include "replication/mutant.hpp"
 
 namespace breakwater::raft {
 
@@ -29,9 +30,14 @@ std::optional<RejectReason> RaftEngine::admit(const RequestHead& request) const 
   return requests_.refusal(request);
 }
 
-void RaftEngine::step(Verified<MessagePtr> verified) {
-  if (const auto reason = admit(**verified)) return reject(*reason, **verified);
-  const auto& m = static_cast<const RaftMessage&>(**verified);
+void RaftEngine::step(Verified<MessagePtr> message) {
+  dispatch(*message);
+  if (config_.checks_all_invariants) check_invariants();
+}
+
+void RaftEngine::dispatch(const MessagePtr& verified) {
+  if (const auto reason = admit(*verified)) return reject(*reason, *verified);
+  const auto& m = static_cast<const RaftMessage&>(*verified);
   // Until a snapshot is installed, which the next effects do, what is said about the log is of another one.
   const bool is_of_the_log = m.kind() == MessageKind::append_entries || m.kind() == MessageKind::committed_slot ||
                              m.kind() == MessageKind::install_snapshot;
@@ -51,14 +57,15 @@ void RaftEngine::step(Verified<MessagePtr> verified) {
       const auto& append = static_cast<const AppendEntries&>(m);
       if (!stale) return on_append_entries(append);
       // It says nothing of the round: who sent that one may lead again, in this term, and count its rounds anew.
-      return send_after_persist(std::make_shared<AppendEntriesResult>(config_.self, term_, false, commit_, commit_,
-                                                                      append.previous_index, 0u, wall_clock_),
-                                m.sender());
+      return outbox_.send_after_persist(
+          std::make_shared<AppendEntriesResult>(config_.self, term_, false, commit_, commit_, append.previous_index, 0u,
+                                                wall_clock_),
+          m.sender());
     }
     case MessageKind::install_snapshot:
       if (!stale) return on_install_snapshot(static_cast<const InstallSnapshot&>(m));
-      return send_after_persist(std::make_shared<InstallSnapshotResult>(config_.self, term_, SequenceNumber(0)),
-                                m.sender());
+      return outbox_.send_after_persist(std::make_shared<InstallSnapshotResult>(config_.self, term_, SequenceNumber(0)),
+                                        m.sender());
     case MessageKind::append_entries_result:
       if (!stale) on_append_entries_result(static_cast<const AppendEntriesResult&>(m));
       return;
@@ -70,11 +77,13 @@ void RaftEngine::step(Verified<MessagePtr> verified) {
 }
 
 // Nothing here is signed: there is nothing to convict anybody with.
-void RaftEngine::convict(Verified<Spoiled> spoiled) { reject(RejectReason::bad_nested_signature, *spoiled->message); }
+void RaftEngine::convict(Verified<SignedLie> signed_lie) {
+  reject(RejectReason::bad_nested_signature, *signed_lie->message);
+}
 
 void RaftEngine::on_status(const Status& m) {
   if (!m.asks) return;
-  send_after_persist(std::make_shared<Status>(config_.self, term_, log_.last(), commit_, false), m.sender());
+  outbox_.send_after_persist(std::make_shared<Status>(config_.self, term_, log_.last(), commit_, false), m.sender());
 }
 
 void RaftEngine::tick(AgreedTime wall_clock) {
@@ -118,34 +127,41 @@ void RaftEngine::executed(const Committed& slot, const Execution& execution) {
   if (role_ == Role::leader) confirm_reads();
 }
 
-Ready RaftEngine::take_ready() {
+Ready RaftEngine::finish_round() {
   if (role_ == Role::leader) {
     propose_batches();
     begin_reads();
     if (append_is_due_) replicate();
   }
   if (catch_up_answer_is_due_ && leader_) {
-    send_after_persist(
+    outbox_.send_after_persist(
         std::make_shared<AppendEntriesResult>(config_.self, term_, true, commit_, commit_, commit_, 0u, wall_clock_),
         leader_);
   }
   catch_up_answer_is_due_ = false;
-  if (!ready_.persist.empty()) {
+  if (outbox_.has_records()) {
     if (archive_is_due_ || deferred_.size() >= kMaxDeferredRecords) persist_deferred();
     pending_durable_ = log_.last();
-    ++next_token_;
   }
-  ready_.token = PersistToken(next_token_ - 1);
-  Ready out = std::move(ready_);
-  ready_ = Ready{};
-  return out;
+  check_invariants();
+  return outbox_.take();
 }
 
 void RaftEngine::persist_deferred() {
-  for (Record& record : deferred_) ready_.persist.push_back(std::move(record));
+  for (Record& record : deferred_) outbox_.persist(std::move(record));
   deferred_.clear();
   archived_ = delivered_;
   archive_is_due_ = false;
+}
+
+void RaftEngine::check_invariants() {
+  if (is_any_mutant_active()) return;  // a test must catch it by the harm that it does
+  const Invariants::State state{.term = term_,
+                                .voted_for = voted_for_,
+                                .is_leader = role_ == Role::leader,
+                                .commit_index = commit_,
+                                .last_applied = executed_};
+  if (const char* broken = invariants_.check(config_, state, log_)) assertion_failed(broken, __FILE__, __LINE__);
 }
 
 EngineStatus RaftEngine::status() const {
@@ -194,22 +210,7 @@ std::vector<ReplicaId> RaftEngine::peers() const {
 }
 
 void RaftEngine::reject(RejectReason reason, const Message& message) {
-  ready_.rejected.push_back({reason, message.name(), message.sender()});
-}
-
-void RaftEngine::put(Table table, Bytes key, Bytes value) {
-  ready_.persist.push_back({table, std::move(key), std::move(value)});
-}
-
-void RaftEngine::erase(Table table, Bytes key) { ready_.persist.push_back({table, std::move(key), std::nullopt}); }
-
-void RaftEngine::send_after_persist(MessagePtr message, std::optional<ReplicaId> to) {
-  const std::uint64_t last = ready_.persist.empty() ? next_token_ - 1 : next_token_;
-  ready_.send.push_back({to, std::move(message), PersistToken(last)});
-}
-
-void RaftEngine::send_now(MessagePtr message, std::optional<ReplicaId> to) {
-  ready_.send.push_back({to, std::move(message), std::nullopt});
+  outbox_.reject(reason, message.name(), message.sender());
 }
 
 }  // namespace breakwater::raft

@@ -12,9 +12,11 @@
 #include <vector>
 
 #include "raft/config.hpp"
+#include "raft/invariants.hpp"
 #include "raft/log.hpp"
 #include "raft/messages.hpp"
 #include "replication/engine.hpp"
+#include "replication/outbox.hpp"
 #include "replication/proposer.hpp"
 #include "replication/recess.hpp"
 
@@ -25,7 +27,7 @@ namespace breakwater::raft {
 constexpr std::uint64_t most_uncommitted_entries(ViewNumber term) {
   return 4096 + std::min<std::uint64_t>(term.value, UINT32_MAX);
 }
-inline constexpr std::size_t kMaxWaitingReads = 4096;   // of a leader
+inline constexpr std::size_t kMaxWaitingReads = 4096;  // of a leader
 // Nobody takes turns here. What a client asks beyond that gets entries, where all do.
 inline constexpr std::size_t kMaxReadsOfClient = 8;
 inline constexpr std::size_t kMaxAppendsInFlight = 64;  // to one follower, not answered yet
@@ -43,8 +45,8 @@ class RaftEngine final : public Engine {
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   void step(Verified<MessagePtr> message) override;
-  void convict(Verified<Spoiled> spoiled) override;
-  void propose(Verified<RequestPtr> request, bool relayed) override;
+  void convict(Verified<SignedLie> signed_lie) override;
+  void submit(Verified<RequestPtr> request, bool relayed) override;
   void tick(AgreedTime wall_clock) override;
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
@@ -54,7 +56,7 @@ class RaftEngine final : public Engine {
   void snapshot_loaded(SnapshotPtr snapshot) override;
   void fetched(SequenceNumber sequence, bool whole) override;
   void installed(bool installed) override;
-  Ready take_ready() override;
+  Ready finish_round() override;
   EngineStatus status() const override;
   std::optional<ReplicaId> redirect() const override { return leader_; }
   std::vector<Held> held() const override;
@@ -142,18 +144,15 @@ class RaftEngine final : public Engine {
 
   // --- engine.cpp: effects
   void reject(RejectReason reason, const Message& message);
+  void dispatch(const MessagePtr& verified);
+  void check_invariants();
   void persist_deferred();
-  void put(Table table, Bytes key, Bytes value);
-  void erase(Table table, Bytes key);
-  // Waits for every promise made so far: a vote, a term, entries.
-  void send_after_persist(MessagePtr message, std::optional<ReplicaId> to);
-  void send_now(MessagePtr message, std::optional<ReplicaId> to);
   void on_status(const Status& m);
   std::vector<ReplicaId> peers() const;
 
   Config config_;
-  Ready ready_;
-  std::uint64_t next_token_ = 1;
+  Outbox outbox_;
+  Invariants invariants_;
   std::vector<Record> deferred_;  // archive records; the journal holds what they hold
   bool archive_is_due_ = false;
 

@@ -30,7 +30,7 @@ void RaftEngine::confirm_reads() {
   const std::uint64_t confirmed = rounds[config_.quorums.quorum - 1];
   while (!reads_.empty() && reads_.front().round <= confirmed && reads_.front().index <= executed_) {
     readers_.erase(readers_.find(reads_.front().request->client));
-    ready_.answer.push_back(std::move(reads_.front().request));
+    outbox_.ready().answer.push_back(std::move(reads_.front().request));
     reads_.pop_front();
   }
 }

@@ -9,6 +9,12 @@
 
 namespace breakwater::raft {
 
+namespace {
+
+bool persists_vote() { return !mutant(Mutant::raft_vote_not_persisted); }
+
+}  // namespace
+
 Bytes RaftEngine::entry_key(SequenceNumber n) { return Writer().u8('e').ordered_u64(n.value).take(); }
 
 Record RaftEngine::base_record(SequenceNumber base, ViewNumber term) {
@@ -17,15 +23,17 @@ Record RaftEngine::base_record(SequenceNumber base, ViewNumber term) {
 
 void RaftEngine::journal_vote() {
   has_been_in_a_term_ = true;
-  const bool voted = voted_for_.has_value() && !mutant(Mutant::raft_vote_not_persisted);
+  const bool voted = voted_for_.has_value() && persists_vote();
   Writer out;
   out.u64(term_.value).u8(voted ? 1 : 0).u32(voted ? voted_for_->value : 0);
-  put(Table::journal, to_bytes("v"), out.take());
+  outbox_.put(Table::journal, to_bytes("v"), out.take());
 }
 
-void RaftEngine::journal_entry(SequenceNumber n) { put(Table::journal, entry_key(n), encode_entry(log_.at(n))); }
+void RaftEngine::journal_entry(SequenceNumber n) {
+  outbox_.put(Table::journal, entry_key(n), encode_entry(log_.at(n)));
+}
 
-void RaftEngine::forget_entry(SequenceNumber n) { erase(Table::journal, entry_key(n)); }
+void RaftEngine::forget_entry(SequenceNumber n) { outbox_.erase(Table::journal, entry_key(n)); }
 
 // The base first: entries follow from it. Unknown keys are damage.
 std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {

@@ -9,6 +9,11 @@ namespace breakwater::raft {
 
 namespace {
 Bytes archive_key(SequenceNumber n) { return Writer().ordered_u64(n.value).take(); }
+bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }
+bool may_commit_by_counting(std::optional<ViewNumber> entry_term, ViewNumber current_term) {
+  return entry_term == current_term || mutant(Mutant::raft_commits_prior_term);
+}
+
 }  // namespace
 
 // --- a follower
@@ -21,16 +26,16 @@ void RaftEngine::on_append_entries(const AppendEntries& m) {
   const std::optional<RejectReason> refusal = append_all(m);
   if (refusal) {
     reject(*refusal, m);
-    return send_after_persist(
+    return outbox_.send_after_persist(
         std::make_shared<AppendEntriesResult>(config_.self, term_, false, where_to_look(m.previous_index), commit_,
                                               m.previous_index, m.round, wall_clock_),
         m.sender());
   }
   const SequenceNumber matched = m.previous_index.plus(m.entries.size());
   commit_up_to(std::min(m.leader_commit, matched));
-  send_after_persist(std::make_shared<AppendEntriesResult>(config_.self, term_, true, matched, commit_,
-                                                           m.previous_index, m.round, wall_clock_),
-                     m.sender());
+  outbox_.send_after_persist(std::make_shared<AppendEntriesResult>(config_.self, term_, true, matched, commit_,
+                                                                   m.previous_index, m.round, wall_clock_),
+                             m.sender());
 }
 
 std::optional<RejectReason> RaftEngine::append_all(const AppendEntries& m) {
@@ -94,12 +99,12 @@ void RaftEngine::on_committed_slot(const CommittedSlot& m) {
 
 // --- the leader
 
-void RaftEngine::propose(Verified<RequestPtr> request, bool) {
+void RaftEngine::submit(Verified<RequestPtr> request, bool) {
   if (admit(**request)) return;  // the state may have moved since it was asked
   const ClientId client = (*request)->client;
   const std::size_t displaced = requests_.add(*request).size();
   proposer_.asked(requests_, client);
-  ready_.rejected.insert(ready_.rejected.end(), displaced, {RejectReason::overloaded, "request", {}});
+  outbox_.ready().rejected.insert(outbox_.ready().rejected.end(), displaced, {RejectReason::overloaded, "request", {}});
 }
 
 void RaftEngine::propose_batches() {
@@ -160,9 +165,9 @@ void RaftEngine::send_entries(ReplicaId to, Progress& progress) {
 // The caller guarantees that the term of next-1 is known.
 void RaftEngine::send_append(ReplicaId to, const Progress& progress, std::vector<Entry> entries) {
   const SequenceNumber previous(progress.next.value - 1);
-  send_now(std::make_shared<AppendEntries>(config_.self, term_, previous, *log_.term_at(previous), commit_, round_,
-                                           wall_clock_, std::move(entries)),
-           to);
+  outbox_.send_now(std::make_shared<AppendEntries>(config_.self, term_, previous, *log_.term_at(previous), commit_,
+                                                   round_, wall_clock_, std::move(entries)),
+                   to);
 }
 
 // One to each: tells that there is a leader, up to where is committed, and finds out what was lost on the way.
@@ -186,9 +191,9 @@ void RaftEngine::send_heartbeats() {
 
 // For who is far behind: anchored where every log is the same, so that it is never refused.
 void RaftEngine::send_bare_heartbeat(ReplicaId to) {
-  send_now(std::make_shared<AppendEntries>(config_.self, term_, SequenceNumber(0), ViewNumber(0), SequenceNumber(0),
-                                           round_, wall_clock_, std::vector<Entry>{}),
-           to);
+  outbox_.send_now(std::make_shared<AppendEntries>(config_.self, term_, SequenceNumber(0), ViewNumber(0),
+                                                   SequenceNumber(0), round_, wall_clock_, std::vector<Entry>{}),
+                   to);
 }
 
 void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
@@ -256,7 +261,7 @@ void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
 // reach or would take too long, a snapshot. That one replaces the follower's own archive: it is not offered on a guess.
 void RaftEngine::catch_up(ReplicaId to, Progress& progress) {
   using State = Progress::State;
-  if (!progress.committed && !mutant(Mutant::raft_needless_snapshot)) {
+  if (!progress.committed && asks_before_offering_snapshot()) {
     if (!progress.probed) send_bare_heartbeat(to);  // whose answer tells
     progress.probed = true;
     return;
@@ -268,12 +273,12 @@ void RaftEngine::catch_up(ReplicaId to, Progress& progress) {
     progress.state = State::archive;
     if (from > archived_) return;
     const SequenceNumber last = std::min(archived_, from.plus(kServedSlots - 1));
-    ready_.serve.push_back({to, from, last});
+    outbox_.ready().serve.push_back({to, from, last});
     progress.next = last.next();
     return;
   }
   progress.state = State::snapshot;
-  ready_.load_snapshot = true;
+  outbox_.ready().load_snapshot = true;
 }
 
 void RaftEngine::advance_commit() {
@@ -282,7 +287,7 @@ void RaftEngine::advance_commit() {
   std::ranges::sort(durable, std::greater{});
   const SequenceNumber n = durable[config_.quorums.quorum - 1];
   if (n <= commit_) return;
-  if (log_.term_at(n) != term_ && !mutant(Mutant::raft_commits_prior_term)) return;
+  if (!may_commit_by_counting(log_.term_at(n), term_)) return;
   commit_up_to(n);
 }
 
@@ -301,7 +306,7 @@ void RaftEngine::deliver() {
     proposer_.decided(delivered_);
     BW_ASSERT(log_.holds(delivered_));
     const Entry& entry = log_.at(delivered_);
-    ready_.execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
+    outbox_.ready().execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
     deferred_.push_back({Table::archive, archive_key(delivered_), encode_archived({delivered_, entry})});
     if (archived_from_.value == 0) archived_from_ = delivered_;
     for (int i = 0; i < kMostExpiredAtOnce && delivered_.value - archived_from_.value >= config_.archive_retention;

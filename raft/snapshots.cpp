@@ -18,7 +18,7 @@ void RaftEngine::compact() {
   }
   if (base == log_.base()) return;
   log_.compact(base);
-  ready_.persist.push_back(base_record(base, log_.base_term()));
+  outbox_.persist(base_record(base, log_.base_term()));
 }
 
 // --- the leader
@@ -28,8 +28,9 @@ void RaftEngine::snapshot_loaded(SnapshotPtr snapshot) {
   if (role_ != Role::leader || snapshot == nullptr) return;
   for (const auto& [peer, progress] : progress_) {
     if (progress.state != Progress::State::snapshot) continue;
-    send_now(std::make_shared<InstallSnapshot>(config_.self, term_, snapshot->sequence, snapshot->slot, snapshot->root),
-             peer);
+    outbox_.send_now(
+        std::make_shared<InstallSnapshot>(config_.self, term_, snapshot->sequence, snapshot->slot, snapshot->root),
+        peer);
   }
 }
 
@@ -61,12 +62,12 @@ void RaftEngine::on_install_snapshot(const InstallSnapshot& m) {
   if (!is_sound) return reject(RejectReason::bad_snapshot, m);
   if (fetching_) return;  // its checkpoint does as well, while somebody holds it
   fetching_ = Fetching{{m.sequence, m.slot, m.root}, slot->entry.term};
-  ready_.fetch = Fetch{m.sequence, m.root};
+  outbox_.ready().fetch = Fetch{m.sequence, m.root};
 }
 
 void RaftEngine::tell_installed(SequenceNumber sequence) {
   if (!leader_) return;  // the next one offers a snapshot again
-  send_after_persist(std::make_shared<InstallSnapshotResult>(config_.self, term_, sequence), leader_);
+  outbox_.send_after_persist(std::make_shared<InstallSnapshotResult>(config_.self, term_, sequence), leader_);
 }
 
 // Whoever wants to lead must not lose entries to a snapshot: it waits for the next offer.
@@ -83,14 +84,14 @@ void RaftEngine::fetched(SequenceNumber sequence, bool whole) {
   }
   install.records.push_back(base_record(sequence, done.term));
   installing_ = Installing{sequence, done.term};
-  ready_.install = std::move(install);
+  outbox_.ready().install = std::move(install);
 }
 
 void RaftEngine::installed(bool ok) {
   const Installing done = *installing_;
   installing_.reset();
   if (!ok) {
-    ready_.rejected.push_back({RejectReason::bad_snapshot, "install-snapshot", config_.self});
+    outbox_.reject(RejectReason::bad_snapshot, "install-snapshot", config_.self);
     return;
   }
   if (log_.term_at(done.sequence) == done.term) {
@@ -108,7 +109,7 @@ void RaftEngine::installed(bool ok) {
 void RaftEngine::cancel_install() {
   if (!installing_) return;
   installing_.reset();
-  ready_.install.reset();
+  outbox_.ready().install.reset();
 }
 
 }  // namespace breakwater::raft

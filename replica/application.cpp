@@ -49,7 +49,8 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     if (const std::optional<std::size_t> bytes = knows_answer(*request)) {
       // A lying primary may repeat old requests in every slot. Long results are only for a client that asks again.
       const Answer without_results{request, SessionVerdict::duplicate, SequenceNumber(0), {}};
-      answers.push_back(*bytes > kShortAnswerBytes ? without_results : *answered(request));
+      const bool is_long = *bytes > 0 && cost_of_answer(*request, *bytes) > kShortAnswerBytes;
+      answers.push_back(is_long ? without_results : *answered(request));
       continue;
     }
     CommandContext context = context_of(request->client);
@@ -139,6 +140,11 @@ std::optional<std::size_t> Application::knows_answer(const Request& request) con
   const SessionVerdict verdict = sessions_.judge(request.client, request.number, request.digest);
   if (verdict == SessionVerdict::fresh) return std::nullopt;
   return verdict == SessionVerdict::duplicate ? sessions_.result_bytes(request.client, request.number) : 0;
+}
+
+std::size_t Application::cost_of_answer(const Request& request, std::size_t result_bytes) {
+  constexpr std::size_t kCostOfResult = 64;  // in bytes, however short it is
+  return result_bytes + kCostOfResult * decode_commands(request.body).value().size();
 }
 
 std::optional<Bytes> Application::leaf(ByteView key) const {

@@ -45,6 +45,7 @@ class Application {
   std::optional<Answer> answered(const RequestPtr& request) const;
   // The same without the answer itself, which may be long: how many bytes its results have.
   std::optional<std::size_t> knows_answer(const Request& request) const;
+  static std::size_t cost_of_answer(const Request& request, std::size_t result_bytes);
 
   // Up to which number the client's requests are spent; 0 when none is.
   RequestNumber spent(ClientId client) const { return sessions_.floor(client); }

@@ -70,8 +70,8 @@ void Replica::step(Authenticated message) {
   if (message.dropped) count_rejected(*message.dropped);
   else if (is_paused()) count_rejected(RejectReason::no_room);
   if (is_paused()) return;
-  if (message.garbled) engine_->distrust(std::move(*message.garbled));
-  if (message.spoiled) engine_->convict(std::move(*message.spoiled));
+  if (message.unsigned_lie) engine_->distrust(std::move(*message.unsigned_lie));
+  if (message.signed_lie) engine_->convict(std::move(*message.signed_lie));
   if (message.good) step(std::move(*message.good));
 }
 
@@ -102,15 +102,14 @@ void Replica::tick(AgreedTime wall_clock) {
 void Replica::request(Verified<RequestPtr> request) {
   if (is_paused()) return count_rejected(RejectReason::no_room);
   if (const std::optional<std::size_t> bytes = application_.knows_answer(**request)) {
-    constexpr std::size_t kCostOfResult = 64;  // in bytes, however short it is
-    const std::size_t cost = *bytes + kCostOfResult * decode_commands((*request)->body).value().size();
+    const std::size_t cost = Application::cost_of_answer(**request, *bytes);
     if (cost <= kShortAnswerBytes) return answer_again(*request);
     if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
     return;
   }
   const std::optional<RejectReason> refusal = engine_->admit(**request);
   if (!refusal && engine_->serves_reads() && may_be_read(**request) && engine_->read(request)) return;
-  if (!refusal) return engine_->propose(std::move(request), false);
+  if (!refusal) return engine_->submit(std::move(request), false);
   count_rejected(*refusal);
   if (*refusal == RejectReason::already_pending) return;
   turn_away(**request, *refusal == RejectReason::not_leader ? ReplyStatus::redirected : ReplyStatus::overloaded);

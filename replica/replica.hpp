@@ -1,5 +1,5 @@
-// One replica without a process around it: engine, application, store and the loop between them. The same code runs in
-// node/ over LMDB and ZeroMQ and in sim/ over simulated ones.
+// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (node/) and
+// the simulator (sim/) can run it.
 #pragma once
 
 #include <array>

@@ -10,6 +10,8 @@ namespace breakwater {
 
 namespace {
 
+constexpr std::uint64_t kLongestRoundTripTicks = 3000;
+constexpr std::size_t kMaxUnanswered = 1024;
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
@@ -57,6 +59,7 @@ void StateFetcher::start(const Fetch& target) {
 
 void StateFetcher::stop() {
   target_.reset();
+  unanswered_.clear();
   asked_.clear();
   requests_.clear();
   buckets_.clear();
@@ -64,11 +67,35 @@ void StateFetcher::stop() {
   for (auto& [id, donor] : donors_) donor.under_way = 0;
 }
 
-std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const {
+bool StateFetcher::is_wanted(const StateAnswer& answer) const {
   const auto asked = asked_.find(answer.id);
-  const bool is_wanted = target_ && asked != asked_.end() && asked->second.donor == answer.sender() &&
-                         asked->second.part == answer.part && answer.checkpoint == target_->sequence;
-  return is_wanted ? std::nullopt : std::optional(RejectReason::unwanted_chunk);
+  return target_ && asked != asked_.end() && asked->second.donor == answer.sender() &&
+         asked->second.part == answer.part && answer.checkpoint == target_->sequence;
+}
+
+// A late answer is admitted only to measure how long it took.
+std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const {
+  const auto sent = unanswered_.find(answer.id);
+  const bool is_late =
+      sent != unanswered_.end() && sent->second.donor == answer.sender() && !asked_.contains(answer.id);
+  return is_late || is_wanted(answer) ? std::nullopt : std::optional(RejectReason::unwanted_chunk);
+}
+
+void StateFetcher::time_round_trip(const StateAnswer& answer) {
+  const auto sent = unanswered_.extract(answer.id);
+  if (!sent) return;
+  Donor& donor = donors_.at(answer.sender());
+  donor.round_trip = std::min(ticks_ - sent.mapped().at, kLongestRoundTripTicks);
+  if (donor.round_trip < patience_with(donor)) donor.strikes = 0;
+}
+
+// Twice its round trip. A liar could be slow on purpose, so f+1 donors must be that slow, or lack the checkpoint.
+std::uint64_t StateFetcher::patience_with(const Donor& donor) const {
+  std::vector<std::uint64_t> round_trips;
+  round_trips.reserve(donors_.size());
+  for (const auto& [id, other] : donors_) round_trips.push_back(other.lacks_it ? UINT64_MAX : other.round_trip);
+  std::ranges::sort(round_trips, std::greater{});
+  return std::max(kPatienceTicks, 2 * std::min(donor.round_trip, round_trips[donors_.size() / 3]));
 }
 
 // What was asked for and did not come may be asked for again, of anybody.
@@ -88,6 +115,8 @@ void StateFetcher::forget(const Asked& asked) {
 
 std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
   if (const auto reason = admit(answer)) return reason;
+  time_round_trip(answer);
+  if (!is_wanted(answer)) return RejectReason::unwanted_chunk;
   const Asked asked = std::move(asked_.extract(answer.id).mapped());
   Donor& donor = donors_.at(asked.donor);
   bool is_true = true;
@@ -240,7 +269,9 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
     const std::uint64_t id = next_id_++;
     Donor& chosen = donors_.at(*donor);
     ++chosen.under_way;
-    const std::uint64_t patience = kPatienceTicks << std::min(chosen.strikes, kMaxStrikes);
+    const std::uint64_t patience = std::max(patience_with(chosen), kPatienceTicks << chosen.strikes);
+    unanswered_[id] = {*donor, ticks_};
+    if (unanswered_.size() > kMaxUnanswered) unanswered_.erase(unanswered_.begin());
     requests_.push_back(
         {*donor, std::make_shared<StateRequest>(self_, id, target_->sequence, next->first, next->second)});
     asked_[id] = {*donor, next->first, std::move(next->second), ticks_ + patience};

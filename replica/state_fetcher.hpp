@@ -67,6 +67,7 @@ class StateFetcher {
   struct Donor {
     std::size_t under_way = 0;
     std::uint32_t strikes = 0;
+    std::uint64_t round_trip = 0;  // of its last answer, even a late one
     bool lacks_it = false;
     std::uint64_t banned_until = 0;
   };
@@ -75,6 +76,10 @@ class StateFetcher {
     StatePart part;
     std::vector<StateRequest::Want> wants;
     std::uint64_t deadline;
+  };
+  struct Sent {
+    ReplicaId donor;
+    std::uint64_t at;
   };
   using Home = const FrozenCheckpoint*;
 
@@ -85,6 +90,9 @@ class StateFetcher {
   std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(Home home);
   std::optional<ReplicaId> choose_donor();
   bool is_usable(const Donor& donor) const;
+  bool is_wanted(const StateAnswer& answer) const;
+  void time_round_trip(const StateAnswer& answer);
+  std::uint64_t patience_with(const Donor& donor) const;
   bool has_donor();
   bool is_complete(Home home) const;
   void forget(const Asked& asked);
@@ -100,13 +108,14 @@ class StateFetcher {
 
   std::optional<Fetch> target_;
   std::optional<std::uint64_t> asked_for_newer_;  // when, by saying that there is no donor, of this target
-  std::vector<Digest> nodes_;         // of the target, as far as known
-  std::vector<bool> known_;           // per inner node that was asked for: the level below it
+  std::vector<Digest> nodes_;                     // of the target, as far as known
+  std::vector<bool> known_;                       // per inner node that was asked for: the level below it
   std::set<std::uint32_t> nodes_asked_, buckets_asked_;
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_look_at_;       // buckets: what of them is at home?
   SequenceNumber home_sequence_;
   std::map<std::uint64_t, Asked> asked_;
+  std::map<std::uint64_t, Sent> unanswered_;  // the latest requests, also those that were given up
   std::vector<Outgoing> requests_;
   std::vector<Record> staged_;
   std::uint64_t bytes_ = 0;

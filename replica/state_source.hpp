@@ -24,7 +24,7 @@ struct FrozenCheckpoint {
 // One thread. Bounded: kRecent checkpoints, and one for each peer.
 class StateSource {
  public:
-  static constexpr std::size_t kRecent = 3;            // kept whether anybody asks or not
+  static constexpr std::size_t kRecent = 3;  // kept whether anybody asks or not
   // An older one stays while a peer fetches it, the one that it asked for last: nobody else can push it out.
   static constexpr std::uint64_t kPinTicks = 200;      // since then
   static constexpr std::uint64_t kMaxPinTicks = 6000;  // in all: a frozen disk grows

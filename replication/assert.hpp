@@ -3,7 +3,13 @@
 
 namespace breakwater {
 [[noreturn]] void assertion_failed(const char* expression, const char* file, int line);
-}
+
+#ifdef NDEBUG
+inline constexpr bool kIsDebugBuild = false;
+#else
+inline constexpr bool kIsDebugBuild = true;
+#endif
+}  // namespace breakwater
 
 // Never on bytes that a peer or client sent: that would be a remote crash.
 #define BW_ASSERT(expression) \

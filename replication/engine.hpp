@@ -1,4 +1,5 @@
-// The contract between a consensus engine and the world around it: inputs in, effects out, nothing in between.
+// replication/ holds what both engines share. This file is their contract: inputs go in, effects come out.
+// replica/ joins an engine to a store and an application. node/ runs that as a process, with sockets and clocks.
 #pragma once
 
 #include <cstdint>
@@ -31,13 +32,13 @@ using MessagePtr = std::shared_ptr<const Message>;
 
 // A message whose outer signature holds although a signature inside the signed body does not: its sender signed
 // something that no correct replica signs.
-struct Spoiled {
+struct SignedLie {
   MessagePtr message;
 };
 
 // What a replica said over its own authenticated channel, although its own signature on it, or the digest that it
 // signed, does not hold: whoever has the channel is faulty. It convinces nobody who was not told it.
-struct Garbled {
+struct UnsignedLie {
   MessagePtr message;
 };
 
@@ -198,11 +199,12 @@ class Engine {
   virtual MessagePtr worth_checking(MessagePtr message) const { return message; }
 
   virtual void step(Verified<MessagePtr> message) = 0;  // never throws on content
-  virtual void convict(Verified<Spoiled> spoiled) = 0;
+  virtual void convict(Verified<SignedLie> signed_lie) = 0;
   // The caller counts the rejection.
-  virtual void distrust(Verified<Garbled>) {}
-  // `relayed`: another replica passed it on; it is not passed on again.
-  virtual void propose(Verified<RequestPtr> request, bool relayed) = 0;
+  virtual void distrust(Verified<UnsignedLie>) {}
+  // Hands over a client's request, to a primary or a backup. `relayed`: another replica passed it on; it is not passed
+  // on again.
+  virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
   // The only notion of time: one tick, and what the wall clock reads now (proposed as agreed time, or used to
   // bound a primary's proposal). After a pause the caller ticks once, with its input drained.
   virtual void tick(AgreedTime wall_clock) = 0;
@@ -223,7 +225,9 @@ class Engine {
   virtual void fetched(SequenceNumber, bool) {}
   // False when there is no such state any more: then nothing has changed.
   virtual void installed(bool) {}
-  virtual Ready take_ready() = 0;
+  // Ends a round of inputs and hands out all effects. A primary proposes here, so that a burst of requests forms one
+  // batch.
+  virtual Ready finish_round() = 0;
   virtual EngineStatus status() const = 0;
   // Who orders requests now, when that is another replica and this one does not pass them on to it.
   virtual std::optional<ReplicaId> redirect() const { return std::nullopt; }
@@ -235,9 +239,9 @@ class Engine {
 struct Recovered {
   std::vector<std::pair<Bytes, Bytes>> journal;  // Table::journal, key and value, in key order
   SequenceNumber delivered;
-  SequenceNumber archived_from;  // the first slot in the archive; 0 when it is empty
+  SequenceNumber archived_from;    // the first slot in the archive; 0 when it is empty
   SequenceNumber oldest_archived;  // the same, with the slots from before a state transfer
-  std::vector<Bytes> evidence;   // values of Table::evidence
+  std::vector<Bytes> evidence;     // values of Table::evidence
 };
 
 // Makes an engine and reads the records it left in the archive. One per process; any thread may read.

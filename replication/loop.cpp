@@ -8,7 +8,7 @@ namespace breakwater {
 std::expected<void, Unsaved> EffectLoop::run(Engine& engine, World& world) {
   for (;;) {
     if (!under_way_) {
-      ready_ = engine.take_ready();
+      ready_ = engine.finish_round();
       if (ready_.empty()) return {};
       under_way_ = true;
       is_durable_ = false;

@@ -116,9 +116,11 @@ enum class Mutant : unsigned char {
 // 2; "list" prints the list and stops it with 0.
 extern const Mutant active_mutant;
 inline bool mutant(Mutant m) { return active_mutant == m; }
+inline bool is_any_mutant_active() { return active_mutant != Mutant::none; }
 #else
 // A constant, so that nothing of a mutant is left in other builds.
 consteval bool mutant(Mutant) { return false; }
+consteval bool is_any_mutant_active() { return false; }
 #endif
 
 }  // namespace breakwater

@@ -23,9 +23,9 @@ bool RequestQueue::has_place_for(const RequestHead& request) const {
   return !is_window_full(request) && waiting_.size() < kMaxWaitingRequests && work_ + request.work <= kMaxWaitingWork;
 }
 
-// Which one goes when there is no place for `request`: the highest number of its own client and kind when that window is
-// full, else of the client that would hold most, a great one if it has any. Nothing: `request` is that one itself, or
-// all are proposed. `gets_in`: that was asked before, and a great one takes the places of several.
+// Which one goes when there is no place for `request`: the highest number of its own client and kind when that window
+// is full, else of the client that would hold most, a great one if it has any. Nothing: `request` is that one itself,
+// or all are proposed. `gets_in`: that was asked before, and a great one takes the places of several.
 std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& request, bool gets_in) const {
   const bool great = is_great(request);
   const auto own = per_client_.find(request.client);
@@ -110,7 +110,8 @@ void RequestQueue::disarm_all() {
 
 std::vector<RequestKey> RequestQueue::first_of_each_client() const {
   std::vector<Key> keys;
-  for (const auto& [client, held] : per_client_) keys.push_back(waiting_.lower_bound({client, RequestNumber(0)})->first);
+  for (const auto& [client, held] : per_client_)
+    keys.push_back(waiting_.lower_bound({client, RequestNumber(0)})->first);
   return keys;
 }
 

@@ -36,9 +36,9 @@ inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20, kMaxWa
 class RequestQueue {
  public:
   using Key = RequestKey;
-  // Work that waits: so little for a client that waits for answers before it goes on, so much in all for others that may
-  // be in its way. Who had more has not few for some batches: a window full of requests may be answered at one blow, and
-  // the next ones come one by one.
+  // Work that waits: so little for a client that waits for answers before it goes on, so much in all for others that
+  // may be in its way. Who had more has not few for some batches: a window full of requests may be answered at one
+  // blow, and the next ones come one by one.
   static constexpr std::uint64_t kFew = 20 * kLeastRequestWork, kMany = 64 * kLeastRequestWork;
 
   // Why `request` is not admitted, or nothing.
@@ -77,9 +77,9 @@ class RequestQueue {
 
   struct BatchLimits {
     std::size_t requests;
-    std::size_t bytes;               // of great ones, and of the others; one of each kind always fits
-    std::size_t first_for_few = 0;   // places for clients that have few, which cost them no turn at the others
-    bool is_recess = false;          // nothing of the great ones' line
+    std::size_t bytes;              // of great ones, and of the others; one of each kind always fits
+    std::size_t first_for_few = 0;  // places for clients that have few, which cost them no turn at the others
+    bool is_recess = false;         // nothing of the great ones' line
   };
   // A primary's next batch of requests not yet proposed in this view, marked proposed: the great ones last. When there
   // are places for clients that have few, the others are no more work than twice as many small requests.
@@ -175,8 +175,8 @@ class RequestQueue {
   void erase(Requests::iterator it);
 
   Requests waiting_;
-  std::uint64_t work_ = 0;  // of all that wait
-  Clients per_client_;      // of those with a request that waits
+  std::uint64_t work_ = 0;                           // of all that wait
+  Clients per_client_;                               // of those with a request that waits
   std::map<ClientId, std::uint64_t> expected_work_;  // beyond the usual, in one slot: of those that take long
   std::set<std::pair<std::uint64_t, Key>> armed_;
   FairOrder<ClientId> order_;      // of those with a request to propose that is not great, but who takes long,
@@ -187,7 +187,7 @@ class RequestQueue {
   Sums sums_;
   std::map<ClientId, std::uint64_t> had_more_;  // than few lately: before which batch last
   std::uint64_t batches_ = 0;                   // that were taken
-  bool great_had_last_turn_ = false;  // where a batch has one place
+  bool great_had_last_turn_ = false;            // where a batch has one place
 };
 
 }  // namespace breakwater

@@ -22,9 +22,9 @@ inline constexpr std::uint64_t kSessionWindow = 256;
 inline constexpr std::size_t kMaxCachedBytesPerClient = 4 * 1024 * 1024;
 // Results longer than this lie in a leaf of their own, which is encoded, hashed and written once. All others share the
 // session's leaf, which changes with each request of its client: so it has at most 80 KiB, of which most are of
-// single bookings and have 40 bytes. Longer ones of requests that only read are no part of the state at all: a few desks
-// that list voyages would have each checkpoint write 4 MiB for each of them. A replica has them as long as it runs; to
-// the state they are dropped.
+// single bookings and have 40 bytes. Longer ones of requests that only read are no part of the state at all: a few
+// desks that list voyages would have each checkpoint write 4 MiB for each of them. A replica has them as long as it
+// runs; to the state they are dropped.
 inline constexpr std::size_t kMaxSharedResultBytes = 256;
 // Long results of all clients together: those of the state, and as many again that a replica has for itself. Whoever
 // has most gives way, or a hundred desks that list voyages would take 400 MiB.

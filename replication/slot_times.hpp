@@ -10,8 +10,8 @@
 
 namespace breakwater {
 
-// A primary's measure: how long a slot took to be decided that was opened while no other one was, less what its requests
-// may cost on a busy machine. In ticks; the quickest of a few seconds. One thread.
+// A primary's measure: how long a slot took to be decided that was opened while no other one was, less what its
+// requests may cost on a busy machine. In ticks; the quickest of a few seconds. One thread.
 class SlotTimes {
  public:
   void opened_alone(SequenceNumber slot, std::size_t requests) { timed_ = {slot, now_ + requests / kRequestsPerTick}; }

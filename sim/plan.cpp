@@ -16,8 +16,8 @@ constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kCostlyPhaseMs = 5'000;  // such worlds are slow: they are full of messages
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kRecollectionTicks = 30;  // in proportion, as nodes have it
-constexpr std::uint64_t kColludersEvery = 16;  // mixed seeds
-constexpr std::uint64_t kTwinPartitions = 8;   // of three others into two sides, the copies apart
+constexpr std::uint64_t kColludersEvery = 16;     // mixed seeds
+constexpr std::uint64_t kTwinPartitions = 8;      // of three others into two sides, the copies apart
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::size_t kJobs = 2;  // few, so that their candidates meet
 constexpr std::uint64_t kLongestHoldSeconds = 5;

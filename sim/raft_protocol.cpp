@@ -6,11 +6,12 @@ namespace breakwater::sim {
 
 namespace {
 
-raft::Config make_config(const ClusterOptions& options, ReplicaId self) {
+raft::Config make_raft_config(const ClusterOptions& options, ReplicaId self) {
   raft::Config config;
   config.quorums = Quorums::crash(options.replicas);
   if (options.weakened_quorum) config.quorums.quorum = *options.weakened_quorum;
   config.self = self;
+  config.checks_all_invariants = true;
   config.checkpoint_interval = options.checkpoint_interval;
   config.log_window = options.log_window;
   config.snapshot_lag = options.snapshot_lag;
@@ -25,7 +26,8 @@ raft::Config make_config(const ClusterOptions& options, ReplicaId self) {
 class RaftProtocol final : public Protocol {
  public:
   explicit RaftProtocol(const ClusterOptions& options) : quorums_(Quorums::crash(options.replicas)) {
-    for (std::uint32_t id = 0; id < options.replicas; ++id) configs_.push_back(make_config(options, ReplicaId(id)));
+    for (std::uint32_t id = 0; id < options.replicas; ++id)
+      configs_.push_back(make_raft_config(options, ReplicaId(id)));
   }
 
   const Quorums& quorums() const override { return quorums_; }

@@ -97,7 +97,7 @@ bool mark_doubtful(const fs::path& directory) {
 std::expected<std::optional<Salvaged>, StoreError> salvage_if_doubtful(const fs::path& directory) {
   const fs::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh", mark = doubt_mark(directory);
   std::error_code ignored;
-  fs::remove(fresh, ignored);  // of a copy that was not finished
+  fs::remove(fresh, ignored);                           // of a copy that was not finished
   if (!fs::exists(data, ignored)) return std::nullopt;  // the mark stays: its disk may not be mounted
   if (!fs::exists(mark, ignored)) {
     if (syncs(data)) return std::nullopt;

@@ -11,7 +11,8 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxRuleBytes = 256;
-const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, incarnation u32, rules: name, value
+const Bytes kIdentityKey =
+    to_bytes("identity");  // format u32, cluster 32, replica u32, incarnation u32, rules: name, value
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
   return {where + ": the value of " + std::string(name_of(table)) + "/" + to_hex(key) +
@@ -140,9 +141,9 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   if (store && store->identity_ != accepted) {
     accepted.rules = store->identity_.rules;
     if (store->identity_ == accepted) {
-      return std::unexpected(StoreError{disk.where() + " was made under other rules, by which its slots must be " +
-                                        "executed again; set back in cluster.toml: " +
-                                        difference(accepted.rules, identity.rules)});
+      return std::unexpected(
+          StoreError{disk.where() + " was made under other rules, by which its slots must be " +
+                     "executed again; set back in cluster.toml: " + difference(accepted.rules, identity.rules)});
     }
     const bool is_its_own =
         store->identity_.cluster == identity.cluster && store->identity_.replica == identity.replica;

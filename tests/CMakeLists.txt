@@ -1,37 +1,35 @@
-# One executable per suite: tests/<suite>/*.cpp. TEST: the name of the test, if not the suite's. LINK: what it links, if
-# not all of the program. ARGUMENTS: what it is started with. PLAIN: its own code is not optimized, which halves the time that it takes to build; not for
-# suites that work for long, since of an inline function the linker takes the test's. Suites run beside each other and
-# leave no process behind.
+# One program for each suite: tests/<suite>/*.cpp. Suites run side by side and leave no process behind.
+# TEST: the name of the test, if it differs from the suite's. ARGUMENTS: for the program.
+# OPTIMIZED: for a suite that spends much time in its own code.
 function(breakwater_suite name)
-  cmake_parse_arguments(suite "PLAIN" "TEST" "LINK;ARGUMENTS" ${ARGN})
+  cmake_parse_arguments(suite "OPTIMIZED" "TEST" "ARGUMENTS" ${ARGN})
   if(NOT suite_TEST)
     set(suite_TEST ${name})
-  endif()
-  if(NOT suite_LINK)
-    set(suite_LINK bw_cli)
   endif()
   file(GLOB sources CONFIGURE_DEPENDS ${name}/*.cpp)
   add_executable(test_${name} ${sources})
   target_compile_definitions(test_${name} PRIVATE BOOST_TEST_DYN_LINK
     BREAKWATER_SOURCE_DIR="${CMAKE_SOURCE_DIR}" BREAKWATER_PROGRAM="$<TARGET_FILE:breakwater>")
-  target_link_libraries(test_${name} PRIVATE ${suite_LINK} Boost::unit_test_framework)
-  if(suite_PLAIN)
-    target_compile_options(test_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0;-g1>)
+  target_link_libraries(test_${name} PRIVATE Boost::unit_test_framework)
+  breakwater_link_all(test_${name})
+  set_source_files_properties(${name}/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  if(NOT suite_OPTIMIZED)
+    target_compile_options(test_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
   endif()
   add_test(NAME ${suite_TEST} COMMAND test_${name} --color_output=no ${suite_ARGUMENTS})
 endfunction()
 
 breakwater_suite(unit)
-breakwater_suite(paper PLAIN)
-breakwater_suite(scenarios PLAIN)
-breakwater_suite(sim)
+breakwater_suite(paper)
+breakwater_suite(scenarios)
+breakwater_suite(sim OPTIMIZED)
 if(JEMALLOC)  # it measures what the program's own code costs
   target_link_libraries(test_sim PRIVATE -Wl,--no-as-needed ${JEMALLOC} -Wl,--as-needed)
 endif()
-breakwater_suite(hazards LINK bw_sim bw_net)
-breakwater_suite(disk LINK bw_sim bw_node)
-breakwater_suite(codec PLAIN)
-breakwater_suite(integration PLAIN ARGUMENTS --run_test=!rejoin --run_test=!strategies)
+breakwater_suite(hazards)
+breakwater_suite(disk)
+breakwater_suite(codec)
+breakwater_suite(integration ARGUMENTS --run_test=!rejoin --run_test=!strategies)
 add_test(NAME integration_liars COMMAND test_integration --color_output=no --run_test=rejoin,strategies)  # half of it
 breakwater_suite(damage)
 target_sources(test_damage PRIVATE integration/harbor_rig.cpp integration/process.cpp)
@@ -43,14 +41,15 @@ set_tests_properties(integration integration_liars PROPERTIES TIMEOUT 1200)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)
-add_test(NAME headers COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --parallel 2
-                              --target all_verify_interface_header_sets)
 
 # What is fuzzed. Three files come as sources, not with their libraries: a fuzzing build stays small.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)
 add_library(bw_fuzz STATIC ${fuzz_targets} codec/fuzz/seeds.cpp codec/samples.cpp codec/raft_samples.cpp
             codec/transfer_samples.cpp ${CMAKE_SOURCE_DIR}/cli/trace_file.cpp ${CMAKE_SOURCE_DIR}/node/cluster_config.cpp
             ${CMAKE_SOURCE_DIR}/node/engine_kind.cpp)
+if(NOT BREAKWATER_FUZZERS)
+  target_compile_options(bw_fuzz PRIVATE -O0)
+endif()
 target_link_libraries(bw_fuzz PUBLIC bw_audit bw_replica bw_pbft bw_booking bw_net tomlplusplus::tomlplusplus)
 add_executable(test_corpus codec/fuzz/corpus_main.cpp)
 target_link_libraries(test_corpus PRIVATE bw_fuzz)

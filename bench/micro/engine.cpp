@@ -22,7 +22,7 @@ void order(benchmark::State& state, sim::Engines engine, std::uint32_t replicas)
     return count == 0 ? 0.0 : static_cast<double>(ns) / static_cast<double>(count);
   };
   state.counters["step_ns"] = per(spent.step_ns, spent.steps);
-  state.counters["take_ready_ns"] = per(spent.ready_ns, spent.readies);
+  state.counters["finish_round_ns"] = per(spent.ready_ns, spent.readies);
   state.counters["steps_per_slot"] = per(spent.steps, slots);
 }
 

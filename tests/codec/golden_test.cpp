@@ -10,7 +10,7 @@
 
 #include "tests/codec/samples.hpp"
 
-namespace breakwater {
+namespace breakwater::golden_test {
 
 namespace {
 
@@ -248,4 +248,4 @@ BOOST_AUTO_TEST_CASE(a_long_line_does_not_hide_a_report) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::golden_test

@@ -5,7 +5,7 @@
 
 #include "tests/codec/samples.hpp"
 
-namespace breakwater {
+namespace breakwater::hostile_test {
 
 namespace {
 
@@ -60,7 +60,7 @@ void check_flipped(const SignatureAuthenticator& authenticator, const pbft::Pbft
   ++counts.changed;
   BOOST_REQUIRE((read_again(**decoded) == canonical));
   const Authenticated verdict = authenticator.authenticate(*decoded, original.sender());
-  BOOST_REQUIRE(!verdict.spoiled.has_value());  // damage on the way must not convict
+  BOOST_REQUIRE(!verdict.signed_lie.has_value());  // damage on the way must not convict
   if (!has_unsigned_content((*decoded)->kind())) BOOST_REQUIRE(!verdict.good.has_value());
 }
 
@@ -201,4 +201,4 @@ BOOST_AUTO_TEST_CASE(spliced_frames_do_not_crash) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::hostile_test

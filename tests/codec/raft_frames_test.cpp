@@ -7,7 +7,7 @@
 #include "net/schema/raft_generated.h"
 #include "tests/codec/samples.hpp"
 
-namespace breakwater {
+namespace breakwater::raft_frames_test {
 
 namespace {
 
@@ -264,4 +264,4 @@ BOOST_AUTO_TEST_CASE(a_redirection_names_its_leader) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::raft_frames_test

@@ -48,7 +48,7 @@ const std::vector<RaftSample>& raft_samples() {
       {"raft_committed_null",
        std::make_shared<CommittedSlot>(ReplicaId(1), ArchivedEntry{SequenceNumber(1), {ViewNumber(1), nullptr}})},
       {"raft_status",
-       std::make_shared<Status>(ReplicaId(0), ViewNumber(5), SequenceNumber(131), SequenceNumber(127), true)},
+       std::make_shared<raft::Status>(ReplicaId(0), ViewNumber(5), SequenceNumber(131), SequenceNumber(127), true)},
   };
   return kSamples;
 }

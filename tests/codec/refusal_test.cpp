@@ -9,7 +9,7 @@
 #include "net/schema/replica_generated.h"
 #include "tests/codec/samples.hpp"
 
-namespace breakwater {
+namespace breakwater::refusal_test {
 
 namespace {
 
@@ -279,4 +279,4 @@ BOOST_AUTO_TEST_CASE(texts_and_lists_of_a_report_are_bounded) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::refusal_test

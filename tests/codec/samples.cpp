@@ -54,14 +54,14 @@ PbftMessagePtr new_view() {
 }
 
 PbftMessagePtr status() {
-  auto status = std::make_shared<Status>(ReplicaId(2));
+  auto status = std::make_shared<pbft::Status>(ReplicaId(2));
   status->view = ViewNumber(5);
   status->view_changing = true;
   status->stable_checkpoint = SequenceNumber(128);
   status->decided = SequenceNumber(131);
-  status->slots = {{SequenceNumber(132), Status::kHasPrePrepare},
-                   {SequenceNumber(134), Status::kHasPrePrepare | Status::kPrepared},
-                   {SequenceNumber(135), Status::kDecided}};
+  status->slots = {{SequenceNumber(132), pbft::Status::kHasPrePrepare},
+                   {SequenceNumber(134), pbft::Status::kHasPrePrepare | pbft::Status::kPrepared},
+                   {SequenceNumber(135), pbft::Status::kDecided}};
   status->view_changes = {ReplicaId(0), ReplicaId(3)};
   status->wanted_batches = {filled(1), filled(2)};
   return status;

@@ -5,7 +5,7 @@
 #include "net/schema/transfer_generated.h"
 #include "tests/codec/samples.hpp"
 
-namespace breakwater {
+namespace breakwater::transfer_frames_test {
 namespace {
 
 using samples::transfer_samples;
@@ -109,4 +109,4 @@ BOOST_AUTO_TEST_CASE(an_unknown_part_is_malformed) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::transfer_frames_test

@@ -201,6 +201,37 @@ BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_state_is_fetched_over_slow_links) {
+  sim::ClusterOptions options = group_of(4);
+  options.min_delay_ms = options.max_delay_ms = 2500;
+  Stage stage(options);
+  stage.crash(3);
+  for (std::uint64_t booking = 1; booking <= 2 * options.log_window; ++booking) {
+    stage.reserve(1, booking);
+    BOOST_REQUIRE(stage.answered(900'000));
+  }
+  stage.restart(3);
+  BOOST_TEST(stage.converges(600'000));
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_that_is_a_little_behind_fetches_the_state_if_no_slots_come) {
+  const sim::ClusterOptions options = group_of(4);
+  Stage stage(options);
+  stage.crash(3);
+  for (std::uint64_t booking = 1; booking <= options.checkpoint_interval; ++booking) {
+    stage.reserve(1, booking);
+    BOOST_REQUIRE(stage.answered());
+  }
+  stage.run_for(1000);
+  stage.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
+  stage.restart(3);
+  for (const std::uint32_t id : {0, 1, 2}) {
+    const auto votes = stage.wire_of<pbft::Checkpoint>();
+    stage.say(votes.at(id)->sender().value, 3, votes.at(id));
+  }
+  BOOST_TEST(stage.converges());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -7,6 +7,8 @@
 #include "store/store.hpp"
 #include "tests/integration/expectations.hpp"
 
+namespace audit_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -116,3 +118,5 @@ BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
+
+}  // namespace audit_test

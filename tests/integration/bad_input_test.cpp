@@ -14,6 +14,8 @@
 #include "node/cluster_config.hpp"
 #include "tests/integration/expectations.hpp"
 
+namespace bad_input_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -379,3 +381,5 @@ BOOST_AUTO_TEST_CASE(a_replay_without_a_group_ends_after_one_timeout) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace bad_input_test

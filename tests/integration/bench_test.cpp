@@ -7,6 +7,8 @@
 
 #include "tests/integration/harbor_rig.hpp"
 
+namespace bench_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -247,3 +249,5 @@ BOOST_AUTO_TEST_CASE(in_memory_leaves_no_store) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
+
+}  // namespace bench_test

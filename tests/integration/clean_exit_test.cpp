@@ -9,6 +9,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace clean_exit_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -182,7 +184,8 @@ BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V1", "--class", "C", "--suites", "2"});
   const std::string output = rig.beside("output").string();
   write_file(output, std::string(1024, ' '));
-  const std::string book = BREAKWATER_PROGRAM " book reserve --voyage V1 --class C --booking 7 --dir " + rig.dir().string();
+  const std::string book =
+      BREAKWATER_PROGRAM " book reserve --voyage V1 --class C --booking 7 --dir " + rig.dir().string();
   const Finished told = run_process({"bash", "-c", "ulimit -f 1; " + book + " >> " + output});
   BOOST_TEST(told.exit_code == 3, told);
   BOOST_TEST(told.err.find("it was done, but its output could not be written") != std::string::npos, told);
@@ -230,3 +233,5 @@ BOOST_AUTO_TEST_CASE(status_of_the_stopped) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace clean_exit_test

@@ -7,6 +7,8 @@
 
 #include "tests/integration/harbor_rig.hpp"
 
+namespace contrast_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -179,3 +181,5 @@ BOOST_AUTO_TEST_CASE(sides_that_make_no_sense_get_a_line) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace contrast_test

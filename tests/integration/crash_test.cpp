@@ -5,6 +5,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace crash_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -63,3 +65,5 @@ BOOST_AUTO_TEST_CASE(all_die_at_once) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace crash_test

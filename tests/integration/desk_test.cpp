@@ -5,6 +5,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace desk_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -123,3 +125,5 @@ BOOST_AUTO_TEST_CASE(a_harbor_of_other_machines_is_not_started_here) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace desk_test

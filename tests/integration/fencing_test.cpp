@@ -3,6 +3,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace fencing_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -127,3 +129,5 @@ BOOST_AUTO_TEST_CASE(epochs_shards_and_tokens_survive_a_restart) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace fencing_test

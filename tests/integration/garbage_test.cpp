@@ -12,6 +12,8 @@
 #include "node/cluster_config.hpp"
 #include "tests/integration/expectations.hpp"
 
+namespace garbage_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -116,3 +118,5 @@ BOOST_AUTO_TEST_CASE(random_bytes_on_every_port) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace garbage_test

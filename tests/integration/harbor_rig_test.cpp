@@ -3,7 +3,7 @@
 
 #include "tests/integration/harbor_rig.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::harbor_rig_test {
 
 BOOST_AUTO_TEST_SUITE(harbor_rig)
 
@@ -13,4 +13,4 @@ BOOST_AUTO_TEST_CASE(a_file_that_fails_while_it_is_read_ends_there) { BOOST_TEST
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::harbor_rig_test

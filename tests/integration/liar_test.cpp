@@ -4,6 +4,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace liar_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -100,3 +102,5 @@ BOOST_AUTO_TEST_CASE(honest_again_but_not_forgiven) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace liar_test

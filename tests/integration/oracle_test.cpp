@@ -5,6 +5,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace oracle_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -51,3 +53,5 @@ BOOST_AUTO_TEST_CASE(a_wrong_expectation_is_noticed) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace oracle_test

@@ -8,6 +8,8 @@
 #include "adversary/strategies.hpp"
 #include "tests/integration/expectations.hpp"
 
+namespace raft_liars_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -182,3 +184,5 @@ BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c)
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace raft_liars_test

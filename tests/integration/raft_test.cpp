@@ -6,6 +6,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace raft_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -219,3 +221,5 @@ BOOST_AUTO_TEST_CASE(mistakes_are_told_in_one_line) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace raft_test

@@ -3,6 +3,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace receipt_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -108,3 +110,5 @@ BOOST_AUTO_TEST_CASE(a_raft_group_gives_none_and_says_why) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace receipt_test

@@ -10,6 +10,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace rejoin_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -33,18 +35,18 @@ void expect_nobody_accused(const HarborRig& rig) {
   BOOST_TEST(audit["certificates"]["invalid"] == 0);
 }
 
-// The group knows replica 2 by its new keys, and the replica has the old ones: no other hears it. `rejoin` says so in its
-// second line, for which there is no room, and waits.
+// The group knows replica 2 by its new keys, and the replica has the old ones: no other hears it. `rejoin` says so in
+// its second line, for which there is no room, and waits.
 void cut_off_a_key_change(const HarborRig& rig) {
   std::array<int, 2> pipe{};
   BOOST_REQUIRE((::pipe2(pipe.data(), O_CLOEXEC) == 0 && ::fcntl(pipe[1], F_SETPIPE_SZ, 4096) == 4096));
   const std::string all_but_a_line(4096 - 100, '-');
   BOOST_REQUIRE(::write(pipe[1], all_but_a_line.data(), all_but_a_line.size()) == std::ssize(all_but_a_line));
   const std::string full = "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(pipe[1]);
-  Process rejoin({"bash", "-c",
-                  "exec " BREAKWATER_PROGRAM " rejoin --id 2 --dir '" + rig.dir().string() + "' >" + full});
-  BOOST_REQUIRE(wait_until(
-      [&] { return rig.run({"status"}).out.find("run 'breakwater rejoin --id 2 ") != std::string::npos; }));
+  Process rejoin(
+      {"bash", "-c", "exec " BREAKWATER_PROGRAM " rejoin --id 2 --dir '" + rig.dir().string() + "' >" + full});
+  BOOST_REQUIRE(
+      wait_until([&] { return rig.run({"status"}).out.find("run 'breakwater rejoin --id 2 ") != std::string::npos; }));
   rejoin.send_signal(SIGKILL);
   rejoin.finish();
   for (const int end : pipe) ::close(end);
@@ -313,8 +315,7 @@ BOOST_AUTO_TEST_CASE(a_run_that_was_cut_short_vouches_for_no_later_store) {
   rig.start();
   copy_store(rig, 1);
   Process cut_short = rig.begin({"rejoin", "--id", "1"});
-  BOOST_REQUIRE(
-      wait_until([&] { return read_file(rig.cluster_file()).find("readmitted_at") != std::string::npos; }));
+  BOOST_REQUIRE(wait_until([&] { return read_file(rig.cluster_file()).find("readmitted_at") != std::string::npos; }));
   cut_short.send_signal(SIGKILL);
   cut_short.finish();
   if (fs::exists(rig.replica_dir(1) / "key.next")) {  // `start` alone would not get over that
@@ -373,8 +374,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_lost_again_before_its_readmission_counts) {
   rig.kill_replica(2);
   fs::remove_all(rig.replica_dir(2) / "store");
   Process cut_short = rig.begin({"rejoin", "--id", "2"});
-  BOOST_REQUIRE(
-      wait_until([&] { return read_file(rig.cluster_file()).find("readmitted_at") != std::string::npos; }));
+  BOOST_REQUIRE(wait_until([&] { return read_file(rig.cluster_file()).find("readmitted_at") != std::string::npos; }));
   cut_short.send_signal(SIGKILL);
   cut_short.finish();
   rig.run({"start", "--detach"});
@@ -405,3 +405,5 @@ BOOST_AUTO_TEST_CASE(what_cannot_be_done_is_said_in_a_line) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace rejoin_test

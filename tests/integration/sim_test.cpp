@@ -3,6 +3,8 @@
 
 #include "tests/integration/harbor_rig.hpp"
 
+namespace sim_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -56,3 +58,5 @@ BOOST_AUTO_TEST_CASE(a_trace_that_cannot_be_written_is_a_line) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
+
+}  // namespace sim_test

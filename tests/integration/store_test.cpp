@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/harbor.hpp"
-#include "cli/partition.hpp"
+#include "harbor/harbor.hpp"
+#include "harbor/partition.hpp"
 #include "node/cluster_config.hpp"
 #include "node/former_stores.hpp"
 #include "replication/engine.hpp"
@@ -16,6 +16,8 @@
 #include "store/lmdb_pages.hpp"
 #include "tests/integration/expectations.hpp"
 #include "tests/support/scratch.hpp"
+
+namespace store_test {
 
 namespace {
 
@@ -84,8 +86,8 @@ bool mentions(const std::string& text, const std::string& part) { return text.fi
 
 BOOST_AUTO_TEST_SUITE(stores)
 
-// Slots since the last checkpoint are executed again: under other rules a confirmed booking would be none, and its suite
-// sold again.
+// Slots since the last checkpoint are executed again: under other rules a confirmed booking would be none, and its
+// suite sold again.
 BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
   const HarborRig rig;
   rig.start();
@@ -313,12 +315,10 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   const auto open = rig.run({"book", "--as", "operator", "open", "--voyage", "TWICE", "--class", "C", "--suites", "9"});
   BOOST_TEST(open.exit_code == 0, open);
   using breakwater::ReplicaId;
-  const breakwater::cli::Sides sides = {{ReplicaId(0), ReplicaId(1), ReplicaId(2)},
-                                        {ReplicaId(0), ReplicaId(1), ReplicaId(3)}};
-  breakwater::cli::GlobalOptions options;
-  options.dir = rig.dir().string();
-  const breakwater::cli::Harbor harbor = breakwater::cli::open_harbor(options);
-  BOOST_REQUIRE(breakwater::cli::split_network(harbor, sides, kPatience).empty());
+  const breakwater::Sides sides = {{ReplicaId(0), ReplicaId(1), ReplicaId(2)},
+                                   {ReplicaId(0), ReplicaId(1), ReplicaId(3)}};
+  const breakwater::Harbor harbor = breakwater::open_harbor(rig.dir().string());
+  BOOST_REQUIRE(breakwater::split_network(harbor, sides, kPatience).empty());
   bool is_violated = false;
   for (int suite = 1; suite <= 9 && !is_violated; ++suite) {
     std::vector<Process> desks;
@@ -404,3 +404,5 @@ BOOST_AUTO_TEST_CASE(an_import_is_no_way_back_for_who_lost_its_store) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace store_test

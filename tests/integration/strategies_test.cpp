@@ -8,6 +8,8 @@
 #include "adversary/strategies.hpp"
 #include "tests/integration/expectations.hpp"
 
+namespace strategies_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -109,3 +111,5 @@ BOOST_DATA_TEST_CASE(two_liars_of_seven, boost::unit_test::data::make(kCasesInVi
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace strategies_test

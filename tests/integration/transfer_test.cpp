@@ -4,6 +4,8 @@
 
 #include "tests/integration/expectations.hpp"
 
+namespace transfer_test {
+
 namespace {
 
 using namespace breakwater::testing;
@@ -49,3 +51,5 @@ BOOST_AUTO_TEST_CASE(a_replica_that_missed_the_window_fetches_the_state) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace transfer_test

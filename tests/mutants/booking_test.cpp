@@ -4,7 +4,7 @@
 #include "sim/pbft_oracles.hpp"
 #include "tests/mutants/stage.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::booking_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
@@ -34,4 +34,4 @@ BOOST_AUTO_TEST_CASE(work_per_request) { list_the_largest_voyage(1, 8, 6); }
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::booking_test

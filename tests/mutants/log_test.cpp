@@ -3,7 +3,7 @@
 
 #include "tests/mutants/stage.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::log_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
@@ -131,4 +131,4 @@ BOOST_AUTO_TEST_CASE(results_spend_numbers) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::log_test

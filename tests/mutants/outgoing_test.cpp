@@ -10,7 +10,7 @@
 #include "store/memory_disk.hpp"
 #include "tests/mutants/stage.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::outgoing_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
@@ -101,4 +101,4 @@ BOOST_AUTO_TEST_CASE(pace_not_kept) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::outgoing_test

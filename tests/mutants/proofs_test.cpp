@@ -5,7 +5,7 @@
 #include "tests/mutants/stage.hpp"
 #include "tests/support/audit_rig.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::proofs_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
@@ -91,4 +91,4 @@ BOOST_AUTO_TEST_CASE(install_erases) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::proofs_test

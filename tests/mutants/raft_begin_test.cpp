@@ -8,7 +8,7 @@
 #include "raft/engine.hpp"
 #include "replication/random.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::raft_begin_test {
 namespace {
 
 using raft::RaftEngine;
@@ -93,7 +93,7 @@ class Beginning {
   }
   void perform(std::uint32_t id) {
     Member& member = members_[id];
-    for (Ready ready = member.engine->take_ready(); !ready.empty(); ready = member.engine->take_ready()) {
+    for (Ready ready = member.engine->finish_round(); !ready.empty(); ready = member.engine->finish_round()) {
       for (const Record& record : ready.persist) {
         if (record.table == Table::journal && record.value) member.journal[record.key] = *record.value;
       }
@@ -142,4 +142,4 @@ BOOST_AUTO_TEST_CASE(raft_begins_early) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::raft_begin_test

@@ -10,7 +10,7 @@
 #include "raft/engine.hpp"
 #include "sim/raft_oracles.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::raft_test {
 namespace {
 
 using raft::RaftEngine;
@@ -29,11 +29,11 @@ class RaftGroup {
   void set_clock_ahead(std::uint32_t id, std::uint64_t us) { members_[id].clock_ahead_us = us; }
   // The process dies and starts again from what is durable.
   void restart(std::uint32_t id) { start(id); }
-  void propose(std::uint32_t id) {
+  void submit(std::uint32_t id) {
     Request request = make_request(ClientId(1), RequestNumber(++requests_), encode_commands({to_bytes("command")}), {});
     oracles_.submitted(request);
     auto verified = channel_.authenticate(std::make_shared<const Request>(std::move(request)));
-    members_[id].engine->propose(std::move(*verified), false);
+    members_[id].engine->submit(std::move(*verified), false);
     perform(id);
   }
 
@@ -161,7 +161,7 @@ class RaftGroup {
   // As the loop does: the transaction first, then what waits for it.
   void perform(std::uint32_t id) {
     Member& member = members_[id];
-    for (Ready ready = member.engine->take_ready(); !ready.empty(); ready = member.engine->take_ready()) {
+    for (Ready ready = member.engine->finish_round(); !ready.empty(); ready = member.engine->finish_round()) {
       for (const Record& record : ready.persist) {
         oracles_.wrote(ReplicaId(id), record);
         if (record.table == Table::archive && record.value) {
@@ -234,11 +234,11 @@ BOOST_AUTO_TEST_CASE(raft_commits_prior_term) {
   group.elect(0, {1, 3});  // replica 2 lags
   group.hand_over_all({0, 1, 3, 4});
   while (group.committed(0) + 1 < raft::kMaxEntriesPerAppend) {
-    group.propose(0);
+    group.submit(0);
     group.hand_over_all({0, 1, 3, 4});
   }
   group.lose_all();
-  group.propose(0);  // (a) the entry, at replicas 0 and 1
+  group.submit(0);  // (a) the entry, at replicas 0 and 1
   group.hand_over(0, 1);
   BOOST_TEST_REQUIRE(group.entries(1) == raft::kMaxEntriesPerAppend);
   BOOST_TEST_REQUIRE(group.entries(2) == 0u);
@@ -293,11 +293,11 @@ BOOST_AUTO_TEST_CASE(raft_any_clock_leads) {
   RaftGroup group(3);
   group.elect(0, {1});
   group.hand_over_all({0, 1, 2});
-  group.propose(0);
+  group.submit(0);
   group.hand_over_all({0, 1, 2});
   group.set_clock_ahead(0, 365ull * 86400 * 1'000'000);
   group.tick(0);
-  group.propose(0);
+  group.submit(0);
   group.hand_over_all({0, 1, 2});
   group.judge();
 }
@@ -312,7 +312,7 @@ BOOST_AUTO_TEST_CASE(raft_needless_snapshot) {
   group.elect(0, {1});
   const auto sell_until = [&](std::uint32_t leader, std::uint64_t slots, const std::vector<std::uint32_t>& who) {
     while (group.committed(leader) < slots) {
-      group.propose(leader);
+      group.submit(leader);
       group.hand_over_all(who);
       for (const std::uint32_t id : who) group.tick(id);
       group.hand_over_all(who);
@@ -328,4 +328,4 @@ BOOST_AUTO_TEST_CASE(raft_needless_snapshot) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::raft_test

@@ -4,7 +4,7 @@
 #include "replication/intake.hpp"
 #include "tests/support/busy.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::shares_test {
 namespace {
 
 void require(bool holds, const char* property) {
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(work_is_free) {
 BOOST_AUTO_TEST_CASE(latecomer_refused) {
   EngineRig rig(0);
   for (std::uint32_t c = 1; c <= kMaxWaitingRequests / kSessionWindow + 1; ++c) {
-    for (std::uint64_t n = 1; n <= kSessionWindow; ++n) rig.engine->propose(rig.verified(rig.request(c, n)), false);
+    for (std::uint64_t n = 1; n <= kSessionWindow; ++n) rig.engine->submit(rig.verified(rig.request(c, n)), false);
   }
   require(!rig.engine->admit(*rig.request(99, 1)), "fairness: a client is refused because others hold everything");
 }
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(faults_forgiven) {
 // A desk has much under way, and a correct primary serves it at its turns, each a quarter of a time-out after the last.
 BOOST_AUTO_TEST_CASE(turns_forgotten) {
   EngineRig rig(1);
-  for (std::uint64_t n = 1; n <= 8; ++n) rig.propose(rig.request(7, n));
+  for (std::uint64_t n = 1; n <= 8; ++n) rig.submit(rig.request(7, n));
   for (std::uint64_t n = 1; n <= 8; ++n) order(rig, n, {rig.request(7, n)});
   require(rig.sent_of<ViewChange>().empty(), "liveness: a correct primary is left for what one desk has under way");
 }
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(turns_forgotten) {
 // Number 1 is left out, while its client is served.
 BOOST_AUTO_TEST_CASE(any_turn_excuses) {
   EngineRig rig(1);
-  for (std::uint64_t n = 1; n <= 8; ++n) rig.propose(rig.request(7, n));
+  for (std::uint64_t n = 1; n <= 8; ++n) rig.submit(rig.request(7, n));
   for (std::uint64_t n = 1; n <= 7; ++n) order(rig, n, {rig.request(7, n + 1)});
   require(!rig.sent_of<ViewChange>().empty(), "liveness: a request is left out for as long as its client is served");
 }
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(any_turn_excuses) {
 bool is_left_for(const RequestPtr& left_out) {
   Busy group;
   const std::uint64_t timeout = group.rig.config.view_change_timeout_ticks;
-  group.rig.propose(left_out);
+  group.rig.submit(left_out);
   BatchPtr next;  // always in flight: the primary is not idle
   group.ticks_until_left(RequestQueue::is_great(*left_out) ? timeout * 5 / 4 : timeout * 3 / 4,
                          [&](std::uint64_t tick) {
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(timer_reset_by_any) {
 // The backups hear of a number for which the primary has no place, since the desk keeps its window full of lower ones.
 BOOST_AUTO_TEST_CASE(given_up_is_timed) {
   EngineRig rig(1);
-  rig.propose(rig.request(7, 1000));
+  rig.submit(rig.request(7, 1000));
   for (std::uint64_t n = 1; n <= 40; ++n) order(rig, n, {rig.request(7, n)});
   require(rig.sent_of<ViewChange>().empty(), "liveness: one desk has a correct primary left");
 }
@@ -124,7 +124,7 @@ bool is_slow_one_left(bool others_doubt) {
   const std::uint64_t most = 10 * rig.config.view_change_timeout_ticks;
   const std::uint64_t ticks = group.ticks_until_left(most, [&](std::uint64_t tick) {
     for (; asked < number + 50; ++asked) {
-      for (const RequestPtr& request : group.one_of_each(asked + 1)) rig.propose(request);
+      for (const RequestPtr& request : group.one_of_each(asked + 1)) rig.submit(request);
     }
     if (tick % 8 == 1) next = group.propose_one_of_each(++number);
     if (tick % 8 == 6) group.decide(next);
@@ -140,7 +140,8 @@ BOOST_AUTO_TEST_CASE(slow_ways_unseen) {
 BOOST_AUTO_TEST_CASE(votes_far_ahead) {
   EngineRig rig(1);
   for (std::uint64_t n = 2; n <= 60; ++n) rig.step(rig.pre_prepare(0, n, rig.batch(n)));
-  require(rig.sent_of<Prepare>().size() < rig.config.pipeline, "liveness: a liar leaves more work than a view has time for");
+  require(rig.sent_of<Prepare>().size() < rig.config.pipeline,
+          "liveness: a liar leaves more work than a view has time for");
 }
 
 // What it missed waits for it: the time of the next proposal is too old, and the votes of others were lost.
@@ -166,4 +167,4 @@ BOOST_AUTO_TEST_CASE(leaves_alone) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::shares_test

@@ -9,7 +9,7 @@
 #include "tests/support/scratch.hpp"
 #include "tests/support/scripted_replica.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::store_test {
 namespace {
 
 const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2), Incarnation(1)};
@@ -152,4 +152,4 @@ BOOST_AUTO_TEST_CASE(installs_unverified) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::store_test

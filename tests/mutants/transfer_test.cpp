@@ -3,7 +3,7 @@
 
 #include "tests/mutants/stage.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::transfer_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
@@ -36,4 +36,4 @@ BOOST_AUTO_TEST_CASE(one_donor_trusted) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::transfer_test

@@ -3,7 +3,7 @@
 
 #include "tests/mutants/stage.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::view_change_test {
 
 namespace {
 
@@ -24,7 +24,7 @@ class Usurper {
   }
   ViewChangePtr vote_of(std::uint32_t id) const { return stage.said<ViewChange>(id, 1); }
 
-  void propose(ViewChange::Body own) {
+  void submit(ViewChange::Body own) {
     BOOST_REQUIRE(vote_of(2) && vote_of(3));
     const std::vector<ViewChangePtr> v{stage.view_change(1, 1, 0, std::move(own)), vote_of(2), vote_of(3)};
     stage.say(1, {2, 3}, stage.new_view(1, 1, v, {other->digest}));
@@ -59,11 +59,11 @@ BOOST_AUTO_TEST_CASE(new_view_skips_certificates) {
   Certificate alone{without_signer(vote.statement), {{ReplicaId(1), Incarnation(0), vote.signature}}};
   ViewChange::Body body;
   body.prepared.push_back({stage.sign(StatementKind::pre_prepare, 1, 0, 1, usurper.other->digest), std::move(alone)});
-  usurper.propose(std::move(body));
+  usurper.submit(std::move(body));
 }
 
 // Its O set is not what the view-changes say.
-BOOST_AUTO_TEST_CASE(o_unchecked) { Usurper().propose({}); }
+BOOST_AUTO_TEST_CASE(o_unchecked) { Usurper().submit({}); }
 
 // Slot 1: one batch prepared at replica 3 in view 0, another one decided at replica 0 in view 1. In view 2 the later
 // one must win.
@@ -196,8 +196,8 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
   stage.cluster.crash(3);
   stage.cluster.crash(0);
   stage.reserve(1, 8841);
-  BOOST_REQUIRE(stage.cluster.run_until([&] { return stage.said<ViewChange>(1, 1) && stage.said<ViewChange>(2, 1); },
-                                        60'000));
+  BOOST_REQUIRE(
+      stage.cluster.run_until([&] { return stage.said<ViewChange>(1, 1) && stage.said<ViewChange>(2, 1); }, 60'000));
   stage.cluster.restart(0);
   stage.judge();
 }
@@ -239,4 +239,4 @@ BOOST_AUTO_TEST_CASE(no_back_off) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::view_change_test

@@ -4,7 +4,7 @@
 
 #include "tests/mutants/stage.hpp"
 
-namespace breakwater::testing {
+namespace breakwater::testing::vote_test {
 
 namespace {
 
@@ -97,4 +97,4 @@ BOOST_AUTO_TEST_CASE(client_unsigned) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::testing
+}  // namespace breakwater::testing::vote_test

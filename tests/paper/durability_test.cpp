@@ -39,10 +39,10 @@ BOOST_AUTO_TEST_CASE(after_a_restart_identical_votes_are_sent_again_and_no_other
 
 BOOST_AUTO_TEST_CASE(a_restarted_primary_reuses_no_sequence_number) {
   EngineRig rig(0);
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   const Digest first = rig.sent_of<PrePrepare>().at(0)->digest();
   rig.restart();
-  rig.propose(rig.request(1, 2));
+  rig.submit(rig.request(1, 2));
   for (const auto& m : rig.sent_of<PrePrepare>()) {
     BOOST_TEST((m->sequence().value != 1 || m->digest() == first));
   }
@@ -146,7 +146,7 @@ BOOST_AUTO_TEST_CASE(what_the_journal_forgets_is_in_the_archive) {
   for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
   rig.one_round = true;
   for (const std::uint32_t r : {0u, 2u, 3u}) rig.step(rig.checkpoint(r, 8, rig.root_of(SequenceNumber(8))));
-  const Ready ready = rig.engine->take_ready();
+  const Ready ready = rig.engine->finish_round();
   const auto in = [&](Table table) {
     return std::ranges::count_if(ready.persist, [&](const Record& r) { return r.table == table; });
   };

@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(a_backup_prepares_a_valid_proposal_once_it_is_durable) {
 
 BOOST_AUTO_TEST_CASE(a_primary_proposes_and_sends_no_prepare) {
   EngineRig rig(0);
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   BOOST_TEST(rig.sent_of<PrePrepare>().size() == 1u);
   BOOST_TEST(rig.sent_of<Prepare>().empty());
   BOOST_TEST(rig.sent.back().after.has_value());
@@ -223,14 +223,14 @@ BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_whe
   EngineRig rig(0);
   rig.now_us += 3'600'000'000;
   rig.tick();
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   rig.now_us -= 3'600'000'000;
   rig.tick();
   // Nobody prepares that: the group moves on, and this replica leads again in view 4.
   rig.step_all({rig.view_change(1, 4), rig.view_change(2, 4), rig.view_change(3, 4)});
   BOOST_REQUIRE_EQUAL(rig.engine->status().view.value, 4u);
   rig.clear();
-  rig.propose(rig.request(1, 2));
+  rig.submit(rig.request(1, 2));
   rig.tick();
   const auto proposals = rig.sent_of<PrePrepare>();
   BOOST_REQUIRE(!proposals.empty());
@@ -268,7 +268,7 @@ BOOST_AUTO_TEST_CASE(a_primary_keeps_clear_of_the_high_watermark) {
   EngineRig rig(0);
   rig.config.pipeline = 1000;
   rig.restart();
-  for (std::uint64_t number = 1; number <= 200; ++number) rig.propose(rig.request(1, number));
+  for (std::uint64_t number = 1; number <= 200; ++number) rig.submit(rig.request(1, number));
   for (const auto& m : rig.sent_of<PrePrepare>()) {
     BOOST_TEST(m->sequence().value <= rig.config.log_window - rig.config.checkpoint_interval);
   }
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(a_primary_keeps_clear_of_the_high_watermark) {
 
 BOOST_AUTO_TEST_CASE(what_waits_while_a_slot_is_outstanding_goes_into_one_batch) {
   EngineRig rig(0);
-  for (std::uint64_t number = 1; number <= 4; ++number) rig.propose(rig.request(1, number));
+  for (std::uint64_t number = 1; number <= 4; ++number) rig.submit(rig.request(1, number));
   const auto first = rig.sent_of<PrePrepare>();
   BOOST_REQUIRE(!first.empty());
   BOOST_TEST(first[0]->batch->requests.size() == 1u);
@@ -305,14 +305,14 @@ BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_leaves_them_room) {
                                [](const RequestPtr& r) { return r->client == ClientId(2); });
   };
 
-  for (std::uint64_t number = 1; number <= 250; ++number) rig.propose(rig.request(1, number));
-  rig.propose(rig.request(2, 1));
+  for (std::uint64_t number = 1; number <= 250; ++number) rig.submit(rig.request(1, number));
+  rig.submit(rig.request(2, 1));
   decide();
   BOOST_TEST(size() == 32u);  // and not a full batch
   BOOST_TEST(has_small());
   decide();
   BOOST_TEST(opened() == 0u);  // it is about to come back
-  rig.propose(rig.request(2, 2));
+  rig.submit(rig.request(2, 2));
   BOOST_REQUIRE(opened() == 1u);
   BOOST_TEST(has_small());
   decide();
@@ -323,7 +323,7 @@ BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_leaves_them_room) {
   decide();
   BOOST_TEST(opened() == 1u);  // for a while
   // The more of them there are, the longer it is.
-  for (std::uint32_t client = 3; client < 23; ++client) rig.propose(rig.request(client, 1));
+  for (std::uint32_t client = 3; client < 23; ++client) rig.submit(rig.request(client, 1));
   decide();
   BOOST_TEST(size() == 40u);
 }

@@ -214,7 +214,7 @@ BOOST_AUTO_TEST_CASE(what_waited_while_it_was_silent_gets_a_whole_timeout) {
   readmit(rig);
   rig.become(kNew, kNew);
   rig.restart();
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   rig.tick(2 * rig.config.view_change_timeout_ticks);
   BOOST_TEST(rig.engine->status().silent);
   follow(rig, kEffective);

@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
 BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_again_at_each_sixteenth_of_its_time) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 1, rig.batch(99)));  // in flight: the primary has its whole time
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks, pause = timeout / 16;
   for (int passed = 1; passed <= 16; ++passed) {
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(a_primary_takes_no_proposal_from_others) {
   rig.tick(2 * rig.config.status_interval_ticks);
   BOOST_TEST(rig.sent_of<Status>().back()->wanted_batches.empty());
   rig.step(std::make_shared<BatchBody>(ReplicaId(2), earlier));
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   BOOST_TEST(rig.sent_of<PrePrepare>().size() == 1u);
 }
 
@@ -184,10 +184,10 @@ BOOST_AUTO_TEST_CASE(great_requests_are_relayed_one_after_the_other) {
   EngineRig rig(1);
   constexpr std::size_t kBytes = 60'000;
   constexpr std::uint64_t kTicks = kBytes / kMaxRelayedBytes + 1;  // from one to the next
-  for (std::uint64_t n = 1; n <= 4; ++n) rig.propose(rig.request(7, n, std::string(kBytes, 'x')));
+  for (std::uint64_t n = 1; n <= 4; ++n) rig.submit(rig.request(7, n, std::string(kBytes, 'x')));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
   // A small one waits for none of them, and what the primary proposes meanwhile needs no relay.
-  rig.propose(rig.request(8, 1));
+  rig.submit(rig.request(8, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 2u);
   rig.step(rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(7, 2, std::string(kBytes, 'x'))})));
   rig.tick(kTicks);
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(great_requests_are_relayed_one_after_the_other) {
 // Hazard 5: a primary that ignores one client, and feeds the backups decided slots so that their timers stand still.
 BOOST_AUTO_TEST_CASE(decided_slots_hold_the_timers_for_a_while_only) {
   EngineRig rig(1);
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   std::uint64_t n = 0;
   std::uint64_t waited = 0;
   const std::uint64_t step = 10;
@@ -260,7 +260,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_is_not_stable_is_fetched_on_the_word_of_a
     rig.engine->fetched(stable, false);
     rig.tick(50);
     rig.engine->fetched(later, true);
-    BOOST_REQUIRE(rig.engine->take_ready().install.has_value() == second_agrees);
+    BOOST_REQUIRE(rig.engine->finish_round().install.has_value() == second_agrees);
     if (!second_agrees) continue;
     rig.engine->installed(true);
     BOOST_TEST(rig.engine->status().stable_checkpoint.value == 72u);

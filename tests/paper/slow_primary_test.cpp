@@ -14,7 +14,7 @@ BOOST_AUTO_TEST_SUITE(slow_primary)
 BOOST_AUTO_TEST_CASE(a_primary_that_sits_on_a_request_is_left_before_the_timeout) {
   EngineRig rig(1);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   rig.tick(timeout * 5 / 8 - 3);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
   rig.tick(3);
@@ -27,9 +27,9 @@ BOOST_AUTO_TEST_CASE(what_it_withholds_adds_up_over_requests_that_overlap) {
   const std::uint64_t delay = rig.config.view_change_timeout_ticks * 7 / 16;
   std::uint64_t number = 0;
   for (std::uint64_t slot = 1; slot <= 20 && rig.sent_of<ViewChange>().empty(); ++slot) {
-    rig.propose(rig.request(7, ++number));
+    rig.submit(rig.request(7, ++number));
     rig.tick(delay / 2);
-    rig.propose(rig.request(7, ++number));
+    rig.submit(rig.request(7, ++number));
     rig.tick(delay / 2);
     if (rig.sent_of<ViewChange>().empty() && number > 2) {
       const auto late = [&](std::uint64_t n) { return rig.request(7, n); };
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(what_it_withholds_adds_up_over_requests_that_overlap) {
 BOOST_AUTO_TEST_CASE(a_proposal_far_ahead_hides_no_idle_primary) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 20, make_batch(AgreedTime(rig.now_us), {rig.request(8, 1)})));
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   rig.tick(rig.config.view_change_timeout_ticks * 5 / 8);
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_most_of_the_time_is_left) {
     Busy group;
     EngineRig& rig = group.rig;
     for (std::uint64_t n = 1; n <= 100; ++n) {
-      for (const RequestPtr& request : group.one_of_each(n)) rig.propose(request);
+      for (const RequestPtr& request : group.one_of_each(n)) rig.submit(request);
     }
     BatchPtr next;
     std::uint64_t number = 0;
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_most_of_the_time_is_left) {
 // It orders what has executed already, over and over, so as to look busy.
 BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
   Busy group;
-  group.rig.propose(group.rig.request(7, 1));
+  group.rig.submit(group.rig.request(7, 1));
   const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
     if (tick % 30 == 0) group.rig.step(group.rig.pre_prepare(0, group.slots + 1, group.load(1)));
     if (tick % 30 == 29) group.decide(group.load(1));
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
 BOOST_AUTO_TEST_CASE(great_requests_make_up_for_no_others) {
   Busy group;
   EngineRig& rig = group.rig;
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   BatchPtr great;
   const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
@@ -100,9 +100,9 @@ BOOST_AUTO_TEST_CASE(a_primary_that_serves_others_first_is_left) {
     Busy group;
     EngineRig& rig = group.rig;
     for (std::uint32_t accomplice = 0; accomplice < in_crowd; ++accomplice) {
-      for (std::uint64_t n = 1; n <= kSessionWindow; ++n) rig.propose(rig.request(10 + accomplice, n));
+      for (std::uint64_t n = 1; n <= kSessionWindow; ++n) rig.submit(rig.request(10 + accomplice, n));
     }
-    rig.propose(rig.request(7, 1));
+    rig.submit(rig.request(7, 1));
     const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
       if (tick % 10 == 0) group.decide(group.load(group.slots + 1));
     });
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_primary_under_whom_others_vote_late_is_left) {
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
   std::uint64_t slot = 0;
   for (; slot < 40 && rig.sent_of<ViewChange>().empty(); ++slot) {
-    rig.propose(rig.request(7, slot + 1));
+    rig.submit(rig.request(7, slot + 1));
     const BatchPtr batch = make_batch(AgreedTime(rig.now_us), {rig.request(7, slot + 1)});
     rig.step(rig.pre_prepare(0, slot + 1, batch));
     for (const std::uint32_t backup : {2u, 3u}) rig.step(rig.prepare(backup, 0, slot + 1, batch->digest));
@@ -124,7 +124,8 @@ BOOST_AUTO_TEST_CASE(a_primary_under_whom_others_vote_late_is_left) {
     rig.tick(timeout / 4);
     rig.step(rig.commit(2, 0, slot + 1, batch->digest));
     if (slot % rig.config.checkpoint_interval != rig.config.checkpoint_interval - 1) continue;
-    for (const std::uint32_t id : {0u, 2u}) rig.step(rig.checkpoint(id, slot + 1, rig.root_of(SequenceNumber(slot + 1))));
+    for (const std::uint32_t id : {0u, 2u})
+      rig.step(rig.checkpoint(id, slot + 1, rig.root_of(SequenceNumber(slot + 1))));
   }
   BOOST_TEST(slot == 32u);  // eight timeouts
 }
@@ -136,7 +137,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_votes_is_left) {
     EngineRig rig(1);
     const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
     for (std::uint64_t n = 1; n <= 6 && rig.sent_of<ViewChange>().empty(); ++n) {
-      rig.propose(rig.request(7, n));
+      rig.submit(rig.request(7, n));
       const BatchPtr batch = make_batch(AgreedTime(rig.now_us), {rig.request(7, n)});
       rig.step(rig.pre_prepare(0, n, batch));
       for (const std::uint32_t backup : {2u, 3u}) rig.step(rig.prepare(backup, 0, n, batch->digest));
@@ -193,7 +194,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_the_next_proposal_and_no_other_is
       for (const BatchPtr& batch : std::exchange(held, {})) group.decide(batch);
     } else if (at % 15 == 0) {
       const RequestPtr small = rig.request(7, tick + 1), great = rig.request(8, tick + 1, std::string(9000, 'x'));
-      rig.propose(small);
+      rig.submit(small);
       held.push_back(make_batch(AgreedTime(rig.now_us), {small, great}));
       if (at > 0) rig.step(rig.pre_prepare(0, group.slots + held.size(), held.back()));
     }
@@ -213,7 +214,7 @@ BOOST_AUTO_TEST_CASE(what_waits_behind_a_gap_is_not_proposed) {
     if (tick / pause % ahead == 0) {
       if (waits != nullptr) group.decide(waits);
       const RequestPtr request = rig.request(7, ++number);
-      rig.propose(request);
+      rig.submit(request);
       waits = make_batch(AgreedTime(rig.now_us), {request});
       rig.step(rig.pre_prepare(0, group.slots + ahead, waits));
     } else {
@@ -243,7 +244,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_is_none) {
 BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_judged_all_the_same) {
   Busy group;
   EngineRig& rig = group.rig;
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
       const BatchPtr first = group.load(group.slots + 1), second = group.load(group.slots + 2);
@@ -265,7 +266,7 @@ BOOST_AUTO_TEST_CASE(a_backup_that_is_fed_leaves_nobody) {
     if (ticks % 20 == 0) {
       if (waiting != nullptr) group.decide(group.load(group.slots + 1, waiting), group.slots % 2 == 0);
       waiting = rig.request(7, ticks + 1);
-      rig.propose(waiting);
+      rig.submit(waiting);
     }
     rig.tick();
   }
@@ -276,7 +277,7 @@ BOOST_AUTO_TEST_CASE(a_backup_that_is_fed_leaves_nobody) {
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
   Busy group;
   EngineRig& rig = group.rig;
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   const std::uint64_t ticks = group.ticks_until_left(1000, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
       const BatchPtr batch = group.load(group.slots + 1);
@@ -286,7 +287,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
     // Now and then a turn, so that no request is late.
     if (tick % 150 == 149) {
       group.decide(group.load(group.slots + 1, rig.request(7, tick / 150 + 1)));
-      rig.propose(rig.request(7, tick / 150 + 2));
+      rig.submit(rig.request(7, tick / 150 + 2));
     }
   });
   BOOST_TEST(ticks < 3 * rig.config.view_change_timeout_ticks);
@@ -299,7 +300,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_again_and_again_is_left) {
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
   std::uint64_t number = 0;
   const std::uint64_t ticks = group.ticks_until_left(10 * timeout, [&](std::uint64_t tick) {
-    if (tick % 150 == 1) rig.propose(rig.request(7, ++number));
+    if (tick % 150 == 1) rig.submit(rig.request(7, ++number));
     if (tick % 150 == 0 && number > 0) group.decide(make_batch(AgreedTime(rig.now_us), {rig.request(7, number)}), true);
     else if (tick % 10 == 5) group.decide(group.load(1), true);
   });
@@ -314,7 +315,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_by_turns_is_left) {
   std::uint64_t number = 0;
   const std::uint64_t ticks = group.ticks_until_left(20 * timeout, [&](std::uint64_t tick) {
     const std::uint64_t at = tick % turn;
-    if (at == 0) rig.propose(rig.request(7, ++number));
+    if (at == 0) rig.submit(rig.request(7, ++number));
     if (at < fed && at % 10 == 5) group.decide(group.load(1), true);
     if (at == fed) group.decide(make_batch(AgreedTime(rig.now_us), {rig.request(7, number)}));
   });
@@ -327,9 +328,9 @@ BOOST_AUTO_TEST_CASE(a_request_in_a_proposal_does_not_wait_for_the_primary) {
     Busy group;
     EngineRig& rig = group.rig;
     const RequestPtr request = rig.request(7, 1);
-    if (!proposal_first) rig.propose(request);
+    if (!proposal_first) rig.submit(request);
     rig.step(rig.pre_prepare(0, group.slots + 1, make_batch(AgreedTime(EngineRig::kNowUs), {request})));
-    if (proposal_first) rig.propose(request);
+    if (proposal_first) rig.submit(request);
     rig.tick(rig.config.view_change_timeout_ticks - 1);
     BOOST_TEST(!group.is_left());
     rig.tick();
@@ -344,14 +345,14 @@ BOOST_AUTO_TEST_CASE(a_primary_is_not_left_early_for_what_it_cannot_help) {
   for (std::uint64_t n = 1; n <= full.config.log_window - full.config.checkpoint_interval; ++n) {
     full.decide(0, n, full.batch(n));
   }
-  full.propose(full.request(7, 1));
+  full.submit(full.request(7, 1));
   full.tick(timeout - 1);
   BOOST_TEST(full.sent_of<ViewChange>().empty());
 
   // Demand comes and goes, each request proposed in time.
   EngineRig calm(1);
   for (std::uint64_t n = 1; n <= 20; ++n) {
-    calm.propose(calm.request(7, n));
+    calm.submit(calm.request(7, n));
     calm.tick(timeout / 4 - 2);
     calm.decide(0, n, make_batch(AgreedTime(EngineRig::kNowUs), {calm.request(7, n)}));
     calm.tick(timeout);

@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_SUITE(view_change)
 BOOST_AUTO_TEST_CASE(a_waiting_request_times_out_and_asks_for_the_next_view) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 1, rig.batch(99)));  // in flight: the primary may have a reason to wait
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
   rig.tick(rig.config.view_change_timeout_ticks - 1);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(a_waiting_request_times_out_and_asks_for_the_next_view) {
 // A primary that serves everyone but one client is evicted: progress on other requests resets nothing.
 BOOST_AUTO_TEST_CASE(progress_on_other_requests_does_not_reset_the_timer) {
   EngineRig rig(1);
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   std::uint64_t n = 1;
   for (; rig.sent_of<ViewChange>().empty() && n < 30; ++n) {
     rig.decide(0, n, rig.batch(n));
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(progress_on_other_requests_does_not_reset_the_timer) {
 
 BOOST_AUTO_TEST_CASE(execution_with_any_body_stops_the_timer) {
   EngineRig rig(1);
-  rig.propose(rig.request(1, 1, "one body"));
+  rig.submit(rig.request(1, 1, "one body"));
   rig.decide(0, 1, make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(1, 1, "another body")}));
   rig.tick(rig.config.view_change_timeout_ticks * 2);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
@@ -58,8 +58,8 @@ BOOST_AUTO_TEST_CASE(execution_with_any_body_stops_the_timer) {
 // The primary refuses it, since it has executed higher numbers of that client: it is not to blame.
 BOOST_AUTO_TEST_CASE(a_request_that_is_spent_times_nobody) {
   EngineRig rig(1);
-  rig.propose(rig.request(7, 1));
-  rig.propose(rig.request(8, 1));
+  rig.submit(rig.request(7, 1));
+  rig.submit(rig.request(8, 1));
   rig.spent = {{ClientId(7), RequestNumber(1)}};
   rig.decide(0, 1, make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(8, 1)}));
   rig.tick(rig.config.view_change_timeout_ticks * 2);
@@ -70,9 +70,9 @@ BOOST_AUTO_TEST_CASE(a_request_that_is_spent_times_nobody) {
 BOOST_AUTO_TEST_CASE(a_request_repeated_between_decision_and_execution_is_pending) {
   EngineRig rig(1);
   rig.answer_executions = false;
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   rig.decide(0, 1, make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(7, 1)}));
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   BOOST_TEST(rig.was_rejected(RejectReason::already_pending));
   rig.tick(rig.config.view_change_timeout_ticks * 2);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
@@ -110,9 +110,9 @@ BOOST_AUTO_TEST_CASE(a_primary_that_says_garbled_things_is_left) {
 
 BOOST_AUTO_TEST_CASE(a_retransmission_does_not_arm_the_timer_again) {
   EngineRig rig(1);
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   rig.tick(rig.config.view_change_timeout_ticks / 2);
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   BOOST_TEST(rig.was_rejected(RejectReason::already_pending));
   rig.tick(rig.config.view_change_timeout_ticks / 2);
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
@@ -341,7 +341,7 @@ BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
 BOOST_AUTO_TEST_CASE(a_primary_cannot_doubt_itself) {
   EngineRig rig(1);
   rig.others_doubt = false;
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   auto own = std::make_shared<Status>(ReplicaId(0));
   own->doubts = true;
   rig.tick(rig.config.view_change_timeout_ticks + 1);
@@ -357,10 +357,10 @@ BOOST_AUTO_TEST_CASE(a_quiet_view_ends_the_back_off) {
     rig.step(rig.view_change(2, 1));
     rig.tick(rig.config.view_change_timeout_ticks + 1);  // replica 1 leads, and says nothing
     BOOST_TEST_REQUIRE(rig.engine->status().view.value == 2u);
-    if (!is_quiet) rig.propose(rig.request(7, 1));
+    if (!is_quiet) rig.submit(rig.request(7, 1));
     rig.step(rig.honest_new_view(2, {rig.view_change(0, 2), rig.view_change(2, 2), rig.view_change(3, 2)}));
     rig.tick();
-    if (is_quiet) rig.propose(rig.request(7, 1));
+    if (is_quiet) rig.submit(rig.request(7, 1));
     rig.tick(rig.config.view_change_timeout_ticks + 1);
     BOOST_TEST((rig.engine->status().view.value > 2u) == is_quiet);
   }
@@ -369,7 +369,7 @@ BOOST_AUTO_TEST_CASE(a_quiet_view_ends_the_back_off) {
 BOOST_AUTO_TEST_CASE(one_quick_slot_does_not_end_the_back_off_while_others_wait) {
   EngineRig rig(3);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
-  rig.propose(rig.request(7, 1));
+  rig.submit(rig.request(7, 1));
   rig.tick(timeout + 1);
   rig.step_all({rig.view_change(0, 1), rig.view_change(2, 1)});
   rig.tick(2 * timeout + 1);
@@ -392,7 +392,7 @@ BOOST_AUTO_TEST_CASE(whoever_is_not_heard_has_no_turn_to_lead) {
     rig.others_doubt = false;
     rig.tick(6 * rig.config.view_change_timeout_ticks);
     if (is_heard) rig.step(std::make_shared<Status>(ReplicaId(1)));
-    rig.propose(rig.request(7, 1));
+    rig.submit(rig.request(7, 1));
     rig.tick(rig.config.view_change_timeout_ticks + 1);
     auto other = std::make_shared<Status>(ReplicaId(2));
     other->doubts = true;
@@ -505,7 +505,7 @@ BOOST_AUTO_TEST_CASE(a_new_view_from_another_than_its_primary_is_refused) {
 
 BOOST_AUTO_TEST_CASE(the_new_view_timer_starts_with_a_quorum_and_backs_off_to_a_cap) {
   EngineRig alone(2);
-  alone.propose(alone.request(1, 1));
+  alone.submit(alone.request(1, 1));
   alone.tick(alone.config.view_change_timeout_ticks);  // asks for view 1 alone
   alone.tick(alone.config.view_change_timeout_cap_ticks * 2);
   BOOST_TEST(alone.engine->status().view.value == 1u);  // no quorum, no timer
@@ -529,7 +529,7 @@ BOOST_AUTO_TEST_CASE(the_new_view_timer_starts_with_a_quorum_and_backs_off_to_a_
 
 BOOST_AUTO_TEST_CASE(what_waits_goes_to_the_new_primary_with_a_fresh_timer) {
   EngineRig rig(2);
-  rig.propose(rig.request(1, 1));
+  rig.submit(rig.request(1, 1));
   rig.tick(150);
   push_to_view_change(rig, 1);
   rig.clear();

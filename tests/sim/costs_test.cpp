@@ -13,7 +13,7 @@
 #include "pbft/messages.hpp"
 #include "replication/assert.hpp"
 
-namespace breakwater::sim {
+namespace breakwater::sim::costs_test {
 namespace {
 
 constexpr double kTolerance = 3;  // times more or less: enough to see a price that belongs to other code
@@ -66,4 +66,4 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
 }
 
 }  // namespace
-}  // namespace breakwater::sim
+}  // namespace breakwater::sim::costs_test

@@ -7,7 +7,7 @@
 #include "sim/run.hpp"
 #include "store/layout.hpp"
 
-namespace breakwater::sim {
+namespace breakwater::sim::raft_test {
 namespace {
 
 PlanOptions raft_worlds(Profile profile) {
@@ -362,4 +362,4 @@ BOOST_AUTO_TEST_CASE(a_cut_off_leader_answers_no_read) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::sim
+}  // namespace breakwater::sim::raft_test

@@ -8,7 +8,7 @@
 #include "crypto/keys.hpp"
 #include "sim/run.hpp"
 
-namespace breakwater::sim {
+namespace breakwater::sim::swarm_test {
 namespace {
 
 struct Crypto {
@@ -213,4 +213,4 @@ BOOST_DATA_TEST_CASE(nobody_signs_for_another, boost::unit_test::data::make({fal
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::sim
+}  // namespace breakwater::sim::swarm_test

@@ -17,14 +17,18 @@ ALLOWED = {
     "client": {"replication", "crypto", "net"},
     "sim": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "adversary", "audit"},
     "bench": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "adversary", "net", "audit", "sim"},
-    "cli": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "adversary", "net", "node", "audit",
-            "client", "sim", "bench"},
+    "harbor": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
 }
+ALLOWED["bench/live"] = set(ALLOWED)
+ALLOWED["cli"] = set(ALLOWED)
 # Narrower than the folder: net knows pbft's messages, not its engine.
 ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("net", "raft"): {"raft/messages.hpp", "raft/entry.hpp"}}
 # Third-party headers that one folder alone may use.
-ONLY_USER = {"sodium.h": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net"}
+ONLY_USER = {"sodium.h": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net", "nlohmann/json.hpp": "cli"}
+CLI11_USER = "cli/command_line.cpp"
+# node/ gets its clocks from outside.
+READS_CLOCK = re.compile(r"[cC]lock::now\(")
 # An engine is a pure state machine: none of these in pbft/, nor in what it is made of.
 NO_WORLD = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
             "unordered_map", "unordered_set"}
@@ -37,6 +41,11 @@ NOT_IN_HEADERS = "replication/mutant.hpp"
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
 
 
+def room_of(path):
+    """The innermost folder of the table that holds `path`, or None."""
+    return max((folder for folder in ALLOWED if path.startswith(folder + "/")), key=len, default=None)
+
+
 def violations(root):
     """Lines that name each forbidden include under `root`."""
     found = []
@@ -44,15 +53,22 @@ def violations(root):
     for folder, allowed in ALLOWED.items():
         for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")]):
             name = file.relative_to(root)
-            for included in INCLUDE.findall(file.read_text(encoding="utf-8")):
-                top = included.split("/")[0]
+            if room_of(name.as_posix()) != folder:
+                continue
+            text = file.read_text(encoding="utf-8")
+            if folder == "node" and file.name != "clocks.hpp" and READS_CLOCK.search(text):
+                found.append(f"{name} reads a clock: use node/clocks.hpp")
+            for included in INCLUDE.findall(text):
+                top = room_of(included)
+                if included.startswith("CLI/") and name.as_posix() != CLI11_USER:
+                    found.append(f"{name} includes {included}: only {CLI11_USER} may")
                 if included in ONLY_USER and ONLY_USER[included] != folder:
                     found.append(f"{name} includes {included}: only {ONLY_USER[included]}/ may")
                 if folder in PURE and included in NO_WORLD and (name.as_posix(), included) != UNORDERED:
                     found.append(f"{name} includes <{included}>: {folder}/ has no clock, thread, chance or I/O")
                 if included == NOT_IN_HEADERS and file.suffix == ".hpp":
                     found.append(f"{name} includes {included}: only source files may")
-                if top not in ALLOWED or "/" not in included or top == folder:
+                if top in (None, folder):
                     continue
                 if top not in allowed:
                     found.append(f"{name} includes {included}: {folder}/ may not use {top}/")

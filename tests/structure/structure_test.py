@@ -28,20 +28,22 @@ class Layering(unittest.TestCase):
 
     def test_every_folder_with_code_is_in_the_table(self):
         folders = {f.parent.name for f in ROOT.glob("*/*.hpp")}
-        self.assertEqual(folders - {"tests"}, set(layering.ALLOWED))
+        self.assertEqual(folders - {"tests"} | {"bench/live"}, set(layering.ALLOWED))
 
     def test_it_objects(self):
         for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "pbft/engine.hpp"'),
                              ("pbft", "#include <thread>"), ("pbft", "#include <unordered_map>"),
                              ("node", "#include <lmdb.h>"), ("client", "#include <zmq.hpp>"),
                              ("net", '#include "pbft/engine.hpp"'), ("replication", '#include "crypto/digest.hpp"'),
+                             ("harbor", '#include "cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
+                             ("cli", "#include <CLI/CLI.hpp>"), ("node", "auto t = Clock::now();"),
                              ("pbft", '#include "replication/mutant.hpp"')]:
             with self.subTest(line=line), tree({f"{folder}/a.hpp": line + "\n"}) as root:
                 self.assertEqual(len(layering.violations(root)), 1)
 
     def test_the_table_is_the_one_of_the_architecture_page(self):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
-        rows = dict(re.findall(r"^\| `(\w+)/` \|[^|]*\| ([^|]*?) \|", page, re.MULTILINE))
+        rows = dict(re.findall(r"^\| `([\w/]+)/` \|[^|]*\| ([^|]*?) \|", page, re.MULTILINE))
         self.assertEqual(set(rows), set(layering.ALLOWED))
         for folder, text in rows.items():
             if text in ("all", "all above"):
@@ -53,6 +55,12 @@ class Layering(unittest.TestCase):
 class Documents(unittest.TestCase):
     def test_this_checkout(self):
         self.assertEqual(documents.missing(ROOT), [])
+
+    def test_each_booking_command_is_described(self):
+        names = re.findall(r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "booking/commands.hpp").read_text(encoding="utf-8"))
+        page = (ROOT / "docs/booking.md").read_text(encoding="utf-8")
+        self.assertIn("reserve", names)
+        self.assertEqual([name for name in names if f"`{name}" not in page], [])
 
     def test_it_objects(self):
         for text in ["`pbft/nothing.cpp`", "[x](docs/nothing.md)", "`breakwater fly`", "    scripts/nothing --now\n"]:

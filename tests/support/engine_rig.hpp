@@ -59,8 +59,8 @@ class EngineRig {
     }
     Authenticated result = authenticator_.authenticate(message, message->sender());
     if (result.dropped) rejected.push_back({*result.dropped, message->name(), message->sender()});
-    if (result.garbled) engine->distrust(std::move(*result.garbled));
-    if (result.spoiled) engine->convict(std::move(*result.spoiled));
+    if (result.unsigned_lie) engine->distrust(std::move(*result.unsigned_lie));
+    if (result.signed_lie) engine->convict(std::move(*result.signed_lie));
     if (result.good) engine->step(std::move(*result.good));
     if (!one_round) collect();
   }
@@ -75,8 +75,8 @@ class EngineRig {
   Verified<RequestPtr> verified(RequestPtr request) const {
     return std::move(*authenticator_.authenticate(std::move(request)));
   }
-  void propose(RequestPtr request) {
-    engine->propose(verified(std::move(request)), false);
+  void submit(RequestPtr request) {
+    engine->submit(verified(std::move(request)), false);
     collect();
   }
   void tick(std::uint64_t times = 1) {
@@ -235,7 +235,7 @@ class EngineRig {
  private:
   void collect() {
     std::vector<MessagePtr> told;
-    for (Ready ready = engine->take_ready(); !ready.empty(); ready = engine->take_ready()) {
+    for (Ready ready = engine->finish_round(); !ready.empty(); ready = engine->finish_round()) {
       for (const Outbound& o : ready.send) {
         BW_ASSERT(!o.after || *o.after <= ready.token);
         sent.push_back(o);

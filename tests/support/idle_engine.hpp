@@ -10,12 +10,12 @@ class IdleEngine : public Engine {
   std::optional<RejectReason> admit(const Message&) const override { return std::nullopt; }
   std::optional<RejectReason> admit(const RequestHead&) const override { return std::nullopt; }
   void step(Verified<MessagePtr>) override {}
-  void convict(Verified<Spoiled>) override {}
-  void propose(Verified<RequestPtr>, bool) override {}
+  void convict(Verified<SignedLie>) override {}
+  void submit(Verified<RequestPtr>, bool) override {}
   void tick(AgreedTime) override {}
   void persisted(PersistToken) override {}
   void executed(const Committed&, const Execution&) override {}
-  Ready take_ready() override { return {}; }
+  Ready finish_round() override { return {}; }
   EngineStatus status() const override { return {}; }
 };
 

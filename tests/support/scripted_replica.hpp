@@ -19,7 +19,7 @@ inline constexpr std::uint64_t kInterval = 4;  // of checkpoints
 
 // Hands out what the test prepared, and remembers what it was told.
 struct Scripted final : IdleEngine {
-  Ready take_ready() override {
+  Ready finish_round() override {
     if (script.empty()) return {};
     Ready next = std::move(script.front());
     script.pop_front();

@@ -5,7 +5,7 @@
 #include "replica/past_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
-namespace breakwater::audit {
+namespace breakwater::audit::accountability_test {
 namespace {
 
 using namespace testing;
@@ -275,4 +275,4 @@ BOOST_AUTO_TEST_CASE(the_signers_of_two_stable_checkpoints_are_named) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::accountability_test

@@ -7,6 +7,8 @@
 #include "replication/transfer.hpp"
 #include "sim/cluster.hpp"
 
+namespace adversary_strategies_test {
+
 using namespace breakwater;
 using sim::Cluster;
 using sim::ClusterOptions;
@@ -343,3 +345,5 @@ BOOST_DATA_TEST_CASE(every_liar_is_borne_wherever_it_sits,
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace adversary_strategies_test

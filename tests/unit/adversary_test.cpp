@@ -11,6 +11,8 @@
 #include "sim/stand_in_crypto.hpp"
 #include "tests/support/idle_engine.hpp"
 
+namespace adversary_test {
+
 using namespace breakwater;
 
 namespace {
@@ -25,7 +27,7 @@ class FakeEngine final : public testing::IdleEngine {
   };
   explicit FakeEngine(State& state) : state_(state) {}
   void step(Verified<MessagePtr> message) override { state_.stepped.push_back(*message); }
-  Ready take_ready() override { return std::exchange(state_.ready, {}); }
+  Ready finish_round() override { return std::exchange(state_.ready, {}); }
   EngineStatus status() const override {
     EngineStatus status;
     status.chosen = state_.chosen;
@@ -79,7 +81,7 @@ struct Liar {
   // What leaves when the correct engine sends `message`.
   std::vector<Outbound> send(MessagePtr message, std::optional<ReplicaId> to = std::nullopt) {
     correct.ready.send.push_back({to, std::move(message), kToken});
-    return engine->take_ready().send;
+    return engine->finish_round().send;
   }
   void receive(MessagePtr message) {
     const SignatureAuthenticator authenticator(crypto, config.cluster);
@@ -131,8 +133,7 @@ Reply reply_of(std::uint64_t sequence) {
 
 const std::vector<std::string> kEngineStrategies = {
     "equivocate",   "silent",     "slow",   "censor",  "forge",  "double-vote", "bad-checkpoint", "bad-view-change",
-    "bad-new-view", "view-flood", "replay", "corrupt", "random", "collude",     "leave-out",
-    "favour"};
+    "bad-new-view", "view-flood", "replay", "corrupt", "random", "collude",     "leave-out",      "favour"};
 
 }  // namespace
 
@@ -231,7 +232,7 @@ BOOST_DATA_TEST_CASE(what_is_persisted_stays_as_it_was, boost::unit_test::data::
   liar.correct.ready.persist.push_back({Table::journal, to_bytes("key"), to_bytes("value")});
   liar.correct.ready.execute.push_back({SequenceNumber(1), ViewNumber(0), nullptr, false});
   liar.correct.ready.send.push_back({std::nullopt, liar.proposal(1, 3), kToken});
-  const Ready ready = liar.engine->take_ready();
+  const Ready ready = liar.engine->finish_round();
   BOOST_TEST(ready.token.value == kToken.value);
   BOOST_TEST_REQUIRE(ready.persist.size() == 1u);
   BOOST_TEST((ready.persist[0].value == to_bytes("value")));
@@ -327,7 +328,7 @@ BOOST_DATA_TEST_CASE(forge_signs_what_no_client_signed, boost::unit_test::data::
   const auto lie = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent[0].message);
   BOOST_TEST_REQUIRE(lie != nullptr);
   BOOST_TEST(lie->batch->requests.size() == (n == 4 ? 3u : 2u));  // invented, edited
-  BOOST_TEST(liar.authenticate(lie).spoiled.has_value());
+  BOOST_TEST(liar.authenticate(lie).signed_lie.has_value());
   const pbft::Evidence evidence{pbft::EvidenceKind::forged_request, lie->header, std::nullopt, lie->batch->encoded};
   BOOST_TEST(pbft::judge(evidence, liar.crypto, liar.config).has_value());
 }
@@ -337,7 +338,7 @@ BOOST_AUTO_TEST_CASE(forge_keeps_within_the_batch_limit) {
   const std::vector<Outbound> sent = liar.send(liar.proposal(4, liar.config.max_batch_requests));
   const auto lie = std::dynamic_pointer_cast<const pbft::PrePrepare>(sent.at(0).message);
   BOOST_TEST(lie->batch->requests.size() == liar.config.max_batch_requests);
-  BOOST_TEST(liar.authenticate(lie).spoiled.has_value());
+  BOOST_TEST(liar.authenticate(lie).signed_lie.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(double_vote_says_both_to_everybody) {
@@ -506,3 +507,5 @@ BOOST_AUTO_TEST_CASE(lie_to_clients_orders_honestly) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace adversary_test

@@ -8,7 +8,7 @@
 #include "replica/leaf_keys.hpp"
 #include "store/layout.hpp"
 
-namespace breakwater {
+namespace breakwater::application_test {
 namespace {
 
 using booking::Cancel;
@@ -164,4 +164,4 @@ BOOST_AUTO_TEST_CASE(a_long_answer_is_not_copied_for_a_primary_that_repeats_its_
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::application_test

@@ -4,7 +4,7 @@
 #include "replica/past_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
-namespace breakwater::audit {
+namespace breakwater::audit::audit_former_test {
 namespace {
 
 using namespace testing;
@@ -87,4 +87,4 @@ BOOST_AUTO_TEST_CASE(a_state_from_nowhere_is_a_finding_of_its_store) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::audit_former_test

@@ -4,7 +4,7 @@
 #include "raft/entry.hpp"
 #include "tests/support/audit_rig.hpp"
 
-namespace breakwater::audit {
+namespace breakwater::audit::audit_raft_test {
 namespace {
 
 using namespace testing;
@@ -91,4 +91,4 @@ BOOST_AUTO_TEST_CASE(a_record_of_the_other_engine_is_damage) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::audit_raft_test

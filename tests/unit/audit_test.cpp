@@ -6,7 +6,7 @@
 #include "replica/past_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
-namespace breakwater::audit {
+namespace breakwater::audit::audit_test {
 namespace {
 
 using namespace testing;
@@ -589,4 +589,4 @@ BOOST_AUTO_TEST_CASE(what_was_given_up_is_compared_too) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::audit_test

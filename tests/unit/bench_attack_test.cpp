@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <ostream>
 
-namespace breakwater::bench {
+namespace breakwater::bench::bench_attack_test {
 namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20;
@@ -82,4 +82,4 @@ BOOST_AUTO_TEST_CASE(the_honest_load_is_the_groups_unless_the_attack_has_its_own
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench
+}  // namespace breakwater::bench::bench_attack_test

@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <ostream>
 
-namespace breakwater::bench {
+namespace breakwater::bench::bench_floor_test {
 namespace {
 
 constexpr double kNoCheckpoints = 1e18;
@@ -103,4 +103,4 @@ BOOST_AUTO_TEST_CASE(raft_waits_for_one) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench
+}  // namespace breakwater::bench::bench_floor_test

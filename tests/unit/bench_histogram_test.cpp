@@ -6,7 +6,7 @@
 
 #include "replication/random.hpp"
 
-namespace breakwater::bench {
+namespace breakwater::bench::bench_histogram_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(bench_histogram)
@@ -83,4 +83,4 @@ BOOST_AUTO_TEST_CASE(the_sum_of_two_is_as_if_all_were_in_one) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench
+}  // namespace breakwater::bench::bench_histogram_test

@@ -10,7 +10,7 @@
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::bench {
+namespace breakwater::bench::bench_rung_test {
 namespace {
 
 bool contains(const std::vector<Rung>& rungs, const Rung& rung) {
@@ -226,4 +226,4 @@ BOOST_AUTO_TEST_CASE(a_page_of_nothing_is_a_page) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench
+}  // namespace breakwater::bench::bench_rung_test

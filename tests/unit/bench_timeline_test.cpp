@@ -8,7 +8,7 @@
 
 #include "bench/attack.hpp"
 
-namespace breakwater::bench {
+namespace breakwater::bench::bench_timeline_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -149,4 +149,4 @@ BOOST_AUTO_TEST_CASE(attacks_are_chosen_by_name) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench
+}  // namespace breakwater::bench::bench_timeline_test

@@ -8,7 +8,7 @@
 
 #include "bench/result.hpp"
 
-namespace breakwater::bench {
+namespace breakwater::bench::bench_window_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -165,4 +165,4 @@ BOOST_AUTO_TEST_CASE(processor_time_adds_up) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench
+}  // namespace breakwater::bench::bench_window_test

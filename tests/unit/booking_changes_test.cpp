@@ -3,7 +3,7 @@
 
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::booking {
+namespace breakwater::booking::booking_changes_test {
 namespace {
 
 constexpr CommandContext kOperator{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
@@ -44,4 +44,4 @@ BOOST_AUTO_TEST_CASE(bookings_that_come_and_go_are_no_change) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::booking_changes_test

@@ -9,7 +9,7 @@
 
 #include "booking/names.hpp"
 
-namespace breakwater::booking {
+namespace breakwater::booking::booking_commands_test {
 namespace {
 
 constexpr BookingNumber kLast = std::numeric_limits<BookingNumber>::max();
@@ -384,4 +384,4 @@ BOOST_AUTO_TEST_CASE(suites_order_as_numbers_and_strictly) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::booking_commands_test

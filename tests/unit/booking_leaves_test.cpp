@@ -3,7 +3,7 @@
 
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::booking {
+namespace breakwater::booking::booking_leaves_test {
 
 BOOST_AUTO_TEST_SUITE(booking_leaves)
 
@@ -24,4 +24,4 @@ BOOST_AUTO_TEST_CASE(leaves_in_another_form_are_refused) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::booking_leaves_test

@@ -9,7 +9,7 @@
 #include <random>
 #include <set>
 
-namespace breakwater::booking {
+namespace breakwater::booking::booking_machine_test {
 namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
@@ -590,4 +590,4 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::booking_machine_test

@@ -3,7 +3,7 @@
 
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::booking {
+namespace breakwater::booking::booking_reads_test {
 namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
@@ -48,4 +48,4 @@ BOOST_AUTO_TEST_CASE(a_read_sees_due_holds_as_over_and_changes_nothing) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::booking_reads_test

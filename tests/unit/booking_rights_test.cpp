@@ -5,7 +5,7 @@
 
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::booking {
+namespace breakwater::booking::booking_rights_test {
 namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
@@ -165,4 +165,4 @@ BOOST_AUTO_TEST_CASE(a_desk_bars_nobody_from_writing) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::booking_rights_test

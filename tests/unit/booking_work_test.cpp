@@ -5,7 +5,7 @@
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 
-namespace breakwater {
+namespace breakwater::booking_work_test {
 namespace {
 
 using booking::Open;
@@ -142,4 +142,4 @@ BOOST_AUTO_TEST_CASE(an_unknown_suite_is_told_with_the_classes_there_are) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::booking_work_test

@@ -6,7 +6,7 @@
 
 #include "net/handshake_queue.hpp"
 
-namespace breakwater {
+namespace breakwater::channel_test {
 namespace {
 
 constexpr std::size_t kMost = 100'000, kGreetingBytes = 64;
@@ -159,4 +159,4 @@ BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::channel_test

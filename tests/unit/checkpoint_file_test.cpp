@@ -9,7 +9,7 @@
 #include "store/content_check.hpp"
 #include "tests/support/audit_rig.hpp"
 
-namespace breakwater::audit::testing {
+namespace breakwater::audit::testing::checkpoint_file_test {
 namespace {
 
 // A group at a stable checkpoint: slot 2, as the interval of the rig's keys is.
@@ -183,4 +183,4 @@ BOOST_AUTO_TEST_CASE(a_report_names_what_does_not_fit_together) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit::testing
+}  // namespace breakwater::audit::testing::checkpoint_file_test

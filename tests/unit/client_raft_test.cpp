@@ -3,7 +3,7 @@
 
 #include "tests/support/desk.hpp"
 
-namespace breakwater {
+namespace breakwater::client_raft_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -224,4 +224,4 @@ BOOST_AUTO_TEST_CASE(without_any_answer_the_outcome_is_unknown) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::client_raft_test

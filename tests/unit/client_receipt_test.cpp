@@ -5,7 +5,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 
-namespace breakwater {
+namespace breakwater::client_receipt_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -187,4 +187,4 @@ BOOST_AUTO_TEST_CASE(what_was_not_executed_has_no_receipt_and_is_not_waited_for)
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::client_receipt_test

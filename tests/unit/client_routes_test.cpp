@@ -3,7 +3,7 @@
 
 #include "node/client_routes.hpp"
 
-namespace breakwater {
+namespace breakwater::client_routes_test {
 namespace {
 
 const ClientId kDesk{1};
@@ -86,4 +86,4 @@ BOOST_AUTO_TEST_CASE(numbers_are_bounded_and_the_lowest_go_first) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::client_routes_test

@@ -7,7 +7,7 @@
 #include "tests/support/desk.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::client_session_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -148,4 +148,4 @@ BOOST_AUTO_TEST_CASE(what_was_never_sent_is_told_apart) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::client_session_test

@@ -9,7 +9,7 @@
 #include "crypto/keys.hpp"
 #include "tests/support/desk.hpp"
 
-namespace breakwater {
+namespace breakwater::client_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -436,4 +436,4 @@ BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::client_test

@@ -12,7 +12,7 @@
 
 #include "pbft/limits.hpp"
 
-namespace breakwater {
+namespace breakwater::cluster_config_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -520,4 +520,4 @@ BOOST_AUTO_TEST_CASE(a_roster_has_every_incarnation_of_the_file) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::cluster_config_test

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::confidence_test {
 namespace {
 
 // How many of the next `requests` go to one replica alone; one in `good` of those is answered in time, or none.
@@ -51,4 +51,4 @@ BOOST_AUTO_TEST_CASE(what_was_under_way_before_counts_once) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::confidence_test

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::connections_test {
 namespace {
 
 constexpr ConnectionRoom kRoom{10, 6, 3};
@@ -67,4 +67,4 @@ BOOST_AUTO_TEST_CASE(when_all_are_too_many_the_one_with_most_loses_one) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::connections_test

@@ -9,7 +9,7 @@
 #include "audit/fencing.hpp"
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::booking {
+namespace breakwater::booking::control_plane_test {
 namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
@@ -393,4 +393,4 @@ BOOST_AUTO_TEST_CASE(each_leaf_is_loaded_once_and_gives_back_its_bytes) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::control_plane_test

@@ -5,7 +5,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_authenticator_test {
 namespace {
 
 const Digest kCluster{{42}};
@@ -70,18 +70,18 @@ SignedStatement broken(SignedStatement signed_statement) {
 // "good", "spoiled", or the reason of the drop; nothing else may be set.
 std::string outcome_of(const Group& group, MessagePtr message, std::uint32_t channel) {
   const Authenticated result = group.authenticator->authenticate(message, ReplicaId(channel));
-  BOOST_TEST(result.good.has_value() + result.spoiled.has_value() + result.dropped.has_value() == 1);
+  BOOST_TEST(result.good.has_value() + result.signed_lie.has_value() + result.dropped.has_value() == 1);
   if (result.good) {
     BOOST_TEST((**result.good == message));
     return "good";
   }
-  if (result.spoiled) {
-    BOOST_TEST(((*result.spoiled)->message == message));
+  if (result.signed_lie) {
+    BOOST_TEST(((*result.signed_lie)->message == message));
     return "spoiled";
   }
   const bool is_own =
       *result.dropped == RejectReason::bad_signature || *result.dropped == RejectReason::digest_mismatch;
-  BOOST_TEST(result.garbled.has_value() == (is_own && message->sender() == ReplicaId(channel)));
+  BOOST_TEST(result.unsigned_lie.has_value() == (is_own && message->sender() == ReplicaId(channel)));
   return std::string(name_of(*result.dropped));
 }
 
@@ -178,4 +178,4 @@ BOOST_FIXTURE_TEST_CASE(requests_are_authenticated_by_their_clients_key, Group) 
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_authenticator_test

@@ -4,7 +4,7 @@
 
 #include "crypto/batch.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_batch_test {
 namespace {
 
 RequestPtr request_of(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands) {
@@ -179,4 +179,4 @@ BOOST_AUTO_TEST_CASE(the_mark_of_a_batch_without_signatures_is_not_to_be_flipped
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_batch_test

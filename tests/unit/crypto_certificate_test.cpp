@@ -6,7 +6,7 @@
 #include "crypto/certificate.hpp"
 #include "crypto/keys.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_certificate_test {
 namespace {
 
 const Digest kCluster{{7}};
@@ -139,4 +139,4 @@ BOOST_AUTO_TEST_CASE(each_entry_is_the_statement_with_its_signer_put_in) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_certificate_test

@@ -4,7 +4,7 @@
 
 #include "crypto/digest.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_digest_test {
 namespace {
 
 std::string hex(const Digest& digest) { return to_hex(digest.view()); }
@@ -49,4 +49,4 @@ BOOST_AUTO_TEST_CASE(checksums_keep_their_parts_apart) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_digest_test

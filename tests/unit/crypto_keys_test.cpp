@@ -7,7 +7,7 @@
 #include "crypto/memo.hpp"
 #include "crypto/minted_signature.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_keys_test {
 namespace {
 
 Seed seed_of(std::uint8_t number) {
@@ -250,4 +250,4 @@ BOOST_AUTO_TEST_CASE(the_roster_keeps_every_incarnation_and_names_the_highest) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_keys_test

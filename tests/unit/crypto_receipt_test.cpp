@@ -10,7 +10,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_receipt_test {
 namespace {
 
 SigningKey key_of(std::uint32_t replica) {
@@ -171,4 +171,4 @@ BOOST_AUTO_TEST_CASE(a_replaced_key_vouches_for_its_own_slots_alone) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_receipt_test

@@ -8,7 +8,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/statement.hpp"
 
-namespace breakwater {
+namespace breakwater::crypto_statement_test {
 namespace {
 
 Digest counting_from(std::uint8_t first) {
@@ -151,4 +151,4 @@ BOOST_AUTO_TEST_CASE(a_client_signs_number_and_body_of_its_request) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_statement_test

@@ -12,8 +12,10 @@
 #include "crypto/keys.hpp"
 
 namespace breakwater {
-
 static std::ostream& operator<<(std::ostream& out, StatementKind kind) { return out << name_of(kind); }
+}  // namespace breakwater
+
+namespace breakwater::crypto_unsigned_test {
 
 namespace {
 
@@ -80,4 +82,4 @@ BOOST_AUTO_TEST_CASE(requests_alone_may_be_checked) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::crypto_unsigned_test

@@ -7,7 +7,7 @@
 
 #include "tests/support/scripted_replica.hpp"
 
-namespace breakwater {
+namespace breakwater::effect_orders_test {
 namespace {
 
 using namespace testing;
@@ -60,4 +60,4 @@ BOOST_DATA_TEST_CASE(an_installation_takes_the_place_of_whatever_else_the_round_
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::effect_orders_test

@@ -11,7 +11,7 @@
 #include "raft/messages.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater {
+namespace breakwater::engine_kit_test {
 namespace {
 
 ClusterConfig cluster_of(const std::string& engine) {
@@ -168,4 +168,4 @@ BOOST_AUTO_TEST_CASE(strategies_are_refused_where_they_make_no_sense) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::engine_kit_test

@@ -11,7 +11,7 @@
 #include "pbft/evidence.hpp"
 #include "pbft/messages.hpp"
 
-namespace breakwater::pbft {
+namespace breakwater::pbft::evidence_signers_test {
 namespace {
 
 const Digest kCluster{{7}}, kOtherCluster{{8}};
@@ -226,4 +226,4 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::pbft
+}  // namespace breakwater::pbft::evidence_signers_test

@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <map>
 
-namespace breakwater {
+namespace breakwater::fair_queue_test {
 namespace {
 
 using Queue = FairQueue<char, int>;
@@ -118,4 +118,4 @@ BOOST_AUTO_TEST_CASE(what_is_dropped_makes_room) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::fair_queue_test

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::audit {
+namespace breakwater::audit::fencing_test {
 namespace {
 
 using namespace booking;  // NOLINT: every name here is its command
@@ -113,4 +113,4 @@ BOOST_AUTO_TEST_CASE(refusals_and_what_is_shown_mean_nothing) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::fencing_test

@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <memory>
 
-namespace breakwater {
+namespace breakwater::file_room_test {
 namespace {
 
 std::size_t taken(int file) {
@@ -40,4 +40,4 @@ BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::file_room_test

@@ -7,7 +7,7 @@
 #include "store/memory_disk.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::first_start_test {
 namespace {
 
 using testing::Scratch;
@@ -108,4 +108,4 @@ BOOST_AUTO_TEST_CASE(what_was_said_of_a_store_goes_with_it) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::first_start_test

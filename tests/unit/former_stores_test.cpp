@@ -5,7 +5,7 @@
 
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::former_stores_test {
 
 // A liar may put any number of directories beside its store: each would be checked.
 BOOST_AUTO_TEST_CASE(there_are_only_so_many_former_stores) {
@@ -23,4 +23,4 @@ BOOST_AUTO_TEST_CASE(there_are_only_so_many_former_stores) {
   BOOST_TEST(some.found.front().path.filename() == "store.incarnation-100");
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::former_stores_test

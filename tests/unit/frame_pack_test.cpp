@@ -4,7 +4,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::frame_pack_test {
 namespace {
 
 constexpr std::int64_t kNoLimit = 1 << 30;
@@ -116,4 +116,4 @@ BOOST_DATA_TEST_CASE(what_is_not_exactly_one_pack_is_none, kDamages, damage) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::frame_pack_test

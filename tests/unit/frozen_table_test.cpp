@@ -4,7 +4,7 @@
 #include "store/lmdb_disk.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::frozen_table_test {
 namespace {
 
 using testing::Scratch;
@@ -56,4 +56,4 @@ BOOST_AUTO_TEST_CASE(it_does_not_fill_a_small_disk) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::frozen_table_test

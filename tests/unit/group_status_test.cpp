@@ -1,9 +1,9 @@
 // Who of a group votes, as far as its replicas can tell.
-#include "cli/group_status.hpp"
+#include "harbor/group_status.hpp"
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::cli {
+namespace breakwater::group_status_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(group_status)
@@ -107,4 +107,4 @@ BOOST_AUTO_TEST_CASE(no_liar_names_a_slot_that_nobody_has_reached) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::cli
+}  // namespace breakwater::group_status_test

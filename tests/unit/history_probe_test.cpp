@@ -4,7 +4,7 @@
 
 #include "node/history_probe.hpp"
 
-namespace breakwater {
+namespace breakwater::history_probe_test {
 namespace {
 
 using Verdict = HistoryProbe::Verdict;
@@ -147,4 +147,4 @@ BOOST_AUTO_TEST_CASE(the_question_is_repeated) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::history_probe_test

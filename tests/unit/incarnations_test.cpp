@@ -5,7 +5,7 @@
 
 #include "crypto/roster.hpp"
 
-namespace breakwater {
+namespace breakwater::incarnations_test {
 namespace {
 
 constexpr ReplicaId kTwo{2};
@@ -110,4 +110,4 @@ BOOST_AUTO_TEST_CASE(readers_go_on_while_incarnations_are_added) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::incarnations_test

@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <map>
 
-namespace breakwater {
+namespace breakwater::intake_test {
 namespace {
 
 const Payer kPeer = Payer::of(ReplicaId(1)), kOtherPeer = Payer::of(ReplicaId(2));
@@ -92,4 +92,4 @@ BOOST_AUTO_TEST_CASE(faults_silence_their_channel_and_drop_what_waits) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::intake_test

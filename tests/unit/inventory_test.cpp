@@ -7,7 +7,7 @@
 #include <random>
 #include <set>
 
-namespace breakwater::booking {
+namespace breakwater::booking::inventory_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(inventory)
@@ -79,4 +79,4 @@ BOOST_AUTO_TEST_CASE(positions_hold_in_a_copy) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking
+}  // namespace breakwater::booking::inventory_test

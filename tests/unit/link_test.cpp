@@ -11,7 +11,7 @@
 #include "node/scheduling.hpp"
 #include "tests/support/transport_rig.hpp"
 
-namespace breakwater {
+namespace breakwater::link_test {
 
 using namespace testing;
 
@@ -158,4 +158,4 @@ BOOST_AUTO_TEST_CASE(only_the_addresses_that_caused_a_backlog_wait) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::link_test

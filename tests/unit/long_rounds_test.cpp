@@ -5,7 +5,7 @@
 
 #include "sim/cluster.hpp"
 
-namespace breakwater {
+namespace breakwater::long_rounds_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(long_rounds)
@@ -72,4 +72,4 @@ BOOST_AUTO_TEST_CASE(a_replica_that_returns_bears_every_order_of_inputs_in_a_rou
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::long_rounds_test

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::look_up_test {
 
 BOOST_AUTO_TEST_SUITE(look_up)
 
@@ -23,4 +23,4 @@ BOOST_AUTO_TEST_CASE(chosen_numbers_do_not_crowd) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::look_up_test

@@ -6,7 +6,7 @@
 
 #include "tests/support/idle_engine.hpp"
 
-namespace breakwater {
+namespace breakwater::loop_test {
 namespace {
 
 class Note final : public Message {
@@ -29,7 +29,7 @@ class ScriptedEngine final : public testing::IdleEngine {
   std::deque<Ready> script;
   std::string told;
 
-  Ready take_ready() override {
+  Ready finish_round() override {
     if (script.empty()) return {};
     Ready next = std::move(script.front());
     script.pop_front();
@@ -150,4 +150,4 @@ BOOST_AUTO_TEST_CASE(after_a_failure_nothing_that_depended_on_it_has_happened) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::loop_test

@@ -8,7 +8,7 @@
 #include "replica/leaf_keys.hpp"
 #include "store/layout.hpp"
 
-namespace breakwater {
+namespace breakwater::membership_test {
 namespace {
 
 constexpr GroupRules kRules{128, 512};
@@ -221,4 +221,4 @@ BOOST_AUTO_TEST_CASE(an_incarnation_that_a_restore_made_is_not_readmitted) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::membership_test

@@ -9,7 +9,7 @@
 
 #include "crypto/digest.hpp"
 
-namespace breakwater {
+namespace breakwater::merkle_test {
 namespace {
 
 std::string hex(const Digest& digest) { return to_hex(digest.view()); }
@@ -175,4 +175,4 @@ BOOST_AUTO_TEST_CASE(a_node_is_no_leaf) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::merkle_test

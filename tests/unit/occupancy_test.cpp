@@ -5,7 +5,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::audit {
+namespace breakwater::audit::occupancy_test {
 namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;
@@ -108,4 +108,4 @@ BOOST_AUTO_TEST_CASE(what_was_refused_or_only_shown_sells_nothing) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::occupancy_test

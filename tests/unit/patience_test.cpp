@@ -2,6 +2,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+namespace patience_test {
+
 using breakwater::kLeastRequestWork;
 using breakwater::pbft::Patience;
 
@@ -42,3 +44,5 @@ BOOST_AUTO_TEST_CASE(a_great_request_now_and_then_changes_little) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
+
+}  // namespace patience_test

@@ -6,7 +6,7 @@
 #include "crypto/authenticator.hpp"
 #include "replication/transfer.hpp"
 
-namespace breakwater {
+namespace breakwater::peer_service_test {
 namespace {
 
 const ReplicaId kLiar(1), kHonest(3);
@@ -83,4 +83,4 @@ BOOST_AUTO_TEST_CASE(a_later_read_goes_on_where_the_earlier_one_was) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::peer_service_test

@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::penalties_test {
 namespace {
 
 constexpr std::uint64_t kMs = 1'000'000;
@@ -65,4 +65,4 @@ BOOST_AUTO_TEST_CASE(a_good_spell_makes_the_next_penalty_short_again) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::penalties_test

@@ -7,7 +7,7 @@
 
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::pid_file_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(pid_file)
@@ -37,4 +37,4 @@ BOOST_AUTO_TEST_CASE(where_it_cannot_be_written_there_is_none) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::pid_file_test

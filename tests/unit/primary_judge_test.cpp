@@ -5,6 +5,8 @@
 
 #include "crypto/batch.hpp"
 
+namespace primary_judge_test {
+
 using namespace breakwater;
 using breakwater::pbft::PrimaryJudge;
 
@@ -116,3 +118,5 @@ BOOST_AUTO_TEST_CASE(a_primary_that_leaves_out_their_line_is_left) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
+
+}  // namespace primary_judge_test

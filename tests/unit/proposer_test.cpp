@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::proposer_test {
 namespace {
 
 constexpr std::size_t kBatch = 64;
@@ -62,4 +62,4 @@ BOOST_AUTO_TEST_CASE(beside_small_clients_one_slot_is_open) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::proposer_test

@@ -5,7 +5,7 @@
 #include "crypto/authenticator.hpp"
 #include "raft/engine.hpp"
 
-namespace breakwater::raft {
+namespace breakwater::raft::raft_catch_up_test {
 namespace {
 
 const ChannelAuthenticator kChannel;
@@ -38,11 +38,11 @@ struct Member {
   void propose(std::size_t bytes = 10) {
     const Bytes commands = encode_commands({Bytes(bytes)});
     Request request = make_request(ClientId(1), RequestNumber(++requests), commands, {});
-    engine->propose(std::move(*kChannel.authenticate(std::make_shared<const Request>(std::move(request)))), false);
+    engine->submit(std::move(*kChannel.authenticate(std::make_shared<const Request>(std::move(request)))), false);
     perform();
   }
   void perform() {
-    for (Ready ready = engine->take_ready(); !ready.empty(); ready = engine->take_ready()) {
+    for (Ready ready = engine->finish_round(); !ready.empty(); ready = engine->finish_round()) {
       if (!ready.persist.empty()) engine->persisted(ready.token);
       std::ranges::move(ready.send, std::back_inserter(sent));
       std::ranges::move(ready.serve, std::back_inserter(served));
@@ -182,4 +182,4 @@ BOOST_AUTO_TEST_CASE(a_snapshot_is_called_off_when_slots_arrive) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::raft
+}  // namespace breakwater::raft::raft_catch_up_test

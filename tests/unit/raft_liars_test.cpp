@@ -7,6 +7,8 @@
 #include "raft/messages.hpp"
 #include "sim/run.hpp"
 
+namespace raft_liars_test {
+
 using namespace breakwater;
 using adversary::Group;
 
@@ -133,3 +135,5 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace raft_liars_test

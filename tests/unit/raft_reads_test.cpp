@@ -4,7 +4,7 @@
 #include "crypto/authenticator.hpp"
 #include "raft/engine.hpp"
 
-namespace breakwater::raft {
+namespace breakwater::raft::raft_reads_test {
 namespace {
 
 const ChannelAuthenticator kChannel;
@@ -13,7 +13,7 @@ const ChannelAuthenticator kChannel;
 std::vector<Outbound> step(RaftEngine& engine, const MessagePtr& message) {
   engine.step(std::move(*kChannel.authenticate(message, message->sender()).good));
   std::vector<Outbound> sent;
-  for (Ready ready = engine.take_ready(); !ready.empty(); ready = engine.take_ready()) {
+  for (Ready ready = engine.finish_round(); !ready.empty(); ready = engine.finish_round()) {
     if (!ready.persist.empty()) engine.persisted(ready.token);
     std::ranges::move(ready.send, std::back_inserter(sent));
   }
@@ -53,4 +53,4 @@ BOOST_AUTO_TEST_CASE(an_append_of_an_earlier_term_confirms_no_round) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::raft
+}  // namespace breakwater::raft::raft_reads_test

@@ -9,7 +9,7 @@
 #include "store/lmdb_disk.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::read_only_store_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -104,4 +104,4 @@ BOOST_AUTO_TEST_CASE(a_file_of_holes_is_no_store) {
   BOOST_TEST((checked && checked->exists && checked->check.fault));
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::read_only_store_test

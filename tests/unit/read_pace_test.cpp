@@ -10,7 +10,7 @@
 #include "net/zmq_door.hpp"
 #include "tests/support/transport_rig.hpp"
 
-namespace breakwater {
+namespace breakwater::read_pace_test {
 
 using namespace testing;
 
@@ -191,4 +191,4 @@ BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::read_pace_test

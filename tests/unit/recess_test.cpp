@@ -2,6 +2,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+namespace recess_test {
+
 using namespace breakwater;
 
 namespace {
@@ -77,3 +79,5 @@ BOOST_AUTO_TEST_CASE(it_is_bounded) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
+
+}  // namespace recess_test

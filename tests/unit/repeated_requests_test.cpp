@@ -5,7 +5,7 @@
 
 #include "crypto/batch.hpp"
 
-namespace breakwater {
+namespace breakwater::repeated_requests_test {
 namespace {
 
 RequestPtr request(std::uint32_t client, std::uint64_t number) {
@@ -48,4 +48,4 @@ BOOST_AUTO_TEST_CASE(a_modest_client_passes_a_flood) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::repeated_requests_test

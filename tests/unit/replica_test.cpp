@@ -7,7 +7,7 @@
 #include "store/memory_disk.hpp"
 #include "tests/support/idle_engine.hpp"
 
-namespace breakwater {
+namespace breakwater::replica_test {
 namespace {
 
 struct Word final : Message {
@@ -24,7 +24,7 @@ class Server final : public testing::IdleEngine {
   }
   using IdleEngine::admit;
   std::optional<RejectReason> admit(const RequestHead&) const override { return refusal; }
-  Ready take_ready() override { return std::exchange(ready_, {}); }
+  Ready finish_round() override { return std::exchange(ready_, {}); }
 
   std::optional<RejectReason> refusal;  // of every request
 
@@ -179,4 +179,4 @@ BOOST_AUTO_TEST_CASE(an_answer_that_reaches_nobody_is_not_made) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::replica_test

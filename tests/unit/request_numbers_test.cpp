@@ -17,7 +17,7 @@
 #include "replication/sessions.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::request_numbers_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -285,4 +285,4 @@ BOOST_AUTO_TEST_CASE(a_missing_directory_is_named) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::request_numbers_test

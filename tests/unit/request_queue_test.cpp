@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::request_queue_test {
 namespace {
 
 constexpr std::uint64_t kTimeout = 100;
@@ -479,4 +479,4 @@ BOOST_AUTO_TEST_CASE(what_ends_leaves_nothing_behind) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::request_queue_test

@@ -4,7 +4,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::respondents_test {
 namespace {
 
 const ReplicaId kPrimary{0};
@@ -114,4 +114,4 @@ BOOST_AUTO_TEST_CASE(where_one_answer_is_enough_nobody_is_told_anything) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::respondents_test

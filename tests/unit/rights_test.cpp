@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::audit {
+namespace breakwater::audit::rights_test {
 namespace {
 
 using booking::BookingView;
@@ -63,4 +63,4 @@ BOOST_AUTO_TEST_CASE(a_desk_that_bars_others) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit
+}  // namespace breakwater::audit::rights_test

@@ -2,7 +2,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::serving_time_test {
 
 BOOST_AUTO_TEST_SUITE(serving_time)
 
@@ -17,4 +17,4 @@ BOOST_AUTO_TEST_CASE(a_flood_gets_one_long_round_for_what_was_executed) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::serving_time_test

@@ -8,7 +8,7 @@
 #include <map>
 #include <numeric>
 
-namespace breakwater {
+namespace breakwater::sessions_test {
 namespace {
 
 constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
@@ -376,4 +376,4 @@ BOOST_AUTO_TEST_CASE(long_results_that_no_session_names_are_refused) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::sessions_test

@@ -2,7 +2,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater {
+namespace breakwater::slot_times_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(slot_times)
@@ -46,4 +46,4 @@ BOOST_AUTO_TEST_CASE(what_was_measured_is_forgotten) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::slot_times_test

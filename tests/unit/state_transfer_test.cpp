@@ -6,7 +6,7 @@
 #include "replica/state_fetcher.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater {
+namespace breakwater::state_transfer_test {
 namespace {
 
 using State = std::map<std::string, std::string>;
@@ -397,7 +397,7 @@ BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
   for (std::uint64_t n = 1; n <= 3; ++n) home.save(n, some_state(static_cast<int>(n)));
   BOOST_TEST(is_held(1));
   for (std::uint64_t n = 4; n <= 8; ++n) home.save(n, some_state(static_cast<int>(n)));
-  BOOST_TEST(is_held(1));  // since it was asked for
+  BOOST_TEST(is_held(1));                       // since it was asked for
   for (const std::uint64_t n : {6u, 7u, 8u}) {  // others ask for other ones
     BOOST_REQUIRE(home.source.answer(request(2, n, StatePart::nodes, {1, {}})).has_value());
   }
@@ -443,4 +443,4 @@ BOOST_AUTO_TEST_CASE(donors_that_were_silent_are_asked_again_beside_a_slow_one) 
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::state_transfer_test

@@ -11,7 +11,7 @@
 #include "store/store.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::store_check_test {
 namespace {
 
 using testing::Scratch;
@@ -256,4 +256,4 @@ BOOST_AUTO_TEST_CASE(a_check_survives_its_own_encoding) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::store_check_test

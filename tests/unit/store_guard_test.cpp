@@ -10,7 +10,7 @@
 #include "store/repair.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::store_guard_test {
 namespace {
 
 using testing::Scratch;
@@ -174,4 +174,4 @@ BOOST_AUTO_TEST_CASE(many_slots_are_dropped_in_several_transactions) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::store_guard_test

@@ -4,7 +4,7 @@
 #include "node/engine_config.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater {
+namespace breakwater::store_rules_test {
 
 BOOST_AUTO_TEST_CASE(every_digit_of_a_clients_key_is_a_rule_and_older_stores_still_open) {
   ClusterConfig config;
@@ -24,4 +24,4 @@ BOOST_AUTO_TEST_CASE(every_digit_of_a_clients_key_is_a_rule_and_older_stores_sti
   }
 }
 
-}  // namespace breakwater
+}  // namespace breakwater::store_rules_test

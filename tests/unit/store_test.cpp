@@ -18,7 +18,7 @@
 #include "store/memory_disk.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater {
+namespace breakwater::store_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -595,4 +595,4 @@ BOOST_AUTO_TEST_CASE(a_reader_never_writes) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::store_test

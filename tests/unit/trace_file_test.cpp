@@ -10,7 +10,7 @@
 
 #include "cli/app.hpp"
 
-namespace breakwater::cli {
+namespace breakwater::cli::trace_file_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -174,4 +174,4 @@ BOOST_AUTO_TEST_CASE(a_directory_is_no_trace) { BOOST_CHECK_THROW(read_trace(fs:
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::cli
+}  // namespace breakwater::cli::trace_file_test

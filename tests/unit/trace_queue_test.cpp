@@ -3,7 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::cli {
+namespace breakwater::cli::trace_queue_test {
 namespace {
 
 TraceEvent event(booking::Command command, booking::BookingNumber booking) {
@@ -48,4 +48,4 @@ BOOST_AUTO_TEST_CASE(one_request_keeps_the_order_of_the_trace) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::cli
+}  // namespace breakwater::cli::trace_queue_test

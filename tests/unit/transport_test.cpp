@@ -10,7 +10,7 @@
 #include "replication/shares.hpp"
 #include "tests/support/transport_rig.hpp"
 
-namespace breakwater {
+namespace breakwater::transport_test {
 
 using namespace testing;
 
@@ -577,4 +577,4 @@ BOOST_AUTO_TEST_CASE(new_keys_differ_and_belong_together) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::transport_test

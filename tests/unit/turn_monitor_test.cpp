@@ -4,7 +4,7 @@
 #include "crypto/batch.hpp"
 #include "pbft/turn_monitor.hpp"
 
-namespace breakwater {
+namespace breakwater::turn_monitor_test {
 namespace {
 
 class Slots {
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(a_slot_that_leaves_somebody_out_is_full) {
   BOOST_TEST(Slots().unfair({{1, 3}}, {ClientId(2)}) == Slots::kMany);
   BOOST_TEST(Slots().unfair(each(1, 3, 2), clients(1, 3)) == Slots::kMany);  // who is served may be left out, too
   BOOST_TEST(Slots().unfair(each(1, 4, 8), clients(1, 4)) == 0);
-  BOOST_TEST(Slots().unfair(each(1, 4, 3), clients(1, 4), 8'000) == 0);  // by its bytes
+  BOOST_TEST(Slots().unfair(each(1, 4, 3), clients(1, 4), 8'000) == 0);          // by its bytes
   BOOST_TEST(Slots().unfair({{1, 4}}, {ClientId(2)}, 240'000) == Slots::kMany);  // great ones fill none
 }
 
@@ -129,4 +129,4 @@ BOOST_AUTO_TEST_CASE(where_a_slot_has_one_place_clients_take_turns) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater
+}  // namespace breakwater::turn_monitor_test

@@ -5,7 +5,7 @@
 
 #include "crypto/batch.hpp"
 
-namespace breakwater::pbft {
+namespace breakwater::pbft::turn_to_lead_test {
 namespace {
 
 constexpr std::uint64_t kTimeout = 160, kWay = kTimeout / 16;
@@ -69,4 +69,4 @@ BOOST_AUTO_TEST_CASE(it_ends_as_early_for_who_has_no_time_for_each_tick) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::pbft
+}  // namespace breakwater::pbft::turn_to_lead_test

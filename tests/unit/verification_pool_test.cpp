@@ -9,7 +9,7 @@
 #include "node/verification_pool.hpp"
 #include "pbft/messages.hpp"
 
-namespace breakwater {
+namespace breakwater::verification_pool_test {
 namespace {
 
 const Digest kCluster{{7}};
@@ -51,31 +51,38 @@ RequestPtr request_of(std::uint32_t client, const Signature& signature = kGood) 
 struct Rig {
   explicit Rig(std::uint32_t threads, bool closed = false) : authenticator(checker, kCluster) {
     if (closed) checker.close();
-    pool.emplace(authenticator, threads, [this](const Payer& payer, VerificationPool::Result result) {
-      from = payer;
-      if (const auto* message = std::get_if<Authenticated>(&result)) {
-        order += message->good ? 'M' : 'm';
-        if (message->dropped) dropped = message->dropped;
-        return;
-      }
-      const auto& request = std::get<VerificationPool::RequestResult>(result);
-      order += request ? 'R' : 'r';
-      if (!request) dropped = request.error();
-    });
+    pool.emplace(authenticator, threads, kSystemClocks);
+  }
+  void note(const Payer& payer, const VerificationPool::Result& result) {
+    from = payer;
+    if (const auto* message = std::get_if<Authenticated>(&result)) {
+      order += message->good ? 'M' : 'm';
+      if (message->dropped) dropped = message->dropped;
+      return;
+    }
+    const auto& request = std::get<VerificationPool::RequestResult>(result);
+    order += request ? 'R' : 'r';
+    if (!request) dropped = request.error();
+  }
+  // As the event loop does.
+  std::optional<RejectReason> hand_over(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
+    if (pool->has_threads()) return pool->submit(payer, std::move(input), bytes);
+    note(payer, pool->check(payer, std::move(input)));
+    return std::nullopt;
   }
   auto submit(MessagePtr message, std::uint32_t channel, std::size_t bytes = 100) {
-    return pool->submit(Payer::of(ReplicaId(channel)), std::move(message), bytes);
+    return hand_over(Payer::of(ReplicaId(channel)), std::move(message), bytes);
   }
   auto submit(RequestPtr request) {
     const Payer payer = Payer::of(request->client);
-    return pool->submit(payer, std::move(request), 100);
+    return hand_over(payer, std::move(request), 100);
   }
   // Waits on the descriptor, as the event loop does.
   void collect_all() {
     while (pool->pending() > 0) {
       pollfd item{pool->wake_fd(), POLLIN, 0};
       BOOST_REQUIRE(::poll(&item, 1, 60'000) == 1);
-      pool->collect();
+      for (const auto& [payer, result] : pool->collect()) note(payer, result);
     }
   }
   GateChecker checker;
@@ -101,7 +108,7 @@ BOOST_DATA_TEST_CASE(every_input_comes_back_once, kThreads, threads) {
   rig.collect_all();
   for (const char kind : {'M', 'm', 'R', 'r'}) BOOST_TEST(std::ranges::count(rig.order, kind) == 50);
   BOOST_TEST((rig.dropped == RejectReason::bad_signature));
-  BOOST_TEST(rig.pool->collect() == 0u);
+  BOOST_TEST(rig.pool->collect().empty());
 }
 
 BOOST_AUTO_TEST_CASE(without_threads_nothing_waits) {
@@ -162,4 +169,4 @@ BOOST_AUTO_TEST_CASE(it_ends_with_inputs_that_wait) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater
+}  // namespace breakwater::verification_pool_test

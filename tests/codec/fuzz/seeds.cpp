@@ -13,6 +13,7 @@
 #include "store/store.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/codec/samples.hpp"
+#include "tests/support/sample_commands.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::fuzz {
@@ -115,6 +116,9 @@ void add_state(std::vector<Seed>& out) {
     out.push_back({"command", name, encoded.back()});
     const Bytes result = machine.apply(encoded.back(), {ClientId(0), ClientRole::operator_role, AgreedTime(1)}).result;
     out.push_back({"command", "result_" + name, result});
+  }
+  for (const Command& sample : sample_commands()) {
+    out.push_back({"command", "kind_" + std::to_string(describe_kind(sample).number), encode(sample)});
   }
   out.push_back({"command", "list", encode_commands(encoded)});
   std::size_t leaf = 0;

@@ -1,0 +1,206 @@
+// Processes with the keys of a replica, and in its place.
+#include <set>
+
+#include "bench/live/attack_desks.hpp"
+#include "bench/workload.hpp"
+#include "crypto/minted_signature.hpp"
+#include "net/codec.hpp"
+#include "node/engine_config.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// What both share: the connections of the last replica.
+class StandIn : public LiveAttack {
+ public:
+  explicit StandIn(const Harbor& harbor)
+      : LiveAttack(harbor), self_(harbor.config.replicas.rbegin()->second), keys_(keys_of(harbor)) {
+    ReplicaTransportConfig config;
+    config.self = self_.id;
+    config.keys = {self_.curve_key, keys_.curve};
+    config.bind_replicas = endpoint(self_.host, self_.replica_port);
+    config.bind_clients = endpoint(self_.host, self_.client_port);
+    for (const auto& [id, peer] : harbor.config.replicas) {
+      if (id == self_.id) continue;
+      config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.curve_key};
+      peers_.push_back(id);
+    }
+    config.limits = deaf(harbor).config.limits;
+    config.rules = mark_of(store_identity(harbor.config, self_.id).rules);
+    auto opened = ReplicaTransport::open(std::move(config));
+    if (!opened) throw UserError(opened.error().message);
+    transport_ = std::move(*opened);
+    let_peers_in();
+  }
+
+ protected:
+  void tell_all(const Bytes& frame) {
+    for (const ReplicaId peer : peers_) {
+      count_request(frame.size());
+      transport_->send(peer, frame);
+    }
+    transport_->flush();
+  }
+  // Nobody is heard, and nobody new gets in, but through this.
+  void listen(std::chrono::milliseconds patience, std::size_t frames, const ReplicaTransport::ReplicaHandler& handler) {
+    transport_->poll(patience, frames, handler, [](const FromClient&, ByteView) {});
+  }
+  const ReplicaEntry& self() const { return self_; }
+  const SecretKeys& keys() const { return keys_; }
+
+ private:
+  static std::string endpoint(const std::string& host, std::uint16_t port) {
+    return "tcp://" + host + ":" + std::to_string(port);
+  }
+  static SecretKeys keys_of(const Harbor& harbor) {
+    const auto keys = load_secret_keys(harbor.replica_dir(harbor.config.replicas.rbegin()->first) / "key");
+    if (!keys) throw UserError(keys.error().message);
+    return *keys;
+  }
+  void let_peers_in() {
+    constexpr auto kPatience = std::chrono::seconds(5);
+    const auto deadline = Client::Clock::now() + kPatience;
+    std::set<ReplicaId> heard;
+    while (heard.size() < peers_.size() && Client::Clock::now() < deadline) {
+      listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { heard.insert(from.replica); });
+    }
+    if (heard.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
+  }
+
+  const ReplicaEntry self_;
+  const SecretKeys keys_;
+  std::vector<ReplicaId> peers_;
+  std::unique_ptr<ReplicaTransport> transport_;
+};
+
+// A status in each tick makes every peer read dozens of old slots from its archive, and send them. They are large,
+// since a desk filled them before; and none is read, so that they stay in the peers' memory.
+class FarBehind final : public StandIn {
+ public:
+  FarBehind(const Harbor& harbor, const std::string& desk)
+      : StandIn(harbor), pace_(1000.0 / harbor.config.protocol.tick_ms) {
+    pbft::Status status(self().id);  // of view 0
+    status.decided = SequenceNumber(fill_slots(harbor, desk).value - 1);
+    status_ = encode_frame(status);
+  }
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0; --due) tell_all(status_);
+  }
+
+ private:
+  static constexpr std::uint64_t kLarge = 64;  // requests
+  static constexpr std::uint32_t kCommandBytes = 3000;
+  static constexpr std::size_t kCommands = 80;
+
+  // Each request is as large as one may be, and changes nothing. Returns the slot of the first.
+  static SequenceNumber fill_slots(const Harbor& harbor, const std::string& name) {
+    HarborClient desk(harbor, name);
+    desk.client().greet();
+    bench::Workload workload(kCommandBytes, 1);
+    const std::vector<Bytes> commands(kCommands, workload.next().command);
+    SequenceNumber first(UINT64_MAX);
+    for (std::uint64_t i = 1; i <= kLarge; ++i) {
+      desk.client().submit(RequestNumber(i), commands, Client::Clock::now(), std::chrono::seconds(10),
+                           [&](const Outcome& outcome) {
+                             if (outcome.status) first = std::min(first, outcome.sequence);
+                           });
+      while (desk.client().outstanding() > 0) pump({&desk});
+    }
+    if (first.value == UINT64_MAX) throw UserError("the group did not take the attacker's requests");
+    return first;
+  }
+
+  Bytes status_;
+  Pace pace_;
+};
+
+// Asks for one view after the other, each time with the prepared certificate of every slot that it heard of, all valid.
+// Its own signature in them is another one each time, so that no memory of verified signatures helps.
+class StuffedViewChanges final : public StandIn {
+ public:
+  explicit StuffedViewChanges(const Harbor& harbor)
+      : StandIn(harbor), cluster_(harbor.config.cluster), log_window_(harbor.config.protocol.log_window) {}
+
+  void lurk() override {
+    listen(std::chrono::milliseconds(10), 128, [this](FromReplica, ByteView frame) { hear(frame); });
+  }
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0; --due) tell_all(encode_frame(*next_view_change()));
+  }
+
+ private:
+  static constexpr double kPerS = 20;
+
+  struct Slot {
+    std::optional<SignedStatement> proposal;
+    std::map<ReplicaId, SignedStatement> prepares;
+  };
+
+  // The first slots alone: a view-change from the start of the log needs no checkpoint.
+  void hear(ByteView frame) {
+    const auto message = decode_pbft_frame(frame);
+    if (!message) return;
+    const auto* said = dynamic_cast<const pbft::StatementMessage*>(message->get());
+    if (said == nullptr || said->view() != ViewNumber(0) || said->sequence().value > log_window_) return;
+    if (said->kind() == pbft::MessageKind::pre_prepare) slots_[said->sequence()].proposal = said->header;
+    if (said->kind() == pbft::MessageKind::prepare) slots_[said->sequence()].prepares[said->sender()] = said->header;
+  }
+
+  // With the prepares of as many others as it takes beside its own.
+  std::optional<pbft::PreparedCertificate> certificate_of(const Slot& slot) {
+    const std::size_t others = Quorums::byzantine(static_cast<std::uint32_t>(replicas().size())).quorum - 2;
+    if (!slot.proposal || slot.prepares.size() < others) return std::nullopt;
+    Statement own = slot.proposal->statement;
+    own.kind = StatementKind::prepare;
+    own.signer = signatory();
+    pbft::PreparedCertificate certificate{*slot.proposal, {without_signer(own), {}}};
+    auto& entries = certificate.prepares.entries;
+    for (auto prepare = slot.prepares.begin(); entries.size() < others; ++prepare) {
+      entries.push_back({prepare->first, prepare->second.statement.signer.incarnation, prepare->second.signature});
+    }
+    entries.push_back({self().id, self().incarnation, sign(own)});  // the last replica: they ascend
+    return certificate;
+  }
+
+  pbft::ViewChangePtr next_view_change() {
+    pbft::ViewChange::Body body;
+    for (const auto& [n, slot] : slots_) {
+      if (auto certificate = certificate_of(slot)) body.prepared.push_back(std::move(*certificate));
+    }
+    view_ = view_.next();
+    Bytes encoded = pbft::encode_body(body);
+    const Statement header{StatementKind::view_change,
+                           cluster_,
+                           signatory(),
+                           view_,
+                           SequenceNumber(0),
+                           pbft::view_change_body_digest(encoded)};
+    return std::make_shared<pbft::ViewChange>(SignedStatement{header, sign(header)}, std::move(body),
+                                              std::move(encoded));
+  }
+
+  Signatory signatory() const { return {SignerRole::replica, self().id.value, self().incarnation}; }
+  Signature sign(const Statement& statement) { return minted_signature(keys().seed, statement.encode(), ++signed_); }
+
+  const Digest cluster_;
+  const std::uint64_t log_window_;
+  std::map<SequenceNumber, Slot> slots_;
+  ViewNumber view_;
+  std::uint64_t signed_ = 0;
+  Pace pace_{kPerS};
+};
+
+}  // namespace
+
+std::unique_ptr<LiveAttack> make_far_behind(const Harbor& harbor, const DeskNames& desks) {
+  return std::make_unique<FarBehind>(harbor, desks.front());
+}
+
+std::unique_ptr<LiveAttack> make_stuffed_view_changes(const Harbor& harbor) {
+  return std::make_unique<StuffedViewChanges>(harbor);
+}
+
+}  // namespace breakwater

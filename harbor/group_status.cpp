@@ -1,0 +1,264 @@
+#include "harbor/group_status.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "harbor/hosts.hpp"
+#include "node/process_table.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// The operator may ask, and so may any desk: whichever key is here.
+std::string asking_client(const Harbor& harbor) {
+  for (const auto& [id, client] : harbor.config.clients) {
+    if (std::filesystem::exists(harbor.client_dir(client.name) / "key")) return client.name;
+  }
+  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
+}
+
+bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
+  const EngineKind& kind = harbor.config.kind();
+  std::map<ViewNumber, std::set<ReplicaId>> leading, working;
+  for (const ReplicaId id : group.voting()) {
+    const StatusReport& report = group.reports.at(id);
+    if (report.role == kind.leading_role) leading[report.view].insert(id);
+    if (report.role == kind.leading_role || report.role == kind.following_role) working[report.view].insert(id);
+  }
+  return std::ranges::any_of(working, [&](const auto& view) {
+    const auto& [number, ids] = view;
+    return group.in_touch(ids, harbor.quorums()).size() >= harbor.quorums().quorum &&
+           (leading.contains(number) || !kind.needs_a_leader);
+  });
+}
+
+// By what it says itself.
+bool votes(const StatusReport& report) {
+  constexpr std::string_view kWithoutVote[] = {"joining", "silent", "quarantined", "paused", "candidate"};
+  return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
+}
+
+// A liar must not write lines of its own into a table.
+std::string on_one_line(std::string text) {
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+std::chrono::milliseconds now_ms() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+}
+
+// They do not know it themselves: the others stopped hearing them when they executed the readmission.
+void find_outdated(const Harbor& harbor, GroupStatus& group) {
+  for (auto& [id, report] : group.reports) {
+    const std::vector<Readmitted> known = group.readmissions(id, harbor.quorums());
+    if (known.empty() || known.back().era.incarnation <= report.incarnation || !votes(report)) continue;
+    group.outdated.insert(id);
+    report.role = "silent";
+    report.waiting_for = "the keys that the group knows it by: run '" +
+                         command_for(harbor.dir, "rejoin --id " + std::to_string(id.value)) + "'";
+  }
+}
+
+// Whether somebody listens where its clients ask it. A process may be out of sight: in another container, or started
+// before the harbor was moved.
+bool is_listening(const ReplicaEntry& replica) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const std::string port = std::to_string(replica.client_port);
+  if (::getaddrinfo(replica.host.c_str(), port.c_str(), &hints, &found) != 0) return false;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> places(found, &::freeaddrinfo);
+  for (const addrinfo* place = found; place != nullptr; place = place->ai_next) {
+    const int fd = ::socket(place->ai_family, place->ai_socktype | SOCK_CLOEXEC, place->ai_protocol);
+    const bool connected =
+        fd >= 0 && ::connect(fd, place->ai_addr, place->ai_addrlen) == 0;  // on this machine: at once
+    if (fd >= 0) ::close(fd);
+    if (connected) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::uint64_t counter(const StatusReport& report, std::string_view name) {
+  const auto found = std::ranges::find(report.counters, name, &std::pair<std::string, std::uint64_t>::first);
+  return found == report.counters.end() ? 0 : found->second;
+}
+
+// Of a replica that lives in another directory, nobody here knows whether it runs.
+ReplicaProcess process_of(const Harbor& harbor, const ReplicaEntry& replica) {
+  if (!std::filesystem::exists(harbor.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
+  const std::optional<pid_t> pid = running_replica(harbor.dir, replica.id.value);
+  if (pid) return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
+  if (!is_known_to_be_local(replica.host)) return ReplicaProcess::elsewhere;
+  return is_listening(replica) ? ReplicaProcess::hidden : ReplicaProcess::gone;
+}
+
+bool is_stopped(const Harbor& harbor) {
+  return std::ranges::all_of(harbor.config.replicas, [&](const auto& replica) {
+    return process_of(harbor, replica.second) == ReplicaProcess::gone;
+  });
+}
+
+// More than f others say so: one of them at least is correct.
+void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds most) {
+  std::vector<std::chrono::milliseconds> clocks;
+  for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
+  std::ranges::sort(clocks);
+  for (const auto& [id, ahead] : clocks_ahead) {
+    const auto far = std::ranges::count_if(clocks, [&](auto other) { return std::chrono::abs(other - ahead) > most; });
+    if (far > quorums.f) astray.emplace(id, ahead - clocks[clocks.size() / 2]);
+  }
+}
+
+void GroupStatus::find_apart(const Quorums& quorums) {
+  const std::set<ReplicaId> ids = voting();
+  std::map<ReplicaId, std::set<ReplicaId>> hearing_nothing_of;
+  for (const ReplicaId id : ids) {
+    for (const ReplicaId other : reports.at(id).unheard) {
+      if (!ids.contains(other)) continue;
+      hearing_nothing_of[other].insert(id);
+      if (reports.at(other).unheard.contains(id)) out_of_touch[id].insert(other);
+    }
+  }
+  for (const auto& [id, others] : hearing_nothing_of) {
+    if (others.size() > quorums.f) unheard.insert(id);
+  }
+}
+
+// Of two that are out of touch, one has to go: each way is tried, as long as a quorum is left.
+std::set<ReplicaId> GroupStatus::in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const {
+  if (ids.size() < quorums.quorum) return ids;
+  for (const ReplicaId id : ids) {
+    const auto others = out_of_touch.find(id);
+    if (others == out_of_touch.end()) continue;
+    const auto other = std::ranges::find_if(others->second, [&](ReplicaId o) { return ids.contains(o); });
+    if (other == others->second.end()) continue;
+    std::set<ReplicaId> without_one = ids, without_other = ids;
+    without_one.erase(id);
+    without_other.erase(*other);
+    without_one = in_touch(without_one, quorums);
+    without_other = in_touch(without_other, quorums);
+    return without_one.size() > without_other.size() ? without_one : without_other;
+  }
+  return ids;
+}
+
+std::set<ReplicaId> GroupStatus::voting() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : reports) {
+    const bool refuses_time = astray.contains(id) && !follows_any_clock;
+    if (votes(report) && !unheard.contains(id) && !refuses_time) ids.insert(id);
+  }
+  return ids;
+}
+
+std::vector<Readmitted> GroupStatus::readmissions(ReplicaId id, const Quorums& quorums) const {
+  std::map<Readmitted, std::uint32_t> witnesses;
+  for (const auto& [witness, report] : reports) {
+    for (const Readmitted& r : report.readmitted) witnesses[r] += r.replica == id;
+  }
+  std::vector<Readmitted> known;
+  for (const auto& [r, count] : witnesses) {
+    if (count >= quorums.weak) known.push_back(r);
+  }
+  return known;
+}
+
+std::set<ReplicaId> GroupStatus::liars(const Quorums& quorums) const {
+  std::map<ReplicaId, std::uint32_t> accusers;
+  for (const auto& [id, report] : reports) {
+    for (const ReplicaId suspect : report.suspects) ++accusers[suspect];
+  }
+  std::set<ReplicaId> ids;
+  for (const auto& [id, count] : accusers) {
+    if (count >= quorums.weak) ids.insert(id);
+  }
+  return ids;
+}
+
+SequenceNumber GroupStatus::reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
+                                    std::optional<ReplicaId> but) const {
+  std::vector<SequenceNumber> told;
+  for (const auto& [id, report] : reports) {
+    if (id != but) told.push_back(report.*by);
+  }
+  if (told.size() < quorums.weak) return {};
+  std::ranges::sort(told, std::greater{});
+  return told[quorums.weak - 1];
+}
+
+std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
+  constexpr std::uint64_t kFarBehind = 1024;  // slots: some seconds
+  const SequenceNumber furthest = reached(quorums, &StatusReport::executed);
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : reports) {
+    if (report.executed.plus(kFarBehind) < furthest) ids.insert(id);
+  }
+  return ids;
+}
+
+std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
+  const std::set<ReplicaId> here = voting(), lying = liars(quorums), late = behind(quorums);
+  if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
+  std::set<ReplicaId> sound = here;
+  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || late.contains(id) || astray.contains(id); });
+  const auto reliable = static_cast<std::uint32_t>(in_touch(sound, quorums).size());
+  return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
+}
+
+std::set<ReplicaId> GroupStatus::joined() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : reports) {
+    if (report.role != "joining") ids.insert(id);
+  }
+  return ids;
+}
+
+GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest) {
+  HarborClient client(harbor, asking_client(harbor));
+  const Bytes question = encode_frame(StatusQuery{with_state_digest});
+  std::size_t expected = 0;
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    client.transport().send(id, question);
+    const ReplicaProcess process = process_of(harbor, replica);
+    expected += process != ReplicaProcess::gone && process != ReplicaProcess::suspended;
+  }
+  GroupStatus group;
+  const auto deadline = Client::Clock::now() + timeout;
+  while (group.reports.size() < expected && Client::Clock::now() < deadline) {
+    client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
+      auto answer = decode_answer_frame(frame);
+      if (!answer) return;
+      auto* report = std::get_if<StatusReport>(&*answer);
+      if (report == nullptr || report->replica != from) return;
+      if (const std::uint64_t clock = counter(*report, "clock_ms"); clock != 0) {
+        group.clocks_ahead[from] = std::chrono::milliseconds(clock) - now_ms();
+      }
+      for (std::string* text : {&report->role, &report->byzantine, &report->waiting_for}) {
+        *text = on_one_line(std::move(*text));
+      }
+      group.reports[from] = std::move(*report);
+    });
+  }
+  find_outdated(harbor, group);
+  group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
+  group.follows_any_clock = harbor.config.kind().needs_a_leader;
+  if (!harbor.config.kind().needs_a_leader) group.find_apart(harbor.quorums());  // else only the leader talks to all
+  group.quorum_healthy = is_healthy(harbor, group);
+  return group;
+}
+
+GroupStatus GroupWatch::look() {
+  GroupStatus group = ask_group(harbor_, patience_, false);
+  if (group.voting().size() < harbor_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
+  return group;
+}
+
+}  // namespace breakwater

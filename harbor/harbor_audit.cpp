@@ -1,0 +1,189 @@
+#include "harbor/harbor_audit.hpp"
+
+#include "crypto/keys.hpp"
+#include "harbor/engine_tools.hpp"
+#include "harbor/former_configs.hpp"
+#include "harbor/store_files.hpp"
+#include "node/former_stores.hpp"
+#include "node/process_table.hpp"
+#include "node/store_guard.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// One store: a member's present one, or one that was put aside.
+struct Place {
+  ReplicaId replica;
+  std::filesystem::path directory;
+  bool is_former = false;
+  SequenceNumber given_up_at = {};  // node/former_stores.hpp
+  // Found there. Neither a file nor a problem: there is no store, or its replica has not begun yet.
+  bool can_be_read = false;
+  bool has_other_rules = false;  // than cluster.toml
+  std::vector<std::string> problems = {};
+  std::string unread = {};  // why this process cannot look at it; whoever can may find anything there
+  std::unique_ptr<StoreFile> file = nullptr;
+};
+
+std::vector<Place> places_of(const Harbor& harbor, audit::Unread& unread) {
+  std::vector<Place> places;
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    places.push_back({id, harbor.replica_dir(id) / "store"});
+    const FormerStores former = former_stores(harbor.replica_dir(id));
+    for (const FormerDirectory& d : former.found) places.push_back({id, d.path, true, d.given_up_at});
+    if (!former.incomplete.empty()) unread.push_back(former.incomplete);
+  }
+  return places;
+}
+
+// What the file itself tells, before LMDB maps it.
+void look_at(const Harbor& harbor, Place& place) {
+  const std::filesystem::path& directory = place.directory;
+  std::error_code why;
+  const std::filesystem::file_type type = std::filesystem::status(directory / "data.mdb", why).type();
+  if (type == std::filesystem::file_type::not_found) return;
+  if (type == std::filesystem::file_type::none) {
+    place.unread = directory.string() + " cannot be read: " + why.message() + "; run this as its owner";
+    return;
+  }
+  if (!place.is_former && running_replica(harbor.dir, place.replica.value)) {
+    const auto read = try_reading(directory);
+    place.can_be_read = read.has_value();
+    if (!read) place.problems.push_back(read.error().message);
+    return;
+  }
+  const auto checked = check_apart(directory, [] { return false; });
+  if (!checked) {
+    place.unread = checked.error().message;
+    return;
+  }
+  const FileCheck& file = checked->check;
+  if (!checked->exists || (file.content.empty && file.sound())) return;
+  place.can_be_read = !file.fault;
+  for (const std::string& problem : file.problems()) place.problems.push_back(directory.string() + ": " + problem);
+}
+
+void open_store(const Harbor& harbor, Place& place) {
+  if (!place.can_be_read) return;
+  try {
+    place.file = StoreFile::open(harbor, place.replica, place.directory);
+  } catch (const UnreadableStore& error) {
+    place.unread = error.what();
+  } catch (const OtherRules& error) {
+    place.problems.emplace_back(error.what());
+    place.has_other_rules = true;
+  } catch (const UserError& error) {
+    place.problems.emplace_back(error.what());
+  }
+}
+
+// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. Then either that
+// store or cluster.toml is wrong, and a wrong cluster.toml would convict the innocent. It takes f+1 members to vouch
+// for it.
+void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
+  const bool is_disputed =
+      std::ranges::any_of(places, [](const Place& p) { return p.has_other_rules && !p.is_former; });
+  std::set<ReplicaId> vouching;
+  for (const Place& place : places) {
+    if (place.file != nullptr && !place.file->store().identity().rules.empty()) vouching.insert(place.replica);
+  }
+  const bool is_vouched_for = vouching.size() > harbor.quorums().f;
+  for (Place& place : places) {
+    if (is_vouched_for && place.has_other_rules) {
+      place.problems.back() = place.directory.string() + " names other rules than cluster.toml and the other stores";
+    } else if (is_disputed && !is_vouched_for && place.file != nullptr) {
+      place.file.reset();
+      place.unread =
+          place.directory.string() + " is not judged: too few stores show that cluster.toml has the right rules";
+    }
+  }
+}
+
+// A history that ended when the group began anew from a checkpoint, and what cluster.toml said then; null: not known.
+struct GivenUp {
+  SequenceNumber at;
+  const ClusterConfig* config;
+  auto operator<=>(const GivenUp&) const = default;
+};
+
+GivenUp history_of(const Place& place, const std::vector<FormerConfig>& configs) {
+  const Incarnation incarnation = place.file->store().identity().incarnation;
+  const auto of_its_time = std::ranges::find_if(configs, [&](const FormerConfig& former) {
+    return former.given_up_at == place.given_up_at && former.knows(place.replica, incarnation);
+  });
+  return {place.given_up_at, of_its_time == configs.end() ? nullptr : &of_its_time->config};
+}
+
+audit::Report examine(const ClusterConfig& config, const std::map<ReplicaId, audit::Exhibit>& present,
+                      const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                      const std::vector<audit::FormerStore>& former, const audit::Unread& unread) {
+  const Roster roster = config.roster();
+  const Ed25519Checker checker(roster);
+  return audit::examine(audit_group(config, roster, checker), present, progress, former, unread);
+}
+
+}  // namespace
+
+audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress) {
+  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
+    throw UserError(harbor.cluster_file().string() + " says " + warning + "; there is nothing to audit it by");
+  }
+  audit::Unread unread;
+  std::vector<Place> places = places_of(harbor, unread);
+  for (const auto step : {look_at, open_store}) {
+    for (Place& place : places) {
+      try {
+        step(harbor, place);
+      } catch (const std::filesystem::filesystem_error& error) {  // a liar's directory may hold anything
+        place.unread = place.directory.string() + " cannot be read: " + error.code().message();
+      }
+    }
+  }
+  settle_whose_rules_hold(harbor, places);
+  for (Place& place : places) {
+    if (place.unread.empty()) continue;
+    if (place.is_former) unread.push_back("a store of before is not read: " + place.unread);
+    else place.problems.push_back(place.unread);
+  }
+
+  std::map<ReplicaId, audit::Exhibit> present;
+  const std::vector<FormerConfig> configs = former_configs(harbor);
+  std::vector<audit::FormerStore> former;  // of the present history
+  std::map<GivenUp, std::vector<audit::FormerStore>> given_up;
+  for (const Place& place : places) {
+    const Store* store = place.file == nullptr ? nullptr : &place.file->store();
+    if (!place.is_former) {
+      if (store != nullptr || !place.problems.empty()) present[place.replica] = {store, place.problems};
+    } else if (store != nullptr && place.given_up_at == SequenceNumber(0)) {
+      former.push_back({place.replica, store});
+    } else if (store != nullptr) {
+      given_up[history_of(place, configs)].push_back({place.replica, store});
+    }
+  }
+  if (present.empty()) {
+    throw UserError("no replica of " + harbor.dir.string() + " has a store yet; start the group first");
+  }
+  audit::Report report = examine(harbor.config, present, progress, former, unread);
+  for (const Place& place : places) {
+    if (place.is_former) std::ranges::copy(place.problems, std::back_inserter(report.former_damage));
+  }
+  for (const auto& [history, stores] : given_up) {
+    report.given_up += stores.size();
+    // Where nobody signs, nothing tells two histories apart that ended at one checkpoint.
+    if (report.violated() || !harbor.config.kind().readmits) continue;
+    audit::Report before =
+        examine(history.config != nullptr ? *history.config : harbor.config, {}, progress, stores, {});
+    if (!before.violated()) continue;
+    before.missing = report.missing;
+    std::ranges::move(report.evidence, std::back_inserter(before.evidence));
+    before.slots = report.slots;
+    before.given_up = report.given_up;
+    before.former_damage = report.former_damage;
+    report = std::move(before);
+    report.name_accused([&](ReplicaId id) { return harbor.config.replicas.at(id).incarnation; });
+  }
+  return report;
+}
+
+}  // namespace breakwater

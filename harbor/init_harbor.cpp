@@ -1,0 +1,170 @@
+#include "harbor/init_harbor.hpp"
+
+#include <arpa/inet.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "crypto/digest.hpp"
+#include "harbor/harbor.hpp"
+#include "harbor/interrupts.hpp"
+#include "harbor/temporary_directory.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Free ports of the loopback interface: all sockets are held open until the last is chosen, so that they differ.
+std::vector<std::uint16_t> free_ports(std::size_t count) {
+  std::vector<std::uint16_t> ports;
+  std::vector<int> sockets;
+  for (std::size_t i = 0; i < count; ++i) {
+    const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof address;
+    const bool bound = fd >= 0 && ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
+                       ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0;
+    if (fd >= 0) sockets.push_back(fd);
+    if (bound) ports.push_back(ntohs(address.sin_port));
+  }
+  for (const int fd : sockets) ::close(fd);
+  if (ports.size() != count) throw UserError("no free ports on this machine; choose them with --base-port");
+  return ports;
+}
+
+void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {
+  if (was_interrupted()) throw UserError("interrupted before the harbor was made; nothing of it is left");
+  std::filesystem::create_directories(directory);
+  if (const auto written = write_secret_keys(directory / "key", keys); !written)
+    throw UserError(written.error().message);
+}
+
+std::string host_of(const InitArguments& a, std::size_t id) {
+  return a.hosts.empty() ? "127.0.0.1" : a.hosts.size() == 1 ? a.hosts[0] : a.hosts.at(id);
+}
+
+// The caller guarantees that the arguments passed check().
+ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& dir) {
+  ClusterConfig config;
+  config.cluster = hash("cluster id", SigningKey::random_seed().view());
+  config.engine = a.engine;
+  config.fault_injection = a.fault_injection;
+  const std::uint32_t replicas = *a.replicas;
+  std::vector<std::uint16_t> ports;
+  for (std::uint32_t i = 0; i < 2 * replicas && a.base_port != 0; ++i) {
+    ports.push_back(static_cast<std::uint16_t>(a.base_port + i));
+  }
+  if (ports.empty()) ports = free_ports(std::size_t{2} * replicas);
+  for (std::uint32_t id = 0; id < replicas; ++id) {
+    const NewKeys keys = new_keys();
+    const std::size_t port = std::size_t{2} * id;
+    config.replicas[ReplicaId(id)] = {ReplicaId(id),
+                                      Incarnation(0),
+                                      host_of(a, id),
+                                      ports[port],
+                                      ports[port + 1],
+                                      keys.key,
+                                      keys.curve_key,
+                                      {},
+                                      {},
+                                      {}};
+    write_keys(dir / ("replica-" + std::to_string(id)), keys.secret);
+  }
+  for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
+    const NewKeys keys = new_keys();
+    const std::string name = id == 0 ? "operator" : "desk-" + std::to_string(id);
+    // The first desk is who `book` speaks as when nothing is said: it leads background jobs, too.
+    const ClientRole role = id == 0 ? ClientRole::operator_role : id == 1 ? ClientRole::coordinator : ClientRole::desk;
+    config.clients[ClientId(id)] = {ClientId(id), name, role, keys.key, keys.curve_key};
+    write_keys(dir / "clients" / name, keys.secret);
+  }
+  return config;
+}
+
+void check(const InitArguments& a, const EngineKind& kind) {
+  const std::uint32_t replicas = *a.replicas;
+  if (replicas < kind.least_replicas || replicas > kMostReplicas) {
+    throw UserError("--replicas " + std::to_string(replicas) + ": a " + a.engine + " group has " +
+                    std::to_string(kind.least_replicas) + " to " + std::to_string(kMostReplicas) + " replicas (" +
+                    std::string(kind.sizes) + ")");
+  }
+  if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
+    throw UserError("--hosts names " + std::to_string(a.hosts.size()) + " hosts for " + std::to_string(replicas) +
+                    " replicas; name one for all, or one for each");
+  }
+  for (const std::string& host : a.hosts) {
+    if (!is_host(host)) throw UserError("--hosts: '" + host + "' is no host; give its name or address, without a port");
+  }
+  if (a.base_port != 0 && a.base_port + 2 * replicas > 65536) {
+    throw UserError("--base-port " + std::to_string(a.base_port) + ": the group needs " + std::to_string(2 * replicas) +
+                    " ports from there on; choose a lower one");
+  }
+}
+
+}  // namespace
+
+NewKeys new_keys() {
+  const CurveKeyPair curve = new_curve_key_pair();
+  const auto seed = SigningKey::random_seed();
+  return {{seed, curve.secret_key}, SigningKey::from_seed(seed).public_key(), curve.public_key};
+}
+
+std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
+  std::string options;
+  const auto expect = [&](const char* option, bool as_made) {
+    if (!as_made) options += (options.empty() ? "" : ", ") + std::string(option);
+  };
+  const std::size_t replicas = made.replicas.size();
+  expect("--engine", a.engine.empty() || a.engine == made.engine);
+  expect("--replicas", a.replicas.value_or(replicas) == replicas);
+  expect("--base-port", a.base_port == 0 || a.base_port == made.replicas.at(ReplicaId(0)).replica_port);
+  expect("--hosts", a.hosts.empty() || ((a.hosts.size() == 1 || a.hosts.size() == replicas) &&
+                                        std::ranges::all_of(made.replicas, [&](const auto& replica) {
+                                          return replica.second.host == host_of(a, replica.first.value);
+                                        })));
+  expect("--desks", !a.desks || made.clients.size() == std::size_t{*a.desks} + 1);  // and the operator
+  expect("--fault-injection", !a.fault_injection || made.fault_injection);
+  return options;
+}
+
+ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) {
+  if (a.engine.empty()) a.engine = "pbft";
+  const EngineKind* kind = engine_kind(a.engine);
+  if (kind == nullptr) throw UserError("--engine " + a.engine + ": it must be " + engine_names());
+  if (!a.replicas) a.replicas = kind->default_replicas;
+  check(a, *kind);
+  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+  expect_cluster_file_of(wanted);
+  if (std::filesystem::exists(wanted) && !std::filesystem::is_empty(wanted)) {
+    throw UserError(wanted.string() + " exists and is not empty; name another --dir, or remove it");
+  }
+  std::filesystem::path dir = std::filesystem::weakly_canonical(std::filesystem::absolute(wanted));  // d/, or a link
+  if (!dir.has_filename()) dir = dir.parent_path();
+  if (dir == std::filesystem::current_path()) {
+    throw UserError("--dir " + wanted.string() + " is the current directory; go out of it, or name another one");
+  }
+  // Built beside its place and moved there whole: a half-made harbor never exists, and no keys are left of one.
+  catch_interrupts();
+  const std::filesystem::path fresh = dir.string() + ".new-" + std::to_string(::getpid());
+  if (!std::filesystem::create_directories(fresh)) throw UserError(fresh.string() + " exists; run this again");
+  const TemporaryDirectory unless_moved(fresh);
+  std::filesystem::permissions(fresh, std::filesystem::perms::owner_all);
+  ClusterConfig config = make_config(a, fresh);
+  if (const auto saved = save_cluster_config(fresh / "cluster.toml", config); !saved) {
+    throw UserError(saved.error().message);
+  }
+  std::error_code taken;
+  std::filesystem::rename(fresh, dir, taken);
+  if (taken == std::errc::directory_not_empty || taken == std::errc::file_exists) {
+    throw UserError(wanted.string() + " has come into being meanwhile; name another --dir, or remove it");
+  }
+  if (taken == std::errc::device_or_resource_busy) {
+    throw UserError(wanted.string() + " is a mount point; name a directory inside it");
+  }
+  if (taken) throw std::filesystem::filesystem_error("cannot rename", fresh, dir, taken);
+  sync_directory(dir.parent_path());
+  return config;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,34 @@
+// Making a harbor.
+#pragma once
+
+#include "harbor/user_error.hpp"
+#include "node/cluster_config.hpp"
+
+namespace breakwater {
+
+inline constexpr std::uint32_t kDefaultDesks = 64;
+
+struct InitArguments {
+  std::string engine;                     // empty: pbft
+  std::optional<std::uint32_t> replicas;  // absent: as many as the engine needs to survive one fault
+  std::uint32_t base_port = 0;            // 0: free ports
+  std::vector<std::string> hosts;
+  std::optional<std::uint32_t> desks;  // absent: 64
+  bool fault_injection = false;
+};
+
+// Of a replica or a client.
+struct NewKeys {
+  SecretKeys secret;
+  PublicKey key;
+  CurvePublicKey curve_key;
+};
+NewKeys new_keys();
+
+// Those that ask for another harbor than this one: "--desks, --hosts".
+std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);
+// Keys, cluster.toml and directories, all or nothing. Throws UserError; refuses to overwrite. Returns what the file
+// says.
+ClusterConfig init_harbor(const std::filesystem::path& dir, InitArguments arguments);
+
+}  // namespace breakwater

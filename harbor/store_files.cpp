@@ -1,0 +1,37 @@
+#include "harbor/store_files.hpp"
+
+#include "harbor/ownership.hpp"
+#include "node/engine_config.hpp"
+
+namespace breakwater {
+
+std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id) {
+  return open(harbor, id, harbor.replica_dir(id) / "store");
+}
+
+std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory) {
+  if (!std::filesystem::exists(directory / "data.mdb")) return nullptr;
+  const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
+  auto disk = LmdbDisk::open(directory, OpenMode::read_only);
+  // LMDB makes its lock file where there is none, and whoever makes it owns it.
+  if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
+  if (!disk) throw UnreadableStore(disk.error().message);
+  StoreIdentity identity = store_identity(harbor.config, id);
+  auto store = Store::open(**disk, identity, Incarnation(0));
+  if (!store) {
+    if (const auto any = Store::open_any(**disk)) identity.rules = any->identity().rules;
+    if (Store::open(**disk, identity, Incarnation(0))) throw OtherRules(store.error().message);
+    throw UserError(store.error().message);
+  }
+  if (store->was_empty()) return nullptr;
+  std::unique_ptr<StoreFile> file(new StoreFile);
+  file->disk_ = std::move(*disk);
+  file->store_ = *store;
+  return file;
+}
+
+pbft::Config judging_config(const ClusterConfig& config, const Roster& roster) {
+  return pbft_config(config, roster, ReplicaId(0));
+}
+
+}  // namespace breakwater

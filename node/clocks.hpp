@@ -1,0 +1,17 @@
+// The clocks of a replica process. The caller of run_replica() chooses them; nothing in node/ reads a clock directly.
+#pragma once
+
+#include <chrono>
+
+namespace breakwater {
+
+// Any thread may call these.
+struct Clocks {
+  std::chrono::steady_clock::time_point (*steady)();
+  std::chrono::system_clock::time_point (*wall)();
+};
+
+inline constexpr Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },
+                                      [] { return std::chrono::system_clock::now(); }};
+
+}  // namespace breakwater

@@ -1,0 +1,79 @@
+// How requests enter. Every replica queues them, and a backup relays them to the primary. OSDI '99, section 4.1.
+#include <algorithm>
+
+#include "pbft/engine.hpp"
+#include "replication/mutant.hpp"
+
+namespace breakwater::pbft {
+
+void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
+  if (const auto reason = admit(**request)) return reject(*reason, "request", std::nullopt);
+  enqueue(*request, relayed);
+}
+
+void PbftEngine::on_relayed_request(const RelayedRequest& m) { enqueue(m.request, true); }
+
+void PbftEngine::enqueue(RequestPtr request, bool relayed) {
+  // What another backup relays is the primary's business only; the client itself tells everybody when it retries.
+  if (relayed && !is_primary()) return reject(RejectReason::not_primary, "relayed-request", std::nullopt);
+  const RequestQueue::Key key{request->client, request->number};
+  for (std::size_t displaced = requests_.add(std::move(request)).size(); displaced > 0; --displaced) {
+    reject(RejectReason::overloaded, "request", std::nullopt);
+  }
+  if (is_proposed(key)) requests_.mark_proposed(key);
+  proposer_.asked(requests_, key.first);
+  if (view_changing_ || is_primary()) return;
+  requests_.relay(key);
+  relay();
+}
+
+// In this view, in a slot that is not decided, with none missing before it.
+bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
+  const auto end = log_.upper_bound(std::max(proposed_, delivered_));
+  return std::any_of(log_.upper_bound(delivered_), end, [&](const auto& entry) {
+    const Slot& slot = entry.second;
+    if (!slot.pre_prepare || slot.batch == nullptr || slot.pre_prepare->statement.view != view_) return false;
+    return std::ranges::binary_search(slot.batch->keys, key);
+  });
+}
+
+// Whole windows of great requests, from every backup, would keep the primary from proposing: so only a few in each
+// tick.
+void PbftEngine::relay() {
+  constexpr std::int64_t kLeastBytes = 512;  // what a small one costs in its own right
+  for (const bool great : {false, true}) {
+    std::int64_t& room = room_for_relays_[great ? 1 : 0];
+    while (room > 0) {
+      RequestPtr request = requests_.take_relay(great, request_clock_.now());
+      if (request == nullptr) break;
+      if (!requests_.is_unproposed({request->client, request->number})) continue;
+      room -= kLeastBytes + static_cast<std::int64_t>(request->body.size());
+      send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), config_.primary_of(view_));
+    }
+  }
+}
+
+// What still waits goes to the new primary, each with a fresh timer.
+void PbftEngine::resume_requests() {
+  if (is_primary()) return;
+  requests_.relay_all();
+  relay();
+}
+
+// The timers of other requests run on. Otherwise a primary could censor one client.
+void PbftEngine::stop_timers_of(const Batch& batch) {
+  for (const RequestPtr& request : batch.requests) requests_.decided({request->client, request->number});
+  if (!mutant(Mutant::timer_reset_by_any)) return;
+  requests_.disarm_all();
+  requests_.arm_all(request_clock_.now());
+}
+
+void PbftEngine::tick_requests() {
+  for (std::int64_t& room : room_for_relays_) room = std::min<std::int64_t>(room, 0) + kMaxRelayedBytes;
+  request_clock_.tick(stable_ > delivered_, timeout_ticks());
+  if (request_clock_.runs())
+    requests_.relay_again(request_clock_.now(), std::max<std::uint64_t>(1, judged_time().longest_way()));
+  relay();
+}
+
+}  // namespace breakwater::pbft

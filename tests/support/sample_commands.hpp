@@ -1,0 +1,33 @@
+// One valid command of each kind, made from its list of fields.
+#pragma once
+
+#include "booking/commands.hpp"
+
+namespace breakwater::booking {
+
+inline void fill_sample(std::string& name, unsigned n) { name = 'N' + std::to_string(n); }
+void fill_sample(std::integral auto& number, unsigned n) { number = n; }
+inline void fill_sample(std::vector<std::string>& names, unsigned n) { fill_sample(names.emplace_back(), n); }
+template <class T>
+void fill_sample(std::optional<T>& value, unsigned n) {
+  fill_sample(value.emplace(), n);
+}
+
+// Each field has a different value. Of two fields that exclude each other, the first one is set.
+inline std::vector<Command> sample_commands() {
+  std::vector<Command> samples;
+  for_each_kind([&]<class C>(std::type_identity<C>) {
+    C c;
+    unsigned n = 0;
+    C::fields(c, [&]<class T>(const Field& field, T& value) {
+      fill_sample(value, ++n);
+      if constexpr (requires { c.is_valid(); }) {
+        if (!field.is_required && !c.is_valid()) value = T{};
+      }
+    });
+    samples.emplace_back(std::move(c));
+  });
+  return samples;
+}
+
+}  // namespace breakwater::booking
