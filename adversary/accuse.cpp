@@ -1,5 +1,5 @@
-// A backup that says what it signs to all but the primary, and doubts every primary. To the others it looks as if only
-// the primary's word were missing: which that one cannot give when another backup is slow.
+// A backup that doubts every primary and sends its signed messages to all replicas except the primary. To the others,
+// only the primary's vote seems to be missing. But the primary cannot vote if another backup is slow.
 #include "adversary/adversary_engine.hpp"
 
 namespace breakwater::adversary {
@@ -10,7 +10,7 @@ class Accuser final : public AdversaryEngine {
  public:
   using AdversaryEngine::AdversaryEngine;
 
-  // So it sends the primary nothing that this one asks for either.
+  // Ignores the primary's status messages, so that the primary gets no retransmissions either.
   void step(Verified<MessagePtr> message) override {
     const bool asks = dynamic_cast<const pbft::Status*>(message->get()) != nullptr;
     if (asks && accuses((*message)->sender())) return;

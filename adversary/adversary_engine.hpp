@@ -1,4 +1,4 @@
-// What the lying engines of PBFT share: messages of that protocol, signed as this replica.
+// The base of PBFT's lying engines. It builds PBFT messages and signs them as this replica.
 #pragma once
 
 #include "adversary/lying_engine.hpp"
@@ -15,7 +15,7 @@ class AdversaryEngine : public LyingEngine {
         pen_(config_, signer) {}
 
  protected:
-  // This replica's own proposal of a batch, for a slot to lie about; else null.
+  // Returns the message if it is this replica's own proposal of a batch, for a slot to lie about. Otherwise null.
   std::shared_ptr<const pbft::PrePrepare> own_proposal(const Outbound& outbound) const {
     const auto proposal = own<pbft::PrePrepare>(outbound);
     return proposal != nullptr && proposal->batch != nullptr && lies_at(proposal->sequence()) ? proposal : nullptr;

@@ -1,5 +1,5 @@
-// A primary that takes no request from clients themselves: it orders what a backup passes on to it, and that at once.
-// No timer of the backups ever runs long.
+// A primary that ignores requests that come directly from clients. It orders a request as soon as a backup forwards it,
+// so the backups' timers never run for long.
 #include "adversary/adversary_engine.hpp"
 
 namespace breakwater::adversary {

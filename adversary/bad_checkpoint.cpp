@@ -1,4 +1,4 @@
-// A replica that signs a state it does not have: the true root to some, a false one to others (hazard 16).
+// A replica that signs a state it does not have. Some peers get the true root, others a false one (hazard 16).
 #include "adversary/adversary_engine.hpp"
 #include "crypto/digest.hpp"
 
@@ -11,7 +11,7 @@ class BadCheckpointer final : public AdversaryEngine {
   using AdversaryEngine::AdversaryEngine;
 
  protected:
-  // Each recipient in turn gets the true root, the false one, or both, which proves the lie to it.
+  // Each recipient in turn gets the true root, the false root, or both. The two together prove the lie.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto vote = own<pbft::Checkpoint>(outbound);
     if (vote == nullptr || !lies_at(vote->sequence())) return out.push_back(std::move(outbound));

@@ -1,4 +1,4 @@
-// A new primary whose new-views do not follow from their view-changes, or are two (hazard 13).
+// A new primary that sends two different new-views, or one that does not follow from its view-changes (hazard 13).
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +10,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// What a new-view lies about, in turn, a view each.
+// The lies are used in turn, one per view.
 enum class NewViewLie { omits_batch, too_few_view_changes, edits_batch, two_new_views };
 constexpr std::uint64_t kNewViewLies = 4;
 
@@ -35,7 +35,7 @@ class BadNewViewer final : public AdversaryEngine {
     for (const ReplicaId to : recipients(outbound)) out.push_back({to, told(to), outbound.after});
   }
 
-  // Only a primary can lie about a new view: it asks for the next one that is its own.
+  // Only a primary can lie about a new view, so this replica asks for the next view in which it is the primary.
   void volunteer(std::vector<Outbound>& out) override {
     if (!std::exchange(asks_, false) || status().role == "view-changing") return;
     ViewNumber mine = status().view.next();
@@ -44,7 +44,7 @@ class BadNewViewer final : public AdversaryEngine {
   }
 
  private:
-  // Of two new-views half of the backups get the one and half the other; whoever asks again, the other one.
+  // If there are two new-views, each goes to half of the backups. A backup that asks again gets the other new-view.
   MessagePtr told(ReplicaId to) {
     if (first_ == nullptr) return second_;
     return (to.value + told_[to]++) % 2 == 0 ? first_ : second_;
@@ -67,8 +67,8 @@ class BadNewViewer final : public AdversaryEngine {
     return pen_.new_view(honest.view(), honest.sequence(), std::move(body));
   }
 
-  // As valid as the honest one: it follows from other view-changes, since this replica signs a second one of its own
-  // that has nothing prepared.
+  // Builds a new-view that is as valid as the honest one, but from different view-changes. For that, this replica signs
+  // a second view-change in which nothing is prepared.
   std::shared_ptr<const pbft::NewView> other_new_view(const pbft::NewView& honest) const {
     pbft::NewView::Body body;
     body.view_changes = honest.body.view_changes;
@@ -84,7 +84,7 @@ class BadNewViewer final : public AdversaryEngine {
   }
 
   std::optional<ViewNumber> lied_about_;
-  std::shared_ptr<const pbft::NewView> first_, second_;  // first: null when all are told the second
+  std::shared_ptr<const pbft::NewView> first_, second_;  // first_ is null if all backups get second_
   std::map<ReplicaId, std::uint32_t> told_;
   std::uint64_t ticks_ = 0;
   std::uint64_t lies_ = 0;

@@ -1,4 +1,4 @@
-// A replica that orders honestly and gives a wrong state to whoever fetches it (hazard 17).
+// A replica that orders honestly but sends a wrong state during state transfer (hazard 17).
 #include "adversary/adversary_engine.hpp"
 #include "replication/transfer.hpp"
 
@@ -6,8 +6,8 @@ namespace breakwater::adversary {
 
 namespace {
 
-// True about inner nodes, so that it is asked for more; then, in turn: a leaf left out or forged, nothing, one part
-// twice, an old part, a denial, and silence. Requests of its own are honest.
+// Tells the truth about inner nodes, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
+// forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
 class BadDonorOutlet final : public Outlet {
  public:
   BadDonorOutlet(Outlet& honest, SequenceNumber from) : honest_(honest), from_(from) {}

@@ -8,8 +8,8 @@ namespace breakwater::adversary {
 
 namespace {
 
-// What a view-change lies about, in turn. The last lie alone is well formed: whoever holds it for a view takes what
-// comes after it for a contradiction, and judges it no further.
+// The lies are used in turn. Only the last lie is well formed. A replica that holds it treats the sender's later
+// view-changes for that view as contradictions, and does not check them further.
 enum class Lie { unproved_checkpoint, forged_certificate, edited_certificate, forged_checkpoint, hides_prepared };
 constexpr std::uint64_t kLies = 5;
 
@@ -23,7 +23,7 @@ class BadViewChanger final : public AdversaryEngine {
   }
 
  protected:
-  // Each recipient gets a lie of its own, so that no two hold the same.
+  // Each recipient gets a different lie, so that no two hold the same view-change.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto honest = own<pbft::ViewChange>(outbound);
     if (honest == nullptr || !lies_now()) return out.push_back(std::move(outbound));
@@ -33,7 +33,7 @@ class BadViewChanger final : public AdversaryEngine {
     }
   }
 
-  // It need not wait until the others leave: once per timeout it asks for the next view by itself.
+  // Asks for the next view once per timeout, without waiting for the others to leave the current view.
   void volunteer(std::vector<Outbound>& out) override {
     if (!std::exchange(asks_, false) || status().role == "view-changing") return;
     const std::optional<Certificate>& stable = last_body_.stable_checkpoint;
@@ -48,7 +48,7 @@ class BadViewChanger final : public AdversaryEngine {
       case Lie::forged_certificate: forge_prepared(body, low); break;
       case Lie::edited_certificate:
         if (body.prepared.empty()) forge_prepared(body, low);
-        // The votes are true ones, and of another batch than the proposal.
+        // The votes are genuine, but their batch differs from the proposal's.
         body.prepared.back().pre_prepare.statement.digest = hash("made up", body.prepared.back().digest().view());
         break;
       case Lie::forged_checkpoint: low = forge_checkpoint(body, low); break;
@@ -60,7 +60,7 @@ class BadViewChanger final : public AdversaryEngine {
     return pen_.view_change(view, low, std::move(body));
   }
 
-  // In form a prepared certificate of view 0 for the first slot above `low`; nobody signed it.
+  // Adds a well-formed prepared certificate that nobody signed, for view 0 and the first slot above `low`.
   void forge_prepared(pbft::ViewChange::Body& body, SequenceNumber low) const {
     const ReplicaId primary = config_.primary_of(ViewNumber(0));
     Statement s{StatementKind::pre_prepare, config_.cluster, config_.signatory(primary), ViewNumber(0), low.next(),
@@ -72,7 +72,7 @@ class BadViewChanger final : public AdversaryEngine {
     body.prepared.insert(body.prepared.begin(), std::move(forged));
   }
 
-  // Claims the next checkpoint as stable, over a root that it made up; what lies below it needs no certificates then.
+  // Claims that the next checkpoint is stable, with an invented root. The slots below it then need no certificates.
   SequenceNumber forge_checkpoint(pbft::ViewChange::Body& body, SequenceNumber low) const {
     const SequenceNumber claimed = low.plus(config_.checkpoint_interval);
     const Statement s{
@@ -92,7 +92,7 @@ class BadViewChanger final : public AdversaryEngine {
     return entries;
   }
 
-  pbft::ViewChange::Body last_body_;  // of its last honest one
+  pbft::ViewChange::Body last_body_;  // from its last honest view-change
   std::uint64_t ticks_ = 0;
   std::uint64_t told_ = 0;
   bool asks_ = false;

@@ -1,5 +1,5 @@
-// A replica that sends votes and proofs whose signatures do not hold, each of which takes its receiver a whole
-// verification to find out (protocol-rules, row 43).
+// A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
+// of them (protocol-rules, row 43).
 #include "adversary/adversary_engine.hpp"
 #include "adversary/options.hpp"
 #include "crypto/digest.hpp"
@@ -13,7 +13,7 @@ class BadVoter final : public AdversaryEngine {
   BadVoter(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
       : AdversaryEngine(std::move(correct), strategy, config, signer), kb_per_s_(kb_per_s_of(strategy)) {}
 
-  // By the clock: a busy machine leaves ticks out.
+  // The rate follows the clock, because a busy machine skips ticks.
   void tick(AgreedTime wall_clock) override {
     constexpr std::uint64_t kMostUs = 100'000;
     if (wall_clock > last_tick_)
@@ -30,11 +30,11 @@ class BadVoter final : public AdversaryEngine {
   }
 
  private:
-  static constexpr std::uint64_t kVoteBytes = 256;  // of a frame, about
-  static constexpr std::uint64_t kSlots = 64;       // ahead, in which nobody has voted yet
+  static constexpr std::uint64_t kVoteBytes = 256;  // the approximate size of a frame
+  static constexpr std::uint64_t kSlots = 64;       // future slots, in which nobody has voted yet
 
-  // Nothing but the signature is wrong with it: the view, the slot and the form are as they should be, and the
-  // signature is one, of something else. Noise in its place would be found out at a glance.
+  // The vote's view, slot and form are correct. Its signature is a real signature of a different statement, because
+  // random bytes would be cheap to reject.
   MessagePtr next_vote() {
     const std::uint64_t count = told_++;
     const Digest made_up = hash("made up", Writer().u64(count).take());
@@ -43,12 +43,12 @@ class BadVoter final : public AdversaryEngine {
     switch (count % 3) {
       case 0: return std::make_shared<pbft::Commit>(unsound(StatementKind::commit, config_.self, n, made_up));
       case 1:
-        if (primary == config_.self) break;  // it has no prepares to send
+        if (primary == config_.self) break;  // a primary sends no prepares
         return std::make_shared<pbft::Prepare>(unsound(StatementKind::prepare, config_.self, n, made_up),
                                                config_.signatory(primary, n), borrowed_);
       default: break;
     }
-    // That another one voted twice.
+    // A false proof that another replica voted twice.
     const ReplicaId other((config_.self.value + 1) % config_.quorums.n);
     return std::make_shared<pbft::Proof>(config_.self, unsound(StatementKind::commit, other, n, made_up),
                                          unsound(StatementKind::commit, other, n, hash("made up", made_up.view())),

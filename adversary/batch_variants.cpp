@@ -15,11 +15,11 @@ BatchPtr forged_batch(const Batch& batch, SequenceNumber n, std::size_t max_requ
   std::vector<RequestPtr> requests = batch.requests;
   const Request& honest = *requests.back();
   if (n.value % 2 == 0 && has_room(batch, honest, max_requests)) {
-    // Invented: the client's next number, with its old words and signature.
+    // Invent a request: use the client's next number with the old body and signature.
     requests.push_back(std::make_shared<const Request>(
         make_request(honest.client, honest.number.next(), honest.body, honest.signature)));
   } else {
-    // Edited: the last byte of the last command.
+    // Edit a request: change the last byte of its last command.
     Bytes body = honest.body;
     body.back() ^= 1;
     requests.back() =

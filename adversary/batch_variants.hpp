@@ -1,14 +1,15 @@
-// Other batches than the one that a leader was asked for, whatever its protocol.
+// Altered batches for a lying leader, in either protocol.
 #pragma once
 
 #include "crypto/batch.hpp"
 
 namespace breakwater::adversary {
 
-// Whether `batch` with `request` in it too would still be one of at most `max_requests` requests that decodes.
+// Whether `batch` would still decode, and have at most `max_requests` requests, if `request` were added.
 bool has_room(const Batch& batch, const Request& request, std::size_t max_requests);
 
-// A client's command edited, or invented, in turn by `n`; nobody signed it. At most `max_requests` requests.
+// Returns a batch with an edited or invented client command that nobody signed. `n` selects which of the two. The batch
+// has at most `max_requests` requests.
 BatchPtr forged_batch(const Batch& batch, SequenceNumber n, std::size_t max_requests);
 
 }  // namespace breakwater::adversary

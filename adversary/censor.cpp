@@ -1,5 +1,5 @@
-// A primary that never proposes what one client asks for, or single requests of everybody, and serves the others
-// (hazard 5).
+// A primary that never proposes the requests of one client, or skips some requests of every client. It serves all other
+// requests (hazard 5).
 #include <algorithm>
 
 #include "adversary/adversary_engine.hpp"
@@ -27,8 +27,8 @@ class Censor final : public AdversaryEngine {
   }
 
  protected:
-  // What it learned as a backup, and would propose now, is cut out of the batch. With nothing left there is no
-  // proposal at all.
+  // The engine may propose censored requests that it received as a backup. They are removed from the batch. If the
+  // batch is then empty, no proposal is sent.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto proposal = own_proposal(outbound)) {
       std::vector<RequestPtr> requests = proposal->batch->requests;
@@ -52,7 +52,7 @@ class Censor final : public AdversaryEngine {
   }
 
   std::optional<ClientId> victim_;
-  std::uint64_t left_out_numbers_ = 0;  // of every client; 0: none
+  std::uint64_t left_out_numbers_ = 0;  // applies to every client; 0: skip none
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
-// Replicas that lie together: as primary one tells the other half of the correct replicas another order, and all of
-// them vote for both, each half hearing its own story only (hazard 20). They share no channel but who they are.
+// Replicas that lie together (hazard 20). The primary among them sends a different order of requests to each half of
+// the correct replicas. All liars vote for both orders, and each half sees only its own. The liars know each other's
+// ids, but have no extra channel.
 #include <algorithm>
 #include <utility>
 
@@ -10,12 +11,12 @@ namespace breakwater::adversary {
 
 namespace {
 
-// With f accomplices beside this one, f+1 in all, the network needs only to hold back what the two halves tell each
-// other, and each half decides its own batch. With fewer of them it is a clumsy equivocation.
+// With f+1 liars in total, each half decides its own batch if the network holds back the messages between the halves.
+// With fewer liars, the attack is only a clumsy equivocation.
 //
-// The two stories of a slot are a batch and the same one in reverse: whoever knows one knows both, and by the order of
-// their digests all accomplices agree whom to tell which. The correct engine behind each follows the story that it
-// hears first; what belongs to the other never reaches it, nor does proof against an accomplice.
+// A slot has two "stories": a batch, and the same batch in reverse. So a liar that knows one story knows both. The
+// order of the two digests tells all liars which half gets which story. The correct engine inside each liar follows the
+// story that arrives first. It never sees messages of the other story, or proofs against an accomplice.
 class Colluder final : public AdversaryEngine {
  public:
   Colluder(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
@@ -28,7 +29,7 @@ class Colluder final : public AdversaryEngine {
   void step(Verified<MessagePtr> message) override {
     if (!is_of_the_other_story(**message)) AdversaryEngine::step(std::move(message));
   }
-  // Two requests in one batch have two orders; one alone has none. A primary waits a little for a second one.
+  // A batch needs two requests to have two orders. So a primary waits briefly for a second request.
   void submit(Verified<RequestPtr> request, bool relayed) override {
     const auto is_waiting = [&](const Waiting& w) { return (*w.request)->digest == (*request)->digest; };
     if (std::ranges::any_of(waiting_, is_waiting)) return;  // its client asks again
@@ -60,7 +61,7 @@ class Colluder final : public AdversaryEngine {
     }
   }
 
-  // An accomplice's proposals need no answer of the correct engine: each half gets its votes at once.
+  // Sends each half the votes for an accomplice's proposal at once, without waiting for the correct engine.
   void volunteer(std::vector<Outbound>& out) override {
     for (const auto& [view, n] : std::exchange(to_vote_on_, {})) {
       const Plot* plot = plot_at(view, n);
@@ -77,7 +78,7 @@ class Colluder final : public AdversaryEngine {
   struct Plot {
     ViewNumber view;
     Story stories[2];  // by digest
-    Digest followed;   // by the correct engine
+    Digest followed;   // the story that the correct engine follows
   };
   struct Waiting {
     Verified<RequestPtr> request;
@@ -130,11 +131,11 @@ class Colluder final : public AdversaryEngine {
     return plot;
   }
 
-  // All that `victim` needs from this replica to decide its story.
+  // Sends everything that `victim` needs from this replica to decide its story.
   void tell(ReplicaId victim, ViewNumber view, SequenceNumber n, const Plot& plot, std::optional<PersistToken> after,
             std::vector<Outbound>& out) const {
     const Story& story = story_for(victim, plot);
-    if (!story.pre_prepare) return;  // the primary's word for it is still to come
+    if (!story.pre_prepare) return;  // the primary's pre-prepare has not arrived yet
     const Signatory primary = story.pre_prepare->statement.signer;
     const Digest& digest = story.batch->digest;
     if (primary.id == config_.self.value) {
@@ -146,7 +147,7 @@ class Colluder final : public AdversaryEngine {
     out.push_back({victim, std::make_shared<pbft::Commit>(pen_.sign(StatementKind::commit, view, n, digest)), after});
   }
 
-  // Both proposals, and votes for both: it lets pass what its own engine follows.
+  // Sends both proposals, and votes for both. The accomplice keeps only the story that its own engine follows.
   void tell_accomplice(ReplicaId to, const pbft::StatementMessage& m, const Plot& plot, const Outbound& outbound,
                        std::vector<Outbound>& out) const {
     for (const Story& story : plot.stories) {

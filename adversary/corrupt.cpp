@@ -1,4 +1,4 @@
-// A replica whose messages lose bits after they were signed: every third one.
+// A replica that flips bits in every third message after signing it.
 #include "adversary/adversary_engine.hpp"
 #include "crypto/batch.hpp"
 

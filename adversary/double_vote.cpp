@@ -15,7 +15,7 @@ class DoubleVoter final : public AdversaryEngine {
     const auto vote = own<pbft::StatementMessage>(outbound);
     const MessagePtr second = vote != nullptr && lies_at(vote->sequence()) ? contradicting(*vote) : nullptr;
     if (second == nullptr) return out.push_back(std::move(outbound));
-    // Both to everybody; of every other slot, one commit to half of the replicas and the other one to the rest.
+    // Normally all replicas get both votes. In every second slot, each commit goes to only half of them.
     if (vote->kind() != pbft::MessageKind::commit || vote->sequence().value % 2 == 1) {
       out.push_back(outbound);
       return out.push_back({outbound.to, second, outbound.after});
@@ -31,7 +31,7 @@ class DoubleVoter final : public AdversaryEngine {
     if (vote.kind() == pbft::MessageKind::commit) {
       return std::make_shared<pbft::Commit>(sign(StatementKind::commit, vote, other));
     }
-    // It cannot forge the primary's signature: the second prepare carries the one it has, which does not fit.
+    // The primary's signature cannot be forged. The second prepare carries the original, which does not match.
     if (const auto* prepare = dynamic_cast<const pbft::Prepare*>(&vote)) {
       return std::make_shared<pbft::Prepare>(sign(StatementKind::prepare, vote, other), prepare->primary,
                                              prepare->primary_signature);

@@ -13,7 +13,7 @@ class Equivocator final : public AdversaryEngine {
   using AdversaryEngine::AdversaryEngine;
 
  protected:
-  // Each half gets its proposal and at once a commit for it: were a quorum one vote smaller, both would be decided.
+  // Each half gets its proposal together with a commit. If a quorum were one vote smaller, both would be decided.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto proposal = own_proposal(outbound);
     if (proposal == nullptr) return out.push_back(std::move(outbound));
@@ -29,7 +29,7 @@ class Equivocator final : public AdversaryEngine {
   }
 
  private:
-  // In turn: another order, another membership, another time; a batch of one can only differ in time.
+  // Changes the order, the set of requests, or the time, in turn. A batch of one request can only differ in time.
   static BatchPtr variant(const BatchPtr& batch, SequenceNumber n) {
     std::vector<RequestPtr> requests = batch->requests;
     const std::uint64_t turn = requests.size() == 1 ? 2 : n.value % 3;

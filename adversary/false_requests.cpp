@@ -1,5 +1,6 @@
-// A replica that orders honestly and asks its peers for parts of the state that do not exist, so that they search for
-// them instead of serving who needs the state (protocol-rules, row 47). In any group: nobody signs such requests.
+// A replica that orders honestly but asks its peers for parts of the state that do not exist. The peers then search for
+// these parts instead of serving replicas that need the state (protocol-rules, row 47). This works with both engines,
+// because state requests are not signed.
 #include "adversary/adversary_engine.hpp"
 #include "adversary/raft_adversary.hpp"
 #include "replica/leaf_keys.hpp"
@@ -21,7 +22,7 @@ class FalseRequester final : public LyingEngine {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
-  // The last of so many leaves that no bucket has them: it is looked for among all that are there.
+  // Asks for a leaf beyond the end of any bucket, to make the peer search through all leaves of the bucket.
   void volunteer(std::vector<Outbound>& out) override {
     const SequenceNumber checkpoint = status().stable_checkpoint;
     if (checkpoint.value == 0) return;
@@ -37,7 +38,7 @@ class FalseRequester final : public LyingEngine {
   }
 
  private:
-  static constexpr int kPerTick = 4;  // as many as a peer lets wait
+  static constexpr int kPerTick = 4;  // as many requests as a peer queues
   int due_ = 0;
   std::uint64_t asked_ = 0;
 };

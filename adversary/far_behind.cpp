@@ -1,5 +1,5 @@
-// A replica that votes with the others, and tells them in every tick that it has decided nothing yet: a small message
-// that makes each of them read and send dozens of old slots (protocol-rules, row 45).
+// A replica that votes with the others, but claims in every tick that it has decided nothing yet. This small message
+// makes each peer read and send dozens of old slots (protocol-rules, row 45).
 #include <utility>
 
 #include "adversary/adversary_engine.hpp"
@@ -18,7 +18,7 @@ class FarBehind final : public AdversaryEngine {
   }
 
  protected:
-  // A peer looks at one status a tick: its true ones would only take the place of the others.
+  // Drops the true status messages. A peer reads one status per tick, so they would displace the false ones.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (lies_now() && own<pbft::Status>(outbound) != nullptr) return;
     out.push_back(std::move(outbound));

@@ -1,4 +1,4 @@
-// A primary that serves an accomplice among the clients at once, and each other client now and then. So it looks busy.
+// A primary that serves one accomplice client at once, and the other clients only now and then. It still looks busy.
 #include <deque>
 #include <map>
 #include <variant>
@@ -29,7 +29,7 @@ class Favour final : public AdversaryEngine {
   }
   void tick(AgreedTime wall_clock) override {
     ++ticks_;
-    if (!leads()) held_.clear();  // whoever waits has told the others
+    if (!leads()) held_.clear();  // waiting clients have also asked the other replicas
     for (auto& [client, held] : held_) {
       if (held.waiting.empty() || ticks_ < held.next_turn) continue;
       held.next_turn = ticks_ + pause_ticks_;
@@ -49,7 +49,7 @@ class Favour final : public AdversaryEngine {
     std::uint64_t next_turn = 0;
   };
   static constexpr std::uint64_t kPauseMs = 1000;
-  static constexpr std::size_t kMostHeld = 1024;  // of one client: whoever asks again is heard later
+  static constexpr std::size_t kMostHeld = 1024;  // per client; a dropped request can be repeated later
 
   bool leads() const { return lies_now() && config_.primary_of(status().view) == config_.self; }
   bool is_held(const Request& request) const { return leads() && request.client != accomplice_; }

@@ -7,12 +7,12 @@
 
 namespace breakwater::adversary {
 
-// A fixed number of claims per tick, each a distance ahead of the view at hand. The distance grows by 1 at first and by
-// a tenth later; at its end it begins anew. One thread.
+// Makes a fixed number of claims per tick. Each claim is a distance ahead of the current view. The distance grows by 1
+// at first and by a tenth later, and starts again when it reaches its limit. One thread.
 class Flood {
  public:
   void tick() { due_ = kPerTick; }
-  // Nothing until the next tick when all of this one's are made.
+  // Returns nothing once all claims of this tick are made.
   std::optional<std::uint64_t> next() {
     if (due_ == 0) return std::nullopt;
     --due_;

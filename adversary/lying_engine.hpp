@@ -1,12 +1,12 @@
-// What every lying engine shares, whatever its protocol: it forwards everything to a correct engine and rewrites what
-// that one sends.
+// The base of all lying engines, in either protocol. It forwards all input to a correct engine and rewrites the
+// messages that the correct engine sends.
 #pragma once
 
 #include "adversary/strategies.hpp"
 
 namespace breakwater::adversary {
 
-// One thread. What it persists and executes is what the correct engine persists and executes.
+// Persists and executes exactly what the correct engine does. One thread.
 class LyingEngine : public Engine {
  public:
   // Replica `self` of a group of `replicas`.
@@ -47,26 +47,25 @@ class LyingEngine : public Engine {
   }
 
  protected:
-  // Puts into `out` what is sent instead of `outbound`. Whatever is said anew waits for the token that the honest
-  // message waits for.
+  // Puts the messages that replace `outbound` into `out`. Each new message waits for the same token as the honest one.
   virtual void rewrite(Outbound outbound, std::vector<Outbound>& out) = 0;
-  // What it sends of its own accord. It must add nothing when called again without input, or the loop never ends; and
-  // what it adds names no token, unless that of a message the correct engine sent.
+  // Adds messages that the liar sends on its own initiative. A second call without new input must add nothing, or the
+  // loop never ends. An added message has no token, or the token of a message that the correct engine sent.
   virtual void volunteer(std::vector<Outbound>&) {}
-  // A message that came in, before the correct engine has it.
+  // Called with each incoming message before the correct engine gets it.
   virtual void see(const MessagePtr&) {}
 
   bool lies_at(SequenceNumber n) const { return n >= from_; }
-  // For lies that no slot names: from when the group has reached the slot.
+  // For lies that are not tied to a slot. True once the group has reached the slot of the option `from`.
   bool lies_now() const { return lies_now_; }
 
-  // This replica's own message of that kind; null for others' that it passes on.
+  // Returns the message if it has type M and is this replica's own. Returns null for a forwarded message.
   template <class M>
   std::shared_ptr<const M> own(const Outbound& outbound) const {
     const auto message = std::dynamic_pointer_cast<const M>(outbound.message);
     return message != nullptr && message->sender() == self_ ? message : nullptr;
   }
-  // Whom `outbound` goes to, one by one.
+  // Lists the replicas that `outbound` goes to.
   std::vector<ReplicaId> recipients(const Outbound& outbound) const {
     if (outbound.to) return {*outbound.to};
     std::vector<ReplicaId> others;
@@ -75,7 +74,7 @@ class LyingEngine : public Engine {
     }
     return others;
   }
-  // Of the others the later half, and the one in the middle: they are told the other story.
+  // The later half of the other replicas, including the one in the middle, gets the false story.
   bool is_lied_to(ReplicaId other) const {
     const std::uint32_t place = other.value - (other > self_ ? 1 : 0);
     return place >= (replicas_ - 1) / 2;

@@ -1,4 +1,4 @@
-// Mutations of protocol messages in the manner of ByzzFuzz (Winter et al., OOPSLA 2023), whatever the protocol.
+// Mutations of messages, for either protocol, in the style of ByzzFuzz (Winter et al., OOPSLA 2023).
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace breakwater::adversary {
 // small: one field moves a little, or takes a value that it had in another message. any: it takes any value at all.
 enum class Scope { small, any };
 
-// The last values of one kind that went by; the oldest gives way.
+// The most recently seen values of one kind. A new value replaces the oldest.
 template <class T>
 class Seen {
  public:
@@ -32,7 +32,7 @@ class Seen {
   std::size_t next_ = 0;
 };
 
-// Takes one out, puts one in twice, or swaps two.
+// Removes an item, duplicates an item, or swaps two items.
 template <class T>
 void rearrange(std::vector<T>& list, Random& random) {
   if (list.empty()) return;
@@ -46,7 +46,7 @@ void rearrange(std::vector<T>& list, Random& random) {
 
 Digest random_digest(Random& random);
 
-// Changes one message of a replica into another one. Deterministic: the same messages in the same order, the same
+// Changes a replica's message into a different one. Deterministic: the same messages in the same order get the same
 // mutations. One thread.
 class MessageMutator {
  public:
@@ -55,7 +55,7 @@ class MessageMutator {
 
   // Remembers the values in a message that came in or goes out.
   virtual void see(const Message& message) = 0;
-  // A changed copy; `message` itself when it is of another protocol.
+  // Returns a changed copy, or `message` itself if it belongs to another protocol.
   virtual MessagePtr mutated(const MessagePtr& message, Scope scope) = 0;
   Random& random() { return random_; }
 

@@ -42,7 +42,7 @@ Statement Mutator::moved(Statement statement, Scope scope) {
   return statement;
 }
 
-// Another's statement keeps the signature that it had.
+// Another replica's statement keeps its original signature.
 SignedStatement Mutator::signed_again(const SignedStatement& original, const Statement& changed) {
   if (changed.signer != config_.signatory(config_.self)) return {changed, original.signature};
   return pen_.sign(changed.kind, changed.view, changed.sequence, changed.digest);
@@ -73,7 +73,7 @@ MessagePtr Mutator::mutated_proposal(const pbft::PrePrepare& m, Scope scope) {
   return std::make_shared<pbft::PrePrepare>(signed_again(m.header, changed), std::move(batch));
 }
 
-// Also a sound vote, for another proposal that it saw.
+// The result may also be a valid vote for another proposal that the mutator has seen.
 MessagePtr Mutator::mutated_prepare(const pbft::Prepare& m, Scope scope) {
   Statement changed = m.header.statement;
   SignedStatement answered = m.answered();

@@ -6,8 +6,9 @@
 
 namespace breakwater::adversary {
 
-// Signs again where the outer statement is the replica's own: what it says then is a lie, not damage. Each of
-// pbft/messages.hpp but decided slots, for which see mutated_slot(). `config` and `signer` must outlive it.
+// Mutates every message of pbft/messages.hpp except decided slots (see mutated_slot()). If the outer statement is the
+// replica's own, the mutator signs it again, so the result is a lie and not just damage. `config` and `signer` must
+// outlive the mutator.
 class Mutator final : public MessageMutator {
  public:
   Mutator(const pbft::Config& config, Signer& signer, std::uint64_t seed)
@@ -39,8 +40,8 @@ class Mutator final : public MessageMutator {
   Seen<pbft::ViewChangePtr> view_changes_;
 };
 
-// A decided slot that does not prove itself any more, or that proves another batch. The archive's slots do not pass
-// through the engine, and nobody signs them.
+// Returns a decided slot whose proof is invalid or is for another batch. This function is separate because archived
+// slots do not pass through the engine, and nobody signs them.
 MessagePtr mutated_slot(const pbft::DecidedSlot& slot, Random& random);
 
 }  // namespace breakwater::adversary

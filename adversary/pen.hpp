@@ -1,4 +1,4 @@
-// What a lying replica can write: any statement it likes, signed as itself and as nobody else.
+// Lets a lying replica write any statement, but sign it only with its own key.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 
 namespace breakwater::adversary {
 
-// One thread. Both parts must outlive it.
+// The constructor's two arguments must outlive the pen. One thread.
 class Pen {
  public:
   Pen(const pbft::Config& config, Signer& signer) : config_(config), signer_(signer) {}
@@ -18,7 +18,7 @@ class Pen {
     const Statement s{kind, config_.cluster, config_.signatory(config_.self), view, n, digest};
     return {s, signer_.sign(s)};
   }
-  // The bodies are encoded as they are: nothing makes them valid.
+  // The bodies are encoded as given, even if they are invalid.
   pbft::ViewChangePtr view_change(ViewNumber view, SequenceNumber low, pbft::ViewChange::Body body) const {
     Bytes encoded = pbft::encode_body(body);
     const SignedStatement header = sign(StatementKind::view_change, view, low, pbft::view_change_body_digest(encoded));
@@ -29,7 +29,7 @@ class Pen {
     const SignedStatement header = sign(StatementKind::new_view, view, min_s, pbft::new_view_body_digest(encoded));
     return std::make_shared<pbft::NewView>(header, std::move(body), std::move(encoded));
   }
-  // In place of a signature that it cannot make; holds under no key.
+  // A placeholder for a signature that the liar cannot make. It is invalid under every key.
   static Signature scribble() {
     Signature signature;
     signature.bytes.fill(0x5a);

@@ -1,4 +1,4 @@
-// What the lying engines of Raft share: messages of that protocol, which nobody signs.
+// The base of Raft's lying engines. It builds Raft messages, which are not signed.
 #pragma once
 
 #include <functional>
@@ -17,11 +17,11 @@ class RaftAdversary : public LyingEngine {
  protected:
   bool leads() const { return status().role == "leader"; }
 
-  // A batch that this replica proposed itself, as leader of the term in which it is sent.
+  // Whether this replica proposed the entry's batch itself, as the leader of the message's term.
   static bool is_own(const raft::AppendEntries& m, const raft::Entry& entry) {
     return entry.batch != nullptr && entry.term == m.term;
   }
-  // The same append with other batches in the slots that this replica lies about: what `lie` makes of each.
+  // Returns a copy of the append, with `lie` applied to each entry that this replica lies about.
   MessagePtr with_lies(const raft::AppendEntries& m,
                        const std::function<raft::Entry(SequenceNumber, const raft::Entry&)>& lie) const {
     std::vector<raft::Entry> entries;

@@ -7,8 +7,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// It takes late what it is told to append, so that it lacks entries that the others have committed when it asks to
-// lead them.
+// Delays incoming appends. So when it asks for votes, it lacks entries that the others have committed.
 class BadCandidate final : public RaftAdversary {
  public:
   using RaftAdversary::RaftAdversary;
@@ -37,8 +36,8 @@ class BadCandidate final : public RaftAdversary {
   }
 
  private:
-  static constexpr std::uint64_t kLateTicks = 20;     // less than a leader may be silent for
-  static constexpr std::size_t kLateMessages = 4096;  // what comes beyond is lost
+  static constexpr std::uint64_t kLateTicks = 20;     // shorter than a leader may stay silent
+  static constexpr std::size_t kLateMessages = 4096;  // further messages are dropped
   static constexpr std::uint64_t kClaimed = 1000;     // entries that it does not have
 
   struct Late {

@@ -1,12 +1,12 @@
-// A replica that wants to lead a Raft group before anybody else does: for lies that only a leader can tell.
+// A replica that tries to win a Raft election before the others. Some lies can only be told by a leader.
 #include "adversary/raft_adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-// Its clock runs fast while nobody is known to lead, so that its election timeout is over first. It asks for pre-votes
-// like everybody else, and deposes nobody.
+// Its clock runs fast while no leader is known, so that its election timeout expires first. It asks for pre-votes like
+// any other replica, and does not depose a leader.
 class Campaigner final : public LyingEngine {
  public:
   using LyingEngine::LyingEngine;
@@ -20,8 +20,9 @@ class Campaigner final : public LyingEngine {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
  private:
-  // Between a third and two thirds of a timeout, where a correct replica waits for one or two. Not faster: a replica
-  // of a fresh group that starts a little late must not find that it has a history (node/history_probe.hpp).
+  // The campaigner waits one to two thirds of a timeout; a correct replica waits one to two timeouts. It must not be
+  // faster, or a replica that starts a little late finds that its new group already has a history
+  // (node/history_probe.hpp).
   static constexpr int kTicksPerTick = 3;
 };
 

@@ -1,4 +1,4 @@
-// A leader to whom one client does not exist, and who serves everybody else (hazard 5).
+// A leader that ignores one client and serves all others (hazard 5).
 #include "adversary/options.hpp"
 #include "adversary/raft_adversary.hpp"
 
@@ -14,7 +14,7 @@ class RaftCensor final : public RaftAdversary {
   void submit(Verified<RequestPtr> request, bool relayed) override {
     if (!is_unheard(**request)) RaftAdversary::submit(std::move(request), relayed);
   }
-  // Taken, and never answered.
+  // A censored read is accepted but never answered.
   bool read(const Verified<RequestPtr>& request) override { return is_unheard(**request) || correct_->read(request); }
 
  protected:

@@ -1,5 +1,4 @@
-// A replica whose messages lose bits on their way: every third one (the channel protects against others, not against
-// its own end).
+// A replica that flips bits in every third message. The channel protects against third parties, not against the sender.
 #include "adversary/raft_adversary.hpp"
 #include "crypto/batch.hpp"
 
@@ -11,7 +10,7 @@ using namespace raft;
 
 constexpr std::uint64_t kBit = 1;
 
-// What is flipped, in turn. A message that has no such part stays whole.
+// The parts are flipped in turn. A message that lacks the part stays unchanged.
 enum class RaftPart { batch, index, verdict, term };
 constexpr std::uint64_t kRaftParts = 4;
 
@@ -64,7 +63,7 @@ class RaftCorrupter final : public RaftAdversary {
     return changed;
   }
 
-  // In the commands themselves: nothing else of a request has a meaning here, and what does not decode never arrives.
+  // Damages the commands. The rest of a request does not matter here, and a batch that does not decode never arrives.
   BatchPtr damaged_batch(const BatchPtr& batch) const {
     if (batch == nullptr) return batch;
     std::vector<RequestPtr> requests = batch->requests;

@@ -1,4 +1,4 @@
-// A voter that votes for everybody who asks, in one term and whatever it knows (hazard 10).
+// A voter that votes for every candidate without any check, even within one term (hazard 10).
 #include <map>
 
 #include "adversary/raft_adversary.hpp"
@@ -28,7 +28,7 @@ class RaftDoubleVoter final : public RaftAdversary {
   }
 
  private:
-  std::map<ReplicaId, ViewNumber> asked_;  // the term that each asked about last
+  std::map<ReplicaId, ViewNumber> asked_;  // the term of each candidate's last request
 };
 
 }  // namespace

@@ -29,11 +29,11 @@ class RaftEquivocator final : public RaftAdversary {
 
  private:
   static constexpr ClientId kOperator{0};
-  // An engine sends an entry from its memory, which holds fewer.
+  // An engine sends entries from memory, and keeps fewer than this number there.
   static constexpr std::size_t kToldKept = 8192;
 
-  // The other story of each entry, once and for all: who asks again is told the same. Entries of a term come by in
-  // order.
+  // Invents the false version of each entry only once, so that a follower that asks again gets the same lie. The
+  // entries of a term arrive here in order.
   void invent(const raft::AppendEntries& m) {
     SequenceNumber n = m.previous_index;
     for (const raft::Entry& entry : m.entries) {
@@ -46,8 +46,8 @@ class RaftEquivocator final : public RaftAdversary {
     }
   }
 
-  // Another order. One request alone has none: it is left out, and comes after those of the next entry. The operator's
-  // stay where they are: what was never opened cannot be sold twice.
+  // Reverses the requests. A single request cannot be reordered, so it moves to the end of the next entry. The
+  // operator's requests are not postponed, because a suite cannot be sold twice unless its voyage is open.
   raft::Entry other_story(const raft::Entry& entry) {
     const std::vector<RequestPtr>& requests = entry.batch->requests;
     if (requests.size() == 1 && postponed_ == nullptr && requests.front()->client != kOperator) {

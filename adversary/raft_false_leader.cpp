@@ -7,7 +7,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// Whose term it takes, in turn.
+// The terms that the false leader claims, in turn.
 enum class Claim { of_the_leader, next };
 
 class FalseLeader final : public RaftAdversary {
@@ -20,7 +20,7 @@ class FalseLeader final : public RaftAdversary {
   }
 
  protected:
-  // The leader's latest words to it: where its own begin.
+  // Remembers the leader's latest append. The false entries start at the same place.
   void see(const MessagePtr& message) override {
     const auto append = std::dynamic_pointer_cast<const raft::AppendEntries>(message);
     if (append != nullptr && !append->entries.empty()) latest_ = append;
@@ -28,7 +28,7 @@ class FalseLeader final : public RaftAdversary {
 
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
-  // Once per election timeout, in place of the latest entries of the true leader, empty ones.
+  // Once per election timeout, sends empty entries to replace the true leader's latest entries.
   void volunteer(std::vector<Outbound>& out) override {
     if (latest_ == nullptr || !std::exchange(is_due_, false)) return;
     const auto claim = static_cast<Claim>(claims_++ % 2);

@@ -1,4 +1,4 @@
-// A leader that edits a client's command in the entries that it hands on, or invents one (hazard 6).
+// A leader that edits or invents a client's command in the entries that it sends (hazard 6).
 #include "adversary/batch_variants.hpp"
 #include "adversary/raft_adversary.hpp"
 
@@ -11,7 +11,7 @@ class RaftForger final : public RaftAdversary {
   using RaftAdversary::RaftAdversary;
 
  protected:
-  // All followers are told the same.
+  // All followers get the same forgery.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto append = own<raft::AppendEntries>(outbound)) {
       outbound.message = with_lies(*append, [this](SequenceNumber n, const raft::Entry& entry) {

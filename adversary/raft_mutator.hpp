@@ -6,7 +6,7 @@
 
 namespace breakwater::adversary {
 
-// Each of raft/messages.hpp but committed slots, for which see mutated_slot().
+// Mutates every message of raft/messages.hpp except committed slots (see mutated_slot()).
 class RaftMutator final : public MessageMutator {
  public:
   using MessageMutator::MessageMutator;
@@ -28,7 +28,7 @@ class RaftMutator final : public MessageMutator {
   Seen<std::uint64_t> terms_, indexes_;
 };
 
-// Another slot, or another entry for it. The archive's slots do not pass through the engine.
+// Changes the slot's number or entry. This function is separate because archived slots do not pass through the engine.
 MessagePtr mutated_slot(const raft::CommittedSlot& slot, Random& random);
 
 }  // namespace breakwater::adversary

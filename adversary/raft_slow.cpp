@@ -1,4 +1,4 @@
-// A leader that sits on its entries for a while, and keeps its office by heartbeats on time (hazard 4).
+// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4).
 #include <algorithm>
 #include <deque>
 
@@ -20,7 +20,7 @@ class RaftSlow final : public RaftAdversary {
   }
 
  protected:
-  // Whoever waits for entries gets a heartbeat that says nothing of the log: one that does would be refused.
+  // A follower that waits for entries gets a heartbeat without a log position. It would refuse a heartbeat with one.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto append = own<raft::AppendEntries>(outbound);
     if (append == nullptr) return out.push_back(std::move(outbound));
@@ -36,7 +36,7 @@ class RaftSlow final : public RaftAdversary {
     }
   }
 
-  // What it held back in a term that was left stays unsaid: nobody would take it.
+  // Messages that were held back in an earlier term are dropped, because no follower would accept them.
   void volunteer(std::vector<Outbound>& out) override {
     for (; !held_.empty() && held_.front().due_tick <= ticks_; held_.pop_front()) {
       const Waiting& due = held_.front();
@@ -51,7 +51,7 @@ class RaftSlow final : public RaftAdversary {
     std::shared_ptr<const raft::AppendEntries> append;
   };
 
-  // The same entries are on their way: they were asked for again.
+  // Whether the same entries are already held back. That happens when the follower asks for them again.
   bool is_waiting(ReplicaId to, const raft::AppendEntries& m) const {
     return std::ranges::any_of(held_, [&](const Waiting& w) {
       return w.to == to && w.append->term == m.term && w.append->previous_index == m.previous_index &&

@@ -18,8 +18,8 @@ class TermFlooder final : public RaftAdversary {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
-  // In turn a question for votes, which whoever hears a leader refuses without following it into its term, and the
-  // answer to an append, which makes a follower of every leader.
+  // Alternates between two messages. The first is a vote request: a replica that hears a leader refuses it and keeps
+  // its term. The second is an answer to an append, which makes any leader step down.
   void volunteer(std::vector<Outbound>& out) override {
     while (const auto distance = flood_.next()) {
       const ViewNumber term = status().view.plus(*distance);

@@ -1,5 +1,5 @@
-// A replica of whose messages a share is lost, repeated, told to some only, or changed at random
-// (adversary/message_mutator.hpp).
+// A replica that picks some of its messages at random. It drops them, repeats them, sends them to only some peers, or
+// changes them (adversary/message_mutator.hpp).
 #include "adversary/adversary_engine.hpp"
 #include "adversary/mutator.hpp"
 #include "adversary/options.hpp"
@@ -38,7 +38,7 @@ class RandomLiar final : public LyingEngine {
   }
 
  private:
-  // Half of the recipients get the message as it is, the others `lie`, or nothing.
+  // Half of the recipients get the original message. The others get `lie`, or nothing if `lie` is null.
   void tell_some(const Outbound& outbound, const MessagePtr& lie, std::vector<Outbound>& out) {
     for (const ReplicaId to : recipients(outbound)) {
       const MessagePtr told = mutator_->random().percent(50) ? outbound.message : lie;
@@ -49,7 +49,7 @@ class RandomLiar final : public LyingEngine {
   const std::unique_ptr<MessageMutator> mutator_;
 };
 
-// The archive's slots leave without passing through the engine.
+// Handles archived slots, which are sent without passing through the engine.
 class RandomOutlet final : public Outlet {
  public:
   RandomOutlet(Outlet& honest, SequenceNumber from, std::uint64_t seed) : honest_(honest), from_(from), random_(seed) {}

@@ -1,4 +1,4 @@
-// A replica that says old things again: its own and others' messages, long after their time (hazards 14, 30).
+// A replica that replays old messages, both its own and those of others (hazards 14, 30).
 #include "adversary/adversary_engine.hpp"
 #include "adversary/raft_adversary.hpp"
 
@@ -11,22 +11,22 @@ class Replayer final : public LyingEngine {
   using LyingEngine::LyingEngine;
 
  protected:
-  // Signed statements may be passed on by anyone; of what nobody signs, only its own is believed.
+  // Anyone may forward a signed statement. An unsigned message is accepted only from its author.
   void see(const MessagePtr& message) override {
     if (dynamic_cast<const pbft::StatementMessage*>(message.get()) != nullptr) {
       keep({std::nullopt, message, std::nullopt});
     }
   }
 
-  // With each new message an old one, to everybody, in turn through all that is kept.
+  // Broadcasts one old message with each new one, cycling through the kept messages.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (lies_now() && !kept_.empty()) out.push_back(kept_[next_++ % kept_.size()]);
-    keep({std::nullopt, outbound.message, outbound.after});  // its token holds whenever it is said again
+    keep({std::nullopt, outbound.message, outbound.after});  // the token also applies to every replay
     out.push_back(std::move(outbound));
   }
 
  private:
-  // The first ones are kept for good, so that they grow old; the later ones replace each other.
+  // The first messages are kept forever, so that they grow old. Later messages replace each other.
   void keep(Outbound said) {
     constexpr std::size_t kForGood = kKept / 2;
     if (kept_.size() < kKept) {

@@ -23,7 +23,7 @@ class SilentOutlet final : public Outlet {
     if (!silent_) honest_.send(to, message);  // old slots, parts of the state
   }
   void reply(const Reply& reply) override {
-    // Answers that name no slot follow the last that did.
+    // A reply without a slot is treated like the last reply that had one.
     if (reply.sequence >= from_) silent_ = true;
     if (!silent_) honest_.reply(reply);
   }

@@ -1,4 +1,4 @@
-// A primary that sits on its proposals for a while, and then sends them in order (hazard 4).
+// A primary that delays its proposals, and then sends them in order (hazard 4).
 #include <algorithm>
 #include <deque>
 
@@ -28,11 +28,11 @@ class Slow final : public AdversaryEngine {
       latest_ = place;
       return held_.push_back({ticks_ + delay_ticks_, place, std::move(outbound)});
     }
-    // Asked for again: not before it was said to all.
+    // Do not retransmit a proposal before it has been broadcast.
     if (std::ranges::find(held_, place, &Held::place) == held_.end()) out.push_back(std::move(outbound));
   }
 
-  // What it held back in a view that was left stays unsaid: nobody would read it.
+  // Proposals that were held back in an earlier view are dropped, because no backup would read them.
   void volunteer(std::vector<Outbound>& out) override {
     for (; !held_.empty() && held_.front().due_tick <= ticks_; held_.pop_front()) {
       if (held_.front().place.first == status().view) out.push_back(std::move(held_.front().outbound));

@@ -11,23 +11,23 @@ namespace breakwater::adversary {
 
 namespace {
 
-// The option that one strategy takes beside `from`.
+// The option that a strategy takes in addition to `from`.
 struct Option {
   std::string_view key;   // empty: there is none
-  std::string_view form;  // of its value, for people
+  std::string_view form;  // the form of the value, for error messages
 };
 constexpr std::string_view kClient = "client";
 constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit per id
 
-// A new strategy is a file and a row here.
+// To add a strategy, write a file for it and add a row here.
 struct Entry {
   std::string_view name;
-  EngineMaker pbft;    // null: its engine is honest
-  RaftMaker raft;      // likewise
-  OutletMaker outlet;  // null: it leaves what no engine sends alone: answers to clients, archived slots, state
+  EngineMaker pbft;    // null: the PBFT engine is honest
+  RaftMaker raft;      // null: the Raft engine is honest
+  OutletMaker outlet;  // for what no engine sends (answers to clients, archived slots, state); null: honest
   Option option = {};
-  bool campaigns = true;              // in a Raft group: its lies are a leader's
-  std::string_view not_in_raft = {};  // why a Raft group may not be told it
+  bool campaigns = true;              // in a Raft group, the liar must be the leader
+  std::string_view not_in_raft = {};  // why the strategy cannot be used in a Raft group
 };
 constexpr Entry kStrategies[] = {
     {"equivocate", make_equivocator, make_raft_equivocator, nullptr},
@@ -65,7 +65,7 @@ constexpr Entry kStrategies[] = {
      nullptr,
      {kWith, "ID+ID+..."},
      false,
-     "one liar is more than it survives, and needs no accomplice"},
+     "one liar is enough to break Raft, and needs no accomplice"},
     {"bad-votes", make_bad_voter, nullptr, nullptr, {"kb_per_s", "KILOBYTES"}, false, "its replicas sign nothing"},
     {"stuffed-view-changes",
      make_view_change_stuffer,
@@ -80,7 +80,7 @@ constexpr Entry kStrategies[] = {
      nullptr,
      {},
      false,
-     "its replicas tell nobody but the leader what they have"},
+     "its replicas report their progress only to the leader"},
     {"accuse", make_accuser, nullptr, nullptr, {}, false, "its replicas accuse nobody"},
     {"false-requests", make_false_requester, make_raft_false_requester, nullptr, {}, false},
     {"random", make_random, make_raft_random, make_random_outlet, {"seed", "NUMBER"}},
@@ -100,7 +100,7 @@ std::optional<std::uint64_t> parse_number(std::string_view text) {
   return number;
 }
 
-// A client by its name, as `init` gives it, or by its number.
+// Accepts a client's number, or the name that `init` gave it.
 std::optional<std::uint64_t> parse_client(std::string_view text) {
   constexpr std::string_view kDesk = "desk-";
   if (text == "operator") return 0;
@@ -109,7 +109,7 @@ std::optional<std::uint64_t> parse_client(std::string_view text) {
   return number && *number <= std::numeric_limits<std::uint32_t>::max() ? number : std::nullopt;
 }
 
-// Replicas by number, as many as anybody can name; the value has a bit per id.
+// Parses a list of replica ids below 64. The result has one bit per id.
 std::optional<std::uint64_t> parse_replicas(std::string_view text) {
   std::uint64_t bits = 0;
   for (bool more = true; more;) {
@@ -123,7 +123,7 @@ std::optional<std::uint64_t> parse_replicas(std::string_view text) {
   return bits;
 }
 
-// Reads one "key=value" into `strategy`; false when it takes no such option.
+// Reads one "key=value" into `strategy`. Returns false if the strategy does not take this option.
 bool take_option(Strategy& strategy, const Option& own, std::string_view option) {
   const std::string_view key = option.substr(0, option.find('='));
   const std::string_view value = key.size() < option.size() ? option.substr(key.size() + 1) : "";

@@ -17,7 +17,7 @@
 
 namespace breakwater::adversary {
 
-// Whose engine lies. The strategies have the same names in both; not each of them makes sense in both.
+// The protocol of the lying engine. Strategies have the same names in both protocols, but some apply to only one.
 enum class Group : std::uint8_t { pbft, raft };
 
 // "NAME[:key=value,...]", as --byzantine takes it.
@@ -25,26 +25,27 @@ struct Strategy {
   std::string name;
   std::map<std::string, std::string> options;  // as given; each is one that the strategy knows
   SequenceNumber from;                         // option `from`: honest before this slot
-  std::optional<std::uint64_t> own_option;     // the value of the one that this strategy alone takes, when given
-  std::uint64_t tick_ms = 10;                  // how long a tick is where it runs; never 0
-  std::string text;                            // the whole, for the log and the status
+  std::optional<std::uint64_t> own_option;     // the value of this strategy's own option, if given
+  std::uint64_t tick_ms = 10;                  // the length of the replica's tick; never 0
+  std::string text;                            // the full argument, for the log and the status
 };
 
-// Those that a group of this kind may be told.
+// The strategies that can be used in this kind of group.
 std::vector<std::string_view> strategy_names(Group group = Group::pbft);
 
-// The error is one line that says what is wrong and which names there are.
+// The error is one line that names the problem and lists the valid names.
 std::expected<Strategy, std::string> parse_strategy(std::string_view text, Group group = Group::pbft);
 
-// The engine that lies. What it persists is what the correct engine persists: only what leaves is changed.
-// Deterministic: what it does follows from its inputs. `signer` must outlive it and signs as this replica only.
-// Strategies whose lies are told to clients alone give `correct` back.
+// Wraps `correct` in a lying engine. The liar changes only outgoing messages, and persists what the correct engine
+// persists. It is deterministic. `signer` must outlive it and signs only as this replica. Returns `correct` itself if
+// the strategy lies only to clients.
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
                                  Signer& signer);
-// Likewise; nothing is signed. A liar that must lead to lie gets itself elected first.
+// The same for Raft, where nothing is signed. If only a leader can tell the lie, the liar first gets itself elected.
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config);
 
-// The outlet that lies to clients, or to who fetches state; null for strategies that do not. `honest` must outlive it.
+// Returns an outlet that lies to clients or to replicas that fetch state, or null if the strategy has no such lies.
+// `honest` must outlive the outlet.
 std::unique_ptr<Outlet> decorate_outlet(Outlet& honest, const Strategy& strategy);
 
 }  // namespace breakwater::adversary

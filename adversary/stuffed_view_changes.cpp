@@ -1,5 +1,5 @@
-// A replica that asks for one view after the other, each time with a valid view-change that holds as many old prepared
-// certificates as fit: they are genuine, and take thousands of verifications (protocol-rules, row 44).
+// A replica that asks for one view after another. Each view-change is valid and holds as many old prepared certificates
+// as fit. The certificates are genuine, and checking them takes thousands of verifications (protocol-rules, row 44).
 #include <algorithm>
 
 #include "adversary/adversary_engine.hpp"
@@ -23,7 +23,7 @@ class ViewChangeStuffer final : public AdversaryEngine {
  protected:
   void see(const MessagePtr& message) override { collect(message); }
 
-  // It keeps its later commits to itself: a view-change that hides what they promise would convict it.
+  // Drops the liar's later commits. Together with a view-change that omits their slots, they would convict it.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     collect(outbound.message);
     const auto commit = own<pbft::Commit>(outbound);
@@ -43,7 +43,7 @@ class ViewChangeStuffer final : public AdversaryEngine {
   }
 
  private:
-  // The first ones, for which a view-change from the very start of the log needs no checkpoint.
+  // Only the first slots are collected, because a view-change from the start of the log needs no checkpoint.
   struct Slot {
     pbft::PreparedCertificate certificate;
     bool is_prepared(const pbft::Config& config) const {

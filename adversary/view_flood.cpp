@@ -18,7 +18,7 @@ class ViewFlooder final : public AdversaryEngine {
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
 
-  // Well formed: a view-change from the very start of the log, with nothing prepared.
+  // Each view-change is well formed: it begins at the start of the log and has nothing prepared.
   void volunteer(std::vector<Outbound>& out) override {
     while (const auto distance = flood_.next()) {
       const ViewNumber asked = status().view.plus(*distance);

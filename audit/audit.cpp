@@ -26,7 +26,7 @@ class Examination {
 
   Report run() {
     list_members();
-    // Those first that begin with the first slot: they tell which keys came in later.
+    // First read the stores that begin at slot 1, because they show which keys were added later.
     for (const bool from_the_first : {true, false}) {
       for (const Source& source : sources_) {
         if (begins_with_the_first_slot(*source.store) == from_the_first) {
@@ -46,7 +46,7 @@ class Examination {
   }
 
  private:
-  // What is known of one store.
+  // What the audit knows about one store.
   struct Story {
     Findings findings;
     std::optional<SequenceNumber> first;
@@ -55,7 +55,7 @@ class Examination {
   };
 
   struct Source {
-    ReplicaId replica;  // whose
+    ReplicaId replica;  // the store's owner
     const Store* store;
     Story* story;
     bool is_former = false;
@@ -116,7 +116,7 @@ class Examination {
     }
   }
 
-  // Replicas may run: so this is asked after all stores were read.
+  // Replicas may be running, so this check comes after all stores were read.
   void look_for_short_stores() {
     for (const auto& [id, exhibit] : stores_) {
       if (exhibit.store == nullptr) continue;
@@ -125,7 +125,7 @@ class Examination {
         stories_[id].findings.add(end.error().message);
         continue;
       }
-      if (!stories_[id].first && end->decided.value > 0) stories_[id].first = end->decided.next();  // it keeps none
+      if (!stories_[id].first && end->decided.value > 0) stories_[id].first = end->decided.next();  // it keeps no slots
       SequenceNumber voted;
       for (const auto& [voter, slot] : last_votes_) {
         if (voter.first == id && voter.second >= exhibit.store->identity().incarnation) voted = std::max(voted, slot);
@@ -148,7 +148,7 @@ class Examination {
 
   bool is_one_history() const { return report_.conflicts.empty() && report_.checkpoints_in_conflict.empty(); }
 
-  // Histories that conflict sold different things.
+  // Finds the sales in which conflicting histories differ.
   void compare_sales() {
     if (report_.conflicts.empty()) return;
     std::list<SalesBook> books;
@@ -184,7 +184,7 @@ class Examination {
     has_too_many_liars_ = most_liars_at_once(report_.evidence, incarnations) >= judges.config.quorums.weak;
   }
 
-  // A quorum vouches for the state of each stable checkpoint: it must be one, and the one that the slots lead to.
+  // A quorum vouches for the state of each stable checkpoint. That state must be unique, and must match the slots.
   void compare_certified_states(const SignedGroup& judges) {
     std::map<SequenceNumber, std::set<Digest>> certified;
     for (const Source& source : sources_) {
@@ -214,14 +214,14 @@ class Examination {
       report_.indeterminate_because = "the members of this group sign nothing, so nobody can be held to what it said";
     } else if (report_.transcripts == 0) {
       report_.indeterminate_because =
-          "no store here kept a new-view, so what was promised between the views of the decisions is not known";
+          "no store here kept a new-view, so the promises made between the views of the decisions are not known";
     } else {
       report_.indeterminate_because = "the new-views that these stores kept do not show who broke a promise";
     }
   }
 
-  // Each store's roots against its own slots, and against the other stores' at the highest checkpoint common to all. No
-  // signature is on them: where members sign, another root than the others' is a finding about its store.
+  // Compares each store's roots with its own slots, and with the other stores at their highest common checkpoint. Roots
+  // are not signed. So in a group that signs, a root that differs is only a finding about that store.
   void compare_roots() {
     std::map<SequenceNumber, std::vector<Digest>> roots;
     std::size_t compared = 0;
@@ -251,8 +251,7 @@ class Examination {
     }
   }
 
-  // A replica that was readmitted with an empty store has the others' word for what was decided before, and not its
-  // own.
+  // A replica that was readmitted with an empty store knows the earlier decisions only from the other replicas.
   SequenceNumber remembers_from(ReplicaId id) const {
     const auto exhibit = stores_.find(id);
     if (exhibit == stores_.end() || exhibit->second.store == nullptr) return SequenceNumber(1);
@@ -269,7 +268,7 @@ class Examination {
       for (std::string& line : story.findings.lines()) report_.former_damage.push_back(std::move(line));
     }
     for (auto& [suite, bookings] : double_sold_) report_.double_sold.push_back({suite, std::move(bookings)});
-    // Of each member that may be honest: what it decided must be here.
+    // The audit needs the decisions of every member that may be honest.
     for (std::uint32_t id = 0; id < group_.reading.roster.replicas(); ++id) {
       const ReplicaId member(id);
       const std::string name = "replica " + std::to_string(id);
@@ -279,7 +278,7 @@ class Examination {
       } else if (stores_.at(member).store == nullptr) {
         report_.doubts.push_back("the store of " + name + " cannot be read, so what it decided is not known");
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
-        report_.doubts.push_back("the store of " + name + " is not as a correct replica leaves it");
+        report_.doubts.push_back("the store of " + name + " is damaged or was altered");
       }
       report_.from =
           std::max({report_.from, stories_[member].first.value_or(SequenceNumber(1)), remembers_from(member)});
@@ -291,18 +290,18 @@ class Examination {
     for (const ShortStore& store : report_.short_stores) {
       if (report_.accused.contains(store.replica)) continue;
       report_.to = std::min(report_.to, store.end);
-      if (store.voted.value > report_.slots) {  // else this is a copy from before the others
+      if (store.voted.value > report_.slots) {  // otherwise this is only an older copy than the others
         report_.doubts.push_back("replica " + std::to_string(store.replica.value) +
                                  " decided more than any store here holds");
       }
     }
-    // Of histories that differ, one may lack its beginning or its end here, and the second sale with it.
+    // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
-      report_.doubts.emplace_back("no slot is remembered by all of these stores");
+      report_.doubts.emplace_back("these stores have no slot in common");
     }
     if (has_too_many_liars_) {
-      report_.doubts.emplace_back("more replicas are proven liars than the group was made to bear");
+      report_.doubts.emplace_back("more replicas are proven liars than the group can tolerate");
     }
     if (!report_.state_digests_equal) report_.doubts.emplace_back("the stores hold different states of one checkpoint");
     const bool states_violate =
@@ -331,7 +330,7 @@ class Examination {
   std::list<Story> former_stories_;
   std::vector<Source> sources_;  // every store that can be read
   std::map<SequenceNumber, Decision> decided_;
-  std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // in certificates that hold
+  std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store

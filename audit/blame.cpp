@@ -9,18 +9,18 @@ namespace breakwater::audit {
 
 namespace {
 
-// Of slots in conflict that follow each other, so many are looked into: the first is where agreement broke, and the
-// others differ because it does.
+// In a run of consecutive conflicting slots, only this many are examined. Agreement broke at the first slot, and the
+// others differ as a result.
 constexpr std::size_t kLookedInto = 16;
 
-// Those of which `evidence` shows that its signer helped to decide them twice. `between_certificates`: two checkpoints
-// that convict are each certified by a quorum.
+// Returns the conflicts that the signer of `evidence` provably helped to cause. `between_certificates` means that each
+// of two contradicting checkpoints is certified by a quorum.
 std::span<Conflict> concerned(std::vector<Conflict>& conflicts, const pbft::Evidence& evidence,
                               bool between_certificates) {
   const auto [first, last] =
       std::ranges::equal_range(conflicts, evidence.sequence(), {}, [](const Conflict& c) { return c.sequence; });
   if (evidence.kind != pbft::EvidenceKind::conflicting_checkpoints) return {first, last};
-  // A state above a slot has one outcome of it under its root.
+  // The root of a later state commits to one outcome of the slot.
   return between_certificates ? std::span(conflicts.begin(), last) : std::span<Conflict>();
 }
 

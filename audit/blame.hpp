@@ -1,17 +1,17 @@
-// Who broke agreement: each conflict has its own guilty.
+// Finds the replicas that broke agreement, separately for each conflict.
 #pragma once
 
 #include "audit/audit.hpp"
 
 namespace breakwater::audit {
 
-// Names the guilty of each conflict, by everything that the stores hold about it, and adds what convicts them to
-// `signatures`. What a replica was convicted of elsewhere makes it guilty of nothing here. The number of kept new-views
-// that were read.
+// Names the guilty replicas of each conflict, using everything that the stores hold about it, and adds the evidence to
+// `signatures`. An unrelated conviction does not make a replica guilty of this conflict. Returns the number of stored
+// new-views that it read.
 std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& stores, std::vector<Conflict>& conflicts,
                     Signatures& signatures);
 
-// At least `enough` are guilty of each conflict. Those that follow another one in the very next slot count with it.
+// True if each conflict has at least `enough` guilty replicas. Conflicts in consecutive slots count as one.
 bool is_accounted_for(const std::vector<Conflict>& conflicts, std::size_t enough);
 
 // How many different replicas lied in incarnations that overlap.

@@ -36,7 +36,7 @@ Bytes encode(const CheckpointFile& file) {
 
 std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes) {
   Reader in(bytes);
-  if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is no checkpoint of breakwater");
+  if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
   if (!in.failed() && format != kCheckpointFormat) {
     return std::unexpected("it has checkpoint format " + std::to_string(format) + ", this program knows format " +
@@ -68,10 +68,10 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Digest& cluster, std::string_view engine,
                                       const Group& group) {
   if (file.cluster != cluster) {
-    return "it is of cluster " + to_hex(file.cluster.view()).substr(0, 16) + ", this harbor is cluster " +
+    return "it belongs to cluster " + to_hex(file.cluster.view()).substr(0, 16) + ", this harbor is cluster " +
            to_hex(cluster.view()).substr(0, 16);
   }
-  if (file.engine != engine) return "it is of the engine " + file.engine + ", this harbor's is " + std::string(engine);
+  if (file.engine != engine) return "it is for engine " + file.engine + ", this harbor's is " + std::string(engine);
   StateTree tree;
   const Bytes* before = nullptr;
   for (const auto& [key, value] : file.leaves) {
@@ -86,12 +86,12 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const Digest& 
     if (group.signatures && !certifies(*group.signatures, *slot))
       return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
   } else if (!group.signatures) {
-    return "it lacks its last slot, without which a log cannot go on from it";
+    return "it lacks its last slot, which is needed to continue the log";
   }
   if (!group.signatures) return std::nullopt;
   if (!file.certificate) return "nobody vouches for it: it carries no certificate";
   const Statement& vouched = file.certificate->statement;
-  if (vouched.sequence != file.sequence || vouched.digest != file.root) return "its certificate is of another state";
+  if (vouched.sequence != file.sequence || vouched.digest != file.root) return "its certificate is for another state";
   if (!certifies_checkpoint(*group.signatures, *file.certificate)) return "its certificate does not hold";
   return std::nullopt;
 }
@@ -101,7 +101,7 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(const Store& store, co
   const auto sequence = checkpoint_of(store);
   if (!sequence) return std::unexpected(sequence.error());
   if (sequence->value == 0) {
-    return std::unexpected(StoreError{store.where() + " holds no checkpoint yet; let the group go on to its first"});
+    return std::unexpected(StoreError{store.where() + " holds no checkpoint yet; run the group until it makes one"});
   }
   CheckpointFile file{cluster, engine, *sequence, {}, std::nullopt, {}, {}};
   const auto slot = store.get(Table::archive, sequence_key(*sequence));
@@ -122,9 +122,9 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(const Store& store, co
     if (!certificate) return std::unexpected(certificate.error());
     const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
     if (!*certificate || (*certificate)->statement.sequence != *sequence) {
-      return std::unexpected(StoreError{store.where() + ": its state is of " + at(*sequence) +
+      return std::unexpected(StoreError{store.where() + ": its state is at " + at(*sequence) +
                                         ", the last certified is " + certified +
-                                        "; start the replica until both are one, or take another replica's"});
+                                        "; run the replica until they match, or use another replica's store"});
     }
     file.certificate = **certificate;
   }
@@ -138,12 +138,12 @@ std::vector<Record> records_of(const CheckpointFile& file) {
   if (!file.slot.empty()) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
   if (file.certificate) {
-    // As pbft/recovery.cpp lays it out.
+    // The layout is that of pbft/recovery.cpp.
     Writer stable;
     encode(stable, *file.certificate);
     records.push_back({Table::journal, to_bytes("S"), stable.take()});
   } else if (const auto entry = raft::decode_archived(file.slot)) {
-    // The base of the log, and no vote: as raft/recovery.cpp lays it out.
+    // Write the base of the log but no vote, in the layout of raft/recovery.cpp.
     const std::uint64_t term = entry->entry.term.value;
     records.push_back({Table::journal, to_bytes("b"), Writer().u64(file.sequence.value).u64(term).take()});
   }
@@ -151,7 +151,7 @@ std::vector<Record> records_of(const CheckpointFile& file) {
 }
 
 GivenHistory history_in(const CheckpointFile& file) {
-  // A view is none: the views of a group that signs begin anew, and its certificates name theirs.
+  // A view does not count as a term. A group that signs starts its views again, and each certificate names its view.
   const auto entry = file.certificate ? std::nullopt : raft::decode_archived(file.slot);
   return {file.sequence, entry ? entry->entry.term : ViewNumber(0)};
 }

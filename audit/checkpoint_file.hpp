@@ -1,5 +1,5 @@
-// One checkpoint as a file: what a group's state was after a slot, with what vouches for it. Portable: it is verified
-// with the public keys of cluster.toml alone, and becomes the store of a replica anywhere.
+// One checkpoint as a file: a group's state after a slot, and the proof for it. The file is portable. Verifying it
+// needs only the public keys in cluster.toml, and it can become the store of a replica on any machine.
 #pragma once
 
 #include "audit/group.hpp"
@@ -23,21 +23,21 @@ struct CheckpointFile {
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
 // the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | digest 32 of all before.
 Bytes encode(const CheckpointFile& file);
-// The error says in a few words what the bytes are not.
+// The error says briefly what is wrong with the bytes.
 std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes);
 
-// Nothing, or why the file is not to be believed by this group: it is another's, its leaves do not hash to its root,
-// its slot is not the checkpoint's, or too few good signatures vouch for it. `checkpoint_interval`: the group's. A file
-// of a group that signs nothing is believed for what it says.
+// Returns the reason why this group must not trust the file, or nothing. A file is refused if it belongs to another
+// group, its leaves do not hash to its root, its slot is not the checkpoint's, or it has too few valid signatures. A
+// group that signs nothing has to take the file's content on trust.
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Digest& cluster, std::string_view engine,
                                       const Group& group);
 
-// The checkpoint that a sound store holds. The error says why there is none to be had: none yet, or its own state is at
-// another checkpoint than the one that its group certified last.
+// Reads the checkpoint from a sound store. Returns an error if the store has no checkpoint yet, or if its state is not
+// at the checkpoint that the group certified last.
 std::expected<CheckpointFile, StoreError> read_checkpoint(const Store& store, const Digest& cluster,
                                                           const std::string& engine, const Group& group);
 
-// What an empty store is filled with (store/start_mark.hpp). The caller guarantees that nothing refuses the file.
+// Returns the records that fill an empty store (store/start_mark.hpp). The file must have passed refusal_of().
 std::vector<Record> records_of(const CheckpointFile& file);
 GivenHistory history_in(const CheckpointFile& file);
 

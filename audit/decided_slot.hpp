@@ -9,13 +9,13 @@ namespace breakwater::audit {
 struct DecidedSlot {
   SequenceNumber sequence;
   ViewNumber view;  // or term
-  Digest digest;    // that was decided
+  Digest digest;    // the decided digest
   BatchPtr batch;   // null: it executes nothing
-  // Signed by whoever decided it; nothing where nothing is signed. Not verified.
+  // The unverified signatures of the replicas that decided the slot. Absent if the group signs nothing.
   std::optional<Certificate> commits;
 };
 
-// Nothing when the record does not decode.
+// Returns nothing if the record does not decode.
 using SlotDecoder = std::optional<DecidedSlot> (*)(ByteView record);
 std::optional<DecidedSlot> decode_pbft_slot(ByteView record);
 std::optional<DecidedSlot> decode_raft_slot(ByteView record);

@@ -8,7 +8,7 @@ namespace breakwater::audit {
 
 namespace {
 
-// Whoever is not known here seems to have signed nothing.
+// A request from a client that is missing from the roster would look forged.
 std::optional<ClientId> stranger_in(const pbft::Evidence& evidence, const Roster& roster) {
   const BatchPtr batch = evidence.kind == pbft::EvidenceKind::forged_request ? decode_batch(evidence.body) : nullptr;
   if (batch == nullptr) return std::nullopt;
@@ -26,7 +26,7 @@ std::expected<pbft::Conviction, std::string> judge_by_roster(const pbft::Evidenc
     return std::unexpected("it holds a request of client " + std::to_string(stranger->value) +
                            ", whom this roster does not have; take the group's whole cluster.toml");
   }
-  config.checkpoint_interval = 1;  // a quorum signed each checkpoint that a certificate names: so it was one
+  config.checkpoint_interval = 1;  // accept any slot as a checkpoint if a quorum signed it as one
   config.log_window = pbft::kMaxLogWindow;
   return pbft::judge(evidence, Ed25519Checker(roster), config);
 }

@@ -1,4 +1,4 @@
-// Evidence in the hands of somebody who has a roster, and no group.
+// Checks evidence using only a roster, without access to the group.
 #pragma once
 
 #include "crypto/roster.hpp"
@@ -6,8 +6,8 @@
 
 namespace breakwater::audit {
 
-// As pbft::judge(). The settings in `config` may be others than the group's, and clients may be missing from `roster`,
-// as in a file that was copied in part: what convicts must do so all the same.
+// Like pbft::judge(). But `config` may differ from the group's settings, and `roster` may lack clients, as in a partly
+// copied file. A conviction must still be correct in those cases.
 std::expected<pbft::Conviction, std::string> judge_by_roster(const pbft::Evidence& evidence, const Roster& roster,
                                                              pbft::Config config);
 

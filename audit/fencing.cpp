@@ -6,7 +6,7 @@ namespace breakwater::audit {
 
 namespace {
 
-// What an accepted result must tell; null when it tells something else.
+// Returns the JobView that an accepted result must contain, or null if it contains something else.
 const booking::JobView* job_in(const booking::Result& result) { return std::get_if<booking::JobView>(&result.view); }
 
 }  // namespace
@@ -68,7 +68,7 @@ Fencing::Objection Fencing::of(const booking::BumpEpoch& bump, const booking::Re
   if (const Objection wrong = at_epoch(bump.expect)) return wrong;
   const auto* reached = std::get_if<booking::EpochView>(&result.view);
   ++epoch_;
-  if (reached == nullptr || reached->epoch != epoch_) return "epoch " + std::to_string(epoch_) + " was passed over";
+  if (reached == nullptr || reached->epoch != epoch_) return "epoch " + std::to_string(epoch_) + " was skipped";
   return std::nullopt;
 }
 

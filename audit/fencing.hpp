@@ -1,5 +1,5 @@
-// Who may write, by the results alone: a model apart from the booking machine, so that a fault in one shows in the
-// other.
+// Tracks who may write, using only the results. This model is independent of the booking machine, so that each exposes
+// bugs in the other.
 #pragma once
 
 #include <map>
@@ -11,19 +11,18 @@
 
 namespace breakwater::audit {
 
-// Fed with the results of one history, in order. What it objects to, in a line:
-// - a token granted that is not above every one before it, or while another lease of the job runs;
-// - a command accepted under a token that is not the job's highest, or whose lease is over (fenced ones, `renew`,
-//   `release`, `check-fence`);
-// - a command accepted at another epoch than the harbor's (with --epoch, `bump-epoch`) or the shard's, and an epoch
-// that
-//   does not grow by one.
-// Refusals are never objected to. One thread.
+// Takes the results of one history, in order. It reports these violations, in one line each:
+// - a token is granted that is not above all earlier tokens, or while another lease of the job runs;
+// - a command (a fenced one, `renew`, `release`, `check-fence`) is accepted with a token that is not the job's highest,
+//   or whose lease is over;
+// - a command is accepted with the wrong epoch for the harbor (--epoch, `bump-epoch`) or for the shard;
+// - an epoch does not grow by exactly one.
+// A refusal is never a violation. One thread.
 class Fencing {
  public:
-  // Agreed time of the slot that follows.
+  // Sets the agreed time of the next slot.
   void at_time(AgreedTime now) { now_ = now; }
-  // Notes a result; what is wrong with it, if anything is.
+  // Records a result. Returns the violation, if there is one.
   std::optional<std::string> note(const booking::Command& command, const booking::Result& result);
 
  private:

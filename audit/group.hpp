@@ -1,4 +1,4 @@
-// What the stores of a group are read and judged by.
+// The settings and keys needed to read and check a group's stores.
 #pragma once
 
 #include <functional>
@@ -19,12 +19,12 @@ struct Reading {
   GroupRules rules;
 };
 
-// What a group's signatures are judged by. The checker must outlive it.
+// The settings and the checker for a group's signatures. The checker must outlive this struct.
 struct SignedGroup {
   const SignatureChecker& checker;
   pbft::Config config;  // `self` is meaningless here
-  // Makes a checker that goes by the keys of another roster, which must outlive it. Empty where keys come from no
-  // roster, as in a simulated world.
+  // Makes a checker that uses the keys of another roster, which must outlive it. Empty if the keys do not come from a
+  // roster, as in the simulator.
   std::function<std::unique_ptr<const SignatureChecker>(const Roster&)> checker_by = {};
 };
 
@@ -33,8 +33,8 @@ struct Group {
   std::optional<SignedGroup> signatures;  // nothing where replicas sign nothing
 };
 
-// A group's keys as one history knows them: those that it begins with, and those of the readmissions in it. Nothing is
-// shared with other histories, so that what one store claims is not taken for everybody's truth. One thread.
+// A group's keys according to one history: the initial keys, and the keys from its readmissions. Histories share
+// nothing, so the claims of one store cannot affect how another is judged. One thread.
 class Keyring {
  public:
   Keyring(const Group& group, const Roster& known) : roster_(known.apart()) {

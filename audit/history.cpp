@@ -26,7 +26,7 @@ class Walk {
         application_(machine_, keys_.roster(), group.reading.rules) {}
 
   HistoryReport run() {
-    const auto checkpoint = checkpoint_of(store_);  // before its slots, which a running replica adds
+    const auto checkpoint = checkpoint_of(store_);  // read it first, because a running replica keeps adding slots
     if (!checkpoint) findings_.add(checkpoint.error().message);
     auto checkpoints = taken_over(store_);
     if (checkpoints) taken_over_ = std::move(*checkpoints);
@@ -42,7 +42,7 @@ class Walk {
       const std::optional<SequenceNumber> n = sequence_of_key(key);
       if (n && begins_another_history(*n)) {
         end_history();
-        previous_ = *std::prev(taken_over_.lower_bound(*n));  // the next one follows from that state
+        previous_ = *std::prev(taken_over_.lower_bound(*n));  // the next slot follows from that state
       }
       if (is_over_) return false;
       read(n.value_or(SequenceNumber(0)), record, true);
@@ -69,7 +69,7 @@ class Walk {
  private:
   using Past = std::multimap<std::uint64_t, Bytes>;
 
-  // What was taken over is the state of a checkpoint, and no later one than the present.
+  // An installed state comes from a checkpoint, so it cannot be later than the store's current checkpoint.
   void forget_impossible_states() {
     const auto checkpoint = checkpoint_of(store_);
     if (!checkpoint || taken_over_.empty() || *taken_over_.rbegin() <= *checkpoint) return;
@@ -78,7 +78,7 @@ class Walk {
     taken_over_.erase(taken_over_.upper_bound(*checkpoint), taken_over_.end());
   }
 
-  // Anybody can write down that it took over a state. The stable certificate proves how far the group came.
+  // Any store can claim that it installed a state. Only the stable certificate proves how far the group got.
   SequenceNumber proven_part(SequenceNumber state) const {
     if (keys_.signatures() == nullptr) return state;
     const auto stable = stable_certificate(store_);
@@ -86,13 +86,13 @@ class Walk {
     return std::min(state, (*stable)->statement.sequence);
   }
 
-  // A state was taken over between the slot before and this one.
+  // True if a state was installed between the previous slot and this one.
   bool begins_another_history(SequenceNumber n) const {
     const auto border = taken_over_.lower_bound(archived_);
     return border != taken_over_.end() && *border < n;
   }
 
-  // Of a history that was given up, the last slots may lie apart, since its checkpoint came before them.
+  // The last slots of an abandoned history are stored separately if they come after the installed checkpoint.
   void end_history() {
     if (taken_over_.empty()) return;
     for (auto next = past_.find(previous_.value + 1); next != past_.end() && !is_over_;
@@ -141,7 +141,7 @@ class Walk {
     visited.now = application_.now();
   }
 
-  // Replicas archive slots in order, each once: what is missing was there.
+  // Replicas archive each slot once and in order, so a missing slot must have been lost.
   void note_gap(SequenceNumber n) {
     is_whole_ = can_apply_ = false;
     if (mutant(Mutant::audit_skips_gap)) {
@@ -167,7 +167,7 @@ class Walk {
   std::set<SequenceNumber> taken_over_;
   Past past_;                // keys in Table::transcripts
   SequenceNumber previous_;  // the slot that was read last
-  SequenceNumber archived_;  // the same, of the archive
+  SequenceNumber archived_;  // the slot that was read last from the archive
   bool can_apply_ = false;   // the state before the next slot is known
   bool is_whole_ = true;     // nothing was missing or unproven yet
   bool is_over_ = false;

@@ -1,5 +1,5 @@
-// Who has which suite, by the results alone: a model apart from the booking machine, so that a fault in one shows in
-// the other.
+// Tracks who has which suite, using only the results. This model is independent of the booking machine, so that each
+// exposes bugs in the other.
 #pragma once
 
 #include <functional>
@@ -25,12 +25,12 @@ struct DoubleSale {
   bool operator==(const DoubleSale&) const = default;
 };
 
-// Fed with the accepted results of one history, in order. One thread.
+// Takes the accepted results of one history, in order. One thread.
 class Occupancy {
  public:
-  // Agreed time of the slot that follows: frees the holds that are over.
+  // Sets the agreed time of the next slot, and frees the expired holds.
   void at_time(AgreedTime now);
-  // Notes a result; the suite that it sells a second time, if it does.
+  // Records a result. Returns the double sale that it causes, if any.
   std::optional<DoubleSale> note(const booking::Command& command, const booking::Result& result);
 
   const std::map<SuiteId, booking::BookingNumber>& occupied() const { return occupied_; }

@@ -8,7 +8,7 @@ constexpr std::size_t kLinesKept = 8;
 
 using Visit = std::function<bool(ByteView key, ByteView value)>;
 
-// One by one, from the first key behind `after`: a scan ends where a value is damaged.
+// Reads the records that follow `after` one by one, because a scan stops at a damaged value.
 void read_singly(const Store& store, Table table, Findings& findings, const Bytes& after, const Visit& visit) {
   std::vector<Bytes> keys;
   const auto listed = store.scan_keys(table, [&](ByteView key) {
@@ -32,7 +32,7 @@ void Findings::add(std::string line) {
 
 std::vector<std::string> Findings::lines() const {
   std::vector<std::string> lines = lines_;
-  if (more_ != 0) lines.push_back("and " + std::to_string(more_) + " findings more of this store");
+  if (more_ != 0) lines.push_back("and " + std::to_string(more_) + " more findings in this store");
   return lines;
 }
 

@@ -1,4 +1,4 @@
-// Reading a store that may be damaged in any record, while its replica may be writing to it.
+// Reads a store in which any record may be damaged, and to which its replica may be writing.
 #pragma once
 
 #include <functional>
@@ -9,7 +9,7 @@
 
 namespace breakwater::audit {
 
-// What is wrong with a store, a line each: the first few of many, since every record of it may be wrong.
+// The problems of a store, one line each. Only the first few are kept, because every record may be wrong.
 class Findings {
  public:
   void add(std::string line);
@@ -20,7 +20,7 @@ class Findings {
   std::uint64_t more_ = 0;
 };
 
-// Visits the records of a table in order, and goes on behind those that are damaged. `visit` returns false to stop.
+// Visits the records of a table in order, and continues after damaged ones. `visit` returns false to stop.
 void read_records(const Store& store, Table table, Findings& findings,
                   const std::function<bool(ByteView key, ByteView value)>& visit);
 

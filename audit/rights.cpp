@@ -33,7 +33,7 @@ std::optional<std::string> Rights::note(const Asker& asker, const booking::Comma
     bookings_[view->booking] = {asker.client, view->hold_expires_us.value_or(0)};
     if (kind == "reserve") return std::nullopt;
     if (*view->hold_expires_us > now_.value + rules_.max_hold_seconds * 1'000'000)
-      return who + " holds too long" + what;
+      return who + " got too long a hold for" + what;
     if (holds_of(asker.client) > rules_.max_holds_per_client) return who + " holds too many suites with" + what;
     return std::nullopt;
   }
@@ -42,7 +42,7 @@ std::optional<std::string> Rights::note(const Asker& asker, const booking::Comma
   if (kind == "cancel") bookings_.erase(view->booking);
   else if (known != bookings_.end()) known->second.held_until_us = 0;
   if (is_own || asker.role == ClientRole::operator_role) return std::nullopt;
-  return who + " was allowed to " + std::string(kind) + what + ", which another made";
+  return who + " was allowed to " + std::string(kind) + what + ", which another client made";
 }
 
 }  // namespace breakwater::audit

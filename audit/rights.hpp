@@ -1,5 +1,5 @@
-// Who may change which booking, by the results alone: a model apart from the booking machine, so that a fault in one
-// shows in the other.
+// Tracks who may change which booking, using only the results. This model is independent of the booking machine, so
+// that each exposes bugs in the other.
 #pragma once
 
 #include <map>
@@ -11,22 +11,22 @@
 
 namespace breakwater::audit {
 
-// Fed with the results of one history, in order. What it objects to, in a line:
-// - a booking confirmed or cancelled by a client that did not make it and is no operator;
-// - a hold that is longer than the rules allow, or one more than they allow its client at a time;
-// - a desk that takes a lease or a shard, or bumps the epoch.
-// Refusals are never objected to. One thread.
+// Takes the results of one history, in order. It reports these violations, in one line each:
+// - a client that is not an operator confirms or cancels another client's booking;
+// - a hold is longer than the rules allow, or its client has too many holds at a time;
+// - a desk takes a lease or a shard, or bumps the epoch.
+// A refusal is never a violation. One thread.
 class Rights {
  public:
   explicit Rights(const ServiceRules& rules = {}) : rules_(rules) {}
 
-  // Agreed time of the slot that follows.
+  // Sets the agreed time of the next slot.
   void at_time(AgreedTime now) { now_ = now; }
   struct Asker {
     ClientId client;
     ClientRole role;
   };
-  // Notes a result; what is wrong with it, if anything is.
+  // Records a result. Returns the violation, if there is one.
   std::optional<std::string> note(const Asker& asker, const booking::Command& command, const booking::Result& result);
 
  private:

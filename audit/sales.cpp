@@ -16,7 +16,7 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy
   if (!slot.answers) return twice;
   occupancy.at_time(slot.now);
   for (const Application::Answer& answer : *slot.answers) {
-    if (answer.verdict != SessionVerdict::fresh) continue;  // executed before, if ever
+    if (answer.verdict != SessionVerdict::fresh) continue;  // it did not execute in this slot
     const auto commands = decode_commands(answer.request->body);
     for (std::size_t i = 0; commands && i < commands->size(); ++i) {
       const auto command = booking::decode_command((*commands)[i]);
@@ -51,8 +51,7 @@ std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b)
     const auto found = b.sales_.find(suite);
     if (found == b.sales_.end()) continue;
     std::set<booking::BookingNumber> bookings;
-    // Within one history a suite's sales follow each other, so that of two that overlap the one that ends first is
-    // done.
+    // Within one history, the sales of a suite never overlap. So we can move past whichever sale ends first.
     for (auto one = sales.begin(), other = found->second.begin(); one != sales.end() && other != found->second.end();) {
       const SalesBook::Place until = std::min(one->until, other->until);
       const bool both_stood = std::max(one->from, other->from) < std::min(until, end);

@@ -1,4 +1,4 @@
-// From the slots of a history to who has, and who had, which suite.
+// Derives the current and past holders of each suite from the slots of a history.
 #pragma once
 
 #include <functional>
@@ -8,8 +8,8 @@
 
 namespace breakwater::audit {
 
-// Notes what a slot sold and freed; the suites that it sold a second time. A slot whose answers nobody can say notes
-// nothing. `before_command` is told of each command that is noted.
+// Records what a slot sold and freed, and returns the suites that it sold a second time. It skips a slot whose answers
+// are unknown. `before_command` is called for each recorded command.
 std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy,
                                    const std::function<void()>& before_command = {});
 
@@ -22,8 +22,8 @@ class SalesBook {
 
   void note(const HistorySlot& slot);
 
-  // Suites that two histories had sold to different bookings at one and the same place, up to where both go. That one
-  // of the customers cancelled later changes nothing: both had been told that the suite is theirs.
+  // Returns the suites that two histories had sold to different bookings at the same point, up to the end of the
+  // shorter history. A later cancellation changes nothing: both customers were told that the suite was theirs.
   friend std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b);
 
  private:

@@ -1,4 +1,4 @@
-// The part of an audit that signatures decide: which slots were decided, and who is convicted.
+// The signature checks of an audit. They show which slots were decided, and who is convicted.
 #pragma once
 
 #include <map>
@@ -13,27 +13,27 @@ namespace breakwater::audit {
 
 enum class Standing : std::uint8_t {
   decided,   // a quorum signed it, and each request in it was signed by its client
-  forged,    // a quorum signed it, and some request in it was signed by nobody
+  forged,    // a quorum signed it, but a request in it has no valid signature
   unproven,  // no quorum signed it: anybody may have written it
 };
 
-// Judges by public keys alone, each batch and each piece of evidence once, however many stores hold it. One thread.
+// Uses only public keys. Checks each batch and each piece of evidence once, however many stores hold it. One thread.
 class Signatures {
  public:
-  // By the keys that `group` has.
+  // Checks the slot against the keys of `group`.
   Standing judge(const SignedGroup& group, const DecidedSlot& slot);
-  // The evidence that a store keeps. No more is read than a correct replica keeps.
+  // Reads a store's evidence, but no more than a correct replica would keep.
   void read_evidence(const SignedGroup& group, const Store& store, Findings& findings);
-  // True when it convicts.
+  // Returns true if the evidence convicts a replica.
   bool add_evidence(const SignedGroup& group, const pbft::Evidence& evidence);
 
   struct Counts {
     std::uint64_t certificates_checked = 0, certificates_invalid = 0;
     std::uint64_t requests_checked = 0, requests_forged = 0;
-    std::uint64_t evidence_rejected = 0;  // kept in some store, convicts nobody
+    std::uint64_t evidence_rejected = 0;  // stored evidence that convicts nobody
   };
   const Counts& counts() const { return counts_; }
-  // That convicts; each contradiction once, in order.
+  // Returns the evidence that convicts, with each contradiction once, in order.
   std::vector<pbft::Evidence> evidence() const;
 
  private:
@@ -45,7 +45,7 @@ class Signatures {
   std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
 };
 
-// A quorum of good signatures of the group on the slot's batch.
+// True if the slot's batch has valid signatures from a quorum of the group.
 bool certifies(const SignedGroup& group, const DecidedSlot& slot);
 
 }  // namespace breakwater::audit

@@ -1,5 +1,5 @@
-// What one store holds, and whether its parts fit together. For a store whose file and values are sound
-// (store/lmdb_check.hpp); nothing here looks at checksums again.
+// Reports what one store holds, and whether its parts fit together. The store's file and values must be sound
+// (store/lmdb_check.hpp); this code does not check the checksums again.
 #pragma once
 
 #include "audit/history.hpp"
@@ -7,12 +7,12 @@
 namespace breakwater::audit {
 
 struct StoreReport {
-  std::optional<SequenceNumber> checkpoint;         // whose leaves it holds
-  std::optional<Digest> root;                       // that these leaves hash to
-  std::optional<SequenceNumber> stable_checkpoint;  // the latest that it holds a certificate of; only where signed
-  bool checkpoint_is_certified = false;             // that certificate is of these leaves
+  std::optional<SequenceNumber> checkpoint;         // the checkpoint whose leaves the store holds
+  std::optional<Digest> root;                       // the root that these leaves hash to
+  std::optional<SequenceNumber> stable_checkpoint;  // the latest with a stored certificate; only if replicas sign
+  bool checkpoint_is_certified = false;             // that certificate covers these leaves
 
-  std::optional<SequenceNumber> first_slot, last_slot;  // of the archive, up to the first that is missing or unproven
+  std::optional<SequenceNumber> first_slot, last_slot;  // in the archive, up to the first missing or unproven slot
   Signatures::Counts signatures;                        // all zero where replicas sign nothing
   std::uint64_t evidence = 0;                           // pieces that convict
 
@@ -26,12 +26,12 @@ StoreReport read_store(const Group& group, const Store& store);
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store);
 
 struct StoreEnd {
-  SequenceNumber decided;  // the last slot whose outcome is in it
-  SequenceNumber known;    // the last one that it knows anything of, such as a vote
+  SequenceNumber decided;  // the last slot whose outcome the store holds
+  SequenceNumber known;    // the last slot for which it holds any record, such as a vote
 };
 std::expected<StoreEnd, StoreError> end_of(const Store& store);
 
-// A quorum of good signatures of the group on one checkpoint.
+// True if the checkpoint has valid signatures from a quorum of the group.
 bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate);
 
 }  // namespace breakwater::audit

@@ -12,7 +12,8 @@ namespace breakwater::audit {
 
 namespace {
 
-// Two statements on one matter convict. Votes are of three kinds, and each may contradict another one.
+// Two statements about the same thing are enough to convict. There are three kinds of votes, and each may contradict
+// another.
 constexpr std::size_t kKeptPerPlace = 6;
 
 }  // namespace
@@ -76,8 +77,8 @@ void Testimony::add(const SignedStatement& s) {
   if (said.size() < kKeptPerPlace && holds(s)) said.push_back(s);
 }
 
-// The message becomes evidence as it is, so its own signature must hold, even if the statement is known. It is read
-// even if enough of its signer is kept: it may convict others.
+// The message itself becomes evidence, so its signature must be valid, even if the statement is already known. We read
+// it even if we have enough statements from its signer, because it may convict others.
 bool Testimony::add_header(const pbft::StatementMessage& message, StatementKind kind) {
   if (message.header.statement.kind != kind || !holds(message.header)) return false;
   add(message.header);
@@ -92,7 +93,7 @@ void Testimony::add(const pbft::ViewChangePtr& view_change) {
   if (view_changes_.contains(view_change->header.statement) || !view_change->digests_match()) return;
   if (!add_header(*view_change, StatementKind::view_change)) return;
   view_changes_.emplace(view_change->header.statement, view_change);
-  if (!pbft::is_sound(*view_change, group_.config)) return;  // it convicts its signer, and proves nothing of others
+  if (!pbft::is_sound(*view_change, group_.config)) return;  // it convicts its signer, but nobody else
   if (view_change->body.stable_checkpoint) add(*view_change->body.stable_checkpoint);
   for (const pbft::PreparedCertificate& prepared : view_change->body.prepared) {
     add(prepared.pre_prepare);
@@ -113,12 +114,12 @@ void Testimony::add(const std::shared_ptr<const pbft::NewView>& new_view) {
   }
 }
 
-// The slots after it differ because it does.
+// True for the first slot in a run of disputed slots. The later slots differ as a result.
 bool Testimony::begins_a_conflict(SequenceNumber n) const {
   return disputed_.contains(n) && !disputed_.contains(SequenceNumber(n.value - 1));
 }
 
-// A commit promises that its signer carries the slot's certificate out of the view.
+// With a commit, the signer promises to include the slot's certificate when it leaves the view.
 std::vector<SignedStatement> Testimony::commits_hidden_by(const pbft::ViewChange& view_change) const {
   const auto carries = [&](const Statement& commit) {
     return std::ranges::any_of(view_change.body.prepared, [&](const pbft::PreparedCertificate& certificate) {
@@ -144,7 +145,7 @@ std::vector<pbft::Evidence> Testimony::contradictions() const {
       for (auto b = std::next(a); b != statements.end(); ++b) note(pbft::contradiction(*a, *b, {}));
     }
   }
-  std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof of each is enough: it holds a whole view-change
+  std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof each is enough; it holds a whole view-change
   for (const auto& [statement, m] : view_changes_) {
     if (!pbft::is_sound(*m, group_.config)) {
       note(pbft::Evidence{pbft::EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body});

@@ -1,4 +1,4 @@
-// What replicas signed about slots that were decided twice, and the contradictions in it.
+// Finds contradictions in what replicas signed about slots that were decided twice.
 #pragma once
 
 #include <memory>
@@ -10,13 +10,14 @@
 
 namespace breakwater::audit {
 
-// Collects from stores the statements that can convict somebody of a conflict: the commits of the disputed slots'
-// certificates; each store's stable certificate;
-// and from each kept new-view itself, its view-changes with the prepared certificates for those slots and
-// their stable checkpoints, and its own proposals for them. Anybody may have written a store: so each statement is
-// verified once, when it is read, and only those that hold are kept and compared; of one signer, on one matter, no more
-// than it takes to convict. The work grows with the size of the stores, and with nothing else. One thread; the group
-// must outlive it.
+// Collects the statements from stores that can prove who caused a conflict:
+// - the commits in the certificates of the disputed slots;
+// - each store's stable certificate;
+// - each stored new-view, with its proposals for the disputed slots;
+// - the view-changes in those new-views, with their stable checkpoints and their prepared certificates for those slots.
+// Anybody may have written a store. So each statement is verified once, when it is read, and only valid statements are
+// kept and compared. For each signer and subject, we keep only as many as a conviction needs. The work depends only on
+// the size of the stores. One thread; the group must outlive it.
 class Testimony {
  public:
   Testimony(const SignedGroup& group, std::set<SequenceNumber> disputed)
@@ -24,15 +25,15 @@ class Testimony {
 
   void read(const Store& store, Findings& findings);
 
-  // New-views read, each once.
+  // The number of distinct new-views that were read.
   std::uint64_t transcripts() const { return new_views_.size(); }
-  // Each contradiction between two statements of one signer, and each new-view or view-change that convicts itself.
-  // At most one of a kind, view and slot per signer, in order. Unjudged.
+  // Returns each contradiction between two statements of one signer, and each new-view or view-change that convicts its
+  // signer on its own. There is at most one per signer, kind, view and slot, in order. The caller must judge them.
   std::vector<pbft::Evidence> contradictions() const;
 
  private:
-  // Only statements of one place can contradict each other: (view, slot) for votes, the view for a view-change or
-  // new-view, the slot for a checkpoint.
+  // Only statements with the same Place can contradict each other: (view, slot) for votes, the view for a view-change
+  // or new-view, the slot for a checkpoint.
   struct Place {
     Signatory signer;
     int group;
@@ -51,9 +52,9 @@ class Testimony {
 
   const SignedGroup& group_;
   const std::set<SequenceNumber> disputed_;
-  std::set<Digest> false_;  // statements whose signature does not hold
+  std::set<Digest> false_;  // statements with an invalid signature
   std::map<Place, std::vector<SignedStatement>> said_;
-  std::map<Statement, Signature> first_commits_;  // of the certificates with which a conflict begins
+  std::map<Statement, Signature> first_commits_;  // from the certificates that begin a conflict
   std::map<Statement, pbft::ViewChangePtr> view_changes_;
   std::map<Statement, std::shared_ptr<const pbft::NewView>> new_views_;
 };

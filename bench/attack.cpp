@@ -11,13 +11,13 @@ const std::vector<Attack>& attacks() {
   static const std::vector<Attack> all = {
       {"silent", "the primary falls silent", primary, "silent"},
       {"slow", "the primary holds each proposal for 90 % of the time-out", primary, "slow", "", 0, 0.9},
-      // A request that comes while proposals are held waits for two.
+      // A request that arrives while proposals are held waits for two delays.
       {"slow-half", "the primary holds each proposal for 45 % of the time-out", primary, "slow", "", 0, 0.45},
       {"aloof", "the primary orders only what backups pass on to it", primary, "aloof"},
-      {"favour", "the primary orders one client's listings at once, and one request a second of each other", primary,
-       "favour", "", 1},
+      {"favour", "the primary orders one client's listings at once, and one request a second for each other client",
+       primary, "favour", "", 1},
       {"equivocate", "the primary tells the backups different things", primary, "equivocate"},
-      {"corrupt", "the primary's messages lose bits after they were signed", primary, "corrupt"},
+      {"corrupt", "the primary flips bits in its messages after signing them", primary, "corrupt"},
       {"view-flood", "the primary asks for ever higher views", primary, "view-flood"},
       {"flood-bad", "a desk sends requests with bad signatures", desks, "", "", 1},
       {"flood-good", "a desk sends well-signed requests", desks, "", "", 1},
@@ -27,7 +27,7 @@ const std::vector<Attack>& attacks() {
       {"great-requests", "a desk fills its window with requests of 240 KB, and tells every replica", desks, "", "", 1},
       {"unread-answers", "a desk repeats a request with an answer of 520 KB and reads none", desks, "", "", 1},
       {"long-answers", "a desk repeats a request with an answer of 520 KB and reads all", desks, "", "", 1},
-      {"bad-votes", "a backup sends 4 MB of votes a second with signatures that do not hold", backup, "bad-votes",
+      {"bad-votes", "a backup sends 4 MB of votes a second with invalid signatures", backup, "bad-votes",
        "kb_per_s=4000"},
       {"stuffed-view-changes", "a backup asks for ever higher views, with hundreds of old certificates", stand_in},
       {"far-behind", "a backup claims in every tick to lack 64 large slots, and reads none", stand_in, "", "", 1},
@@ -63,7 +63,8 @@ namespace {
 
 std::string p99_ms(std::uint64_t us) { return figure(static_cast<double>(us) / 1000) + " ms"; }
 
-// A lying primary stops the group until it is replaced: what comes after that counts. Nobody else may stop it at all.
+// A lying primary stops the group until it is replaced, so only the time after that counts. No other attacker may stop
+// the group at all.
 void judge_service(const AttackResult& r, std::vector<std::string>& broken) {
   const bool is_replaced = r.attack.attacker == Attacker::primary;
   if (is_replaced && !r.impact.settled_per_s) {

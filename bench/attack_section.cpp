@@ -76,7 +76,7 @@ Cells row_of(const FaultFree& f, const std::string& load) {
 
 std::string overview(const AttackReport& report) {
   std::vector<Cells> rows;
-  std::optional<std::uint32_t> load;  // of the last row without a fault
+  std::optional<std::uint32_t> load;  // the load of the last fault-free row
   for (const AttackResult& result : report.results) {
     if (load != result.attack.outstanding) {
       load = result.attack.outstanding;
@@ -110,16 +110,16 @@ std::string attack_section(const AttackReport& report) {
   }
   return section(
       "Throughput under attack",
-      "Of " + escaped(report.rung.name(report.open_loop_per_s)) +
-          ", each attack on a fresh group and to the end of its run. The commands are the honest clients’. The "
-          "group is back at the first moment from which a whole window has half of the fault-free "
-          "throughput; its figures once recovered are from a window later on. The charts show each tenth of a "
-          "second; the line across is the fault-free throughput, the upright one the attack, orange "
-          "the time from a fall below half until it is back. Replicas’ CPUs are seconds of processor time a second, of "
-          "all together, the attacker’s of it alone; memory is how far a correct replica’s peak rose, at the most. An "
-          "attack fails when others lose more than half of the throughput or wait more than three times as long (p99), "
-          "when a replica grows by more than 256 MiB, or when a client made the group leave a view. Who still "
-          "waits at the end counts in p99 with the time until then.",
+      "Measured on " + escaped(report.rung.name(report.open_loop_per_s)) +
+          ". Each attack runs on a new group until the end of the run. Only the honest clients’ commands count. The "
+          "group has recovered at the start of the first window with half of the fault-free throughput. The “once "
+          "recovered” figures start one window later. The charts show each tenth of a second. The horizontal line is "
+          "the fault-free throughput, and the vertical line is the attack. Orange marks the time from a fall below "
+          "half until the recovery. CPUs are seconds of processor time per second, for all replicas together and for "
+          "the attacker alone. Memory is the largest rise in a correct replica’s peak. An attack is marked as failed "
+          "when honest clients lose more than half of the throughput or wait more than three times as long (p99), when "
+          "a replica grows by more than 256 MiB, or when a client causes a view change. Commands that are unanswered "
+          "at the end count in p99 with their wait so far.",
       content);
 }
 

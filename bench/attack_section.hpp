@@ -5,7 +5,7 @@
 
 namespace breakwater::bench {
 
-// A table, and a chart for each attack. HTML.
+// Returns HTML with one table, and a chart for each attack.
 std::string attack_section(const AttackReport& report);
 
 }  // namespace breakwater::bench

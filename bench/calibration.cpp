@@ -24,21 +24,21 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kSignatureTime = std::chrono::milliseconds(250);
 constexpr auto kHashTime = std::chrono::milliseconds(50);
 constexpr auto kCommitTime = std::chrono::milliseconds(600);
-constexpr std::size_t kRecordBytes = 256;  // a vote with what belongs to it
+constexpr std::size_t kRecordBytes = 256;  // a vote and its related data
 constexpr std::size_t kLeastCommits = 8;
 
 double us_since(Clock::time_point from) {
   return std::chrono::duration<double, std::micro>(Clock::now() - from).count();
 }
 
-// Processor time of this thread: what others take of a shared machine meanwhile does not count.
+// The processor time of this thread. It excludes the time that others take on a shared machine.
 double thread_cpu_us() {
   timespec now{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
   return static_cast<double>(now.tv_sec) * 1e6 + static_cast<double>(now.tv_nsec) / 1e3;
 }
 
-// Microseconds of processor time of one call, in the middle of several rounds of `time` together.
+// The processor time of one call, in microseconds. It is the median of several rounds, which together last `time`.
 double time_of(const std::function<void()>& operation, std::chrono::milliseconds time) {
   constexpr int kRounds = 5, kCallsBetweenLooks = 16;
   std::vector<double> rounds;
@@ -55,7 +55,7 @@ double time_of(const std::function<void()>& operation, std::chrono::milliseconds
   return spread_of(std::move(rounds)).median;
 }
 
-// The same with a thread on every core at once, in the mean of the threads.
+// Like time_of(), but with a thread on every core at once. Returns the mean over the threads.
 double busy_time_of(std::uint32_t threads, const std::function<std::function<void()>()>& make_operation) {
   std::vector<double> times(threads);
   std::vector<std::jthread> running;
@@ -74,7 +74,7 @@ double busy_time_of(std::uint32_t threads, const std::function<std::function<voi
   return sum / threads;
 }
 
-// Statements that differ, and a key that all are signed with.
+// Distinct statements, and the key that signs them all.
 class Signatures {
  public:
   Signatures() : key_(SigningKey::from_seed(Seed{{7}})), public_key_(key_.public_key()) {
@@ -113,8 +113,8 @@ double digest_time(std::size_t bytes) {
 }
 
 struct CommitTimes {
-  std::vector<double> us;  // of each
-  double cpu_us = 0;       // of one, in the mean
+  std::vector<double> us;  // the duration of each transaction
+  double cpu_us = 0;       // the mean per transaction
 };
 
 std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem::path& directory) {

@@ -14,7 +14,7 @@ using Anchor = Svg::Anchor;
 
 constexpr double kWidth = 900;
 constexpr double kLabels = 300, kNotes = 190;  // beside the bars
-constexpr double kMostBeyond = 4;              // of a mark, times the longest bar
+constexpr double kMostBeyond = 4;              // the farthest mark that is drawn, as a multiple of the longest bar
 constexpr double kRow = 26, kBarHeight = 16;
 constexpr double kPlotTop = 28, kPlotHeight = 320, kPlotLeft = 64, kPlotRight = 640;
 
@@ -24,7 +24,7 @@ double length_of(const Bar& bar) {
   return length;
 }
 
-// Whole powers of ten around some figures, and where a figure stands between them.
+// An axis between the powers of ten that enclose a set of figures. It gives each figure's position.
 class LogAxis {
  public:
   LogAxis(double low, double high, double from, double to)
@@ -145,7 +145,7 @@ std::string timeline_chart(const std::string& title, const TimelineChart& chart)
     svg.text(x, kTop - 6, name, Anchor::middle, "note");
   }
   const double seconds = static_cast<double>(chart.values.size()) * chart.step_s;
-  const double between = std::max(1.0, std::ceil(seconds / 20));  // ticks, so that their texts do not touch
+  const double between = std::max(1.0, std::ceil(seconds / 20));  // spaces the ticks so that labels do not touch
   for (int tick = 0; tick * between <= seconds; ++tick) {
     const double s = tick * between;
     svg.text(x_at(s / chart.step_s), kBottom + 16, tick_text(s) + " s", Anchor::middle, "tick");

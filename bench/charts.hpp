@@ -9,7 +9,7 @@ namespace breakwater::bench {
 
 struct BarPart {
   double value = 0;
-  std::string css;  // its colour's class
+  std::string css;  // the CSS class of its colour
   std::string hint;
 };
 struct Bar {
@@ -19,7 +19,7 @@ struct Bar {
   std::optional<double> mark;  // a line across it
   bool is_doubtful = false;    // drawn pale
 };
-// Bars below each other, from zero on one scale. Marks far beyond the longest bar are left out.
+// Draws horizontal bars on one scale that starts at zero. Marks far beyond the longest bar are left out.
 std::string bar_chart(const std::string& title, const std::vector<Bar>& bars);
 
 struct Point {
@@ -30,7 +30,7 @@ struct Curve {
   std::string name;
   std::vector<Point> points;  // joined in this order; both coordinates above zero
 };
-// Both axes logarithmic. At most as many curves as there are colours (kCurveColours).
+// Both axes are logarithmic. A chart has at most kCurveColours curves.
 inline constexpr std::size_t kCurveColours = 8;
 std::string curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
                         const std::vector<Curve>& curves);
@@ -39,9 +39,9 @@ std::string curve_chart(const std::string& title, const std::string& x_axis, con
 struct TimelineChart {
   std::vector<double> values;
   double step_s = 1;
-  double level = 0;                                        // a line across
-  std::vector<std::pair<std::size_t, std::string>> marks;  // upright lines before these steps
-  std::vector<std::pair<std::size_t, std::size_t>> dips;   // steps in another colour: from, to before
+  double level = 0;                                        // a horizontal line
+  std::vector<std::pair<std::size_t, std::string>> marks;  // vertical lines before these steps
+  std::vector<std::pair<std::size_t, std::size_t>> dips;   // ranges [from, to) of steps in another colour
 };
 std::string timeline_chart(const std::string& title, const TimelineChart& chart);
 

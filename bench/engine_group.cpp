@@ -66,7 +66,7 @@ EngineGroup::EngineGroup(sim::Engines engine, std::uint32_t replicas)
     member->engine = std::move(*created);
     members_.push_back(std::move(member));
   }
-  // Where a leader is elected first, the first engine is the only one whose time passes.
+  // If a leader must be elected, only the first engine gets ticks.
   const auto leads = [&] {
     const std::string role = members_[0]->engine->status().role;
     return role == "leader" || role == "primary";
@@ -105,7 +105,7 @@ void EngineGroup::order(const std::vector<RequestPtr>& requests) {
     ++spent_.steps;
     members_[0]->engine->submit(std::move(*verified), false);
   }
-  // Most engines tell followers what is committed with what comes next, or with the time.
+  // Most engines tell followers about a commit with the next message, or after some ticks.
   const auto done = [&] {
     return std::ranges::all_of(members_, [&](const auto& member) { return member->requests >= wanted; });
   };

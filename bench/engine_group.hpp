@@ -1,4 +1,4 @@
-// Engines that hand their messages to each other at once, with nothing around them: no loop, store, network or state.
+// Bare engines that pass messages directly to each other, without a loop, store, network or state.
 #pragma once
 
 #include <deque>
@@ -10,17 +10,17 @@ namespace breakwater::bench {
 // Signatures are stand-ins; every transaction is durable at once. One thread.
 class EngineGroup {
  public:
-  // `replicas` of one engine, the first of which leads, or will.
+  // Creates `replicas` instances of one engine. The first is or will become the leader.
   EngineGroup(sim::Engines engine, std::uint32_t replicas);
   ~EngineGroup();
 
-  // What the next `count` requests are, each of a desk of its own; made apart, since that costs no engine anything.
+  // Builds the next `count` requests, each from a different desk. This step is separate because it is not engine work.
   std::vector<RequestPtr> make_requests(std::uint32_t count);
-  // Orders them in one slot or more: until every replica has executed them.
+  // Orders the requests in one or more slots. Returns when every replica has executed them.
   void order(const std::vector<RequestPtr>& requests);
 
   struct Spent {
-    std::uint64_t steps = 0, readies = 0;  // calls of step() and submit(), and of finish_round() with something in it
+    std::uint64_t steps = 0, readies = 0;  // calls of step() and submit(); calls of finish_round() with output
     std::uint64_t step_ns = 0, ready_ns = 0;
   };
   const Spent& spent() const { return spent_; }

@@ -1,11 +1,11 @@
-// Measured figures for people.
+// Formats measured figures for people to read.
 #pragma once
 
 #include <string>
 
 namespace breakwater::bench {
 
-// With as many digits as it is worth: 0.42, 9.3, 123, 4567.
+// Prints only the useful decimals: 0.42, 9.3, 123, 4567.
 std::string figure(double value);
 // "59 %".
 std::string percent(double share);

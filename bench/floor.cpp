@@ -4,9 +4,10 @@ namespace breakwater::bench {
 
 namespace {
 
-// Pre-prepare: the primary signs, the backups verify. Prepares: each backup signs; prepared takes those of quorum-1
-// backups, of which a backup's own is one. Commits and checkpoints: everybody signs, and verifies until it holds a
-// quorum with its own. Replies: everybody signs one, over all results of the slot.
+// - Pre-prepare: the primary signs, and the backups verify.
+// - Prepares: each backup signs. A replica needs the prepares of quorum-1 backups; a backup counts its own.
+// - Commits and checkpoints: each replica signs, and verifies until it has a quorum, counting its own vote.
+// - Replies: each replica signs once, over all results of the slot.
 SignatureCounts votes_per_slot(const Quorums& q, double checkpoint_interval) {
   const double n = q.n, others = q.quorum - 1.0;
   const SignatureCounts pre_prepare{1, n - 1};
@@ -29,7 +30,7 @@ SignatureCounts signatures_per_slot(const Kind& kind, double requests, double ch
   SignatureCounts sum;
   if (kind.signed_votes) sum = votes_per_slot(q, checkpoint_interval);
   if (kind.signed_requests) {
-    // Under Raft the leader alone checks them: it is believed.
+    // Under Raft only the leader verifies requests, because the followers trust it.
     const double verifiers = kind.protocol == Protocol::raft ? 1 : q.n;
     sum.signs += requests;
     sum.verifies += verifiers * requests;
@@ -37,10 +38,11 @@ SignatureCounts signatures_per_slot(const Kind& kind, double requests, double ch
   return sum;
 }
 
-// PBFT: the client signs; the primary verifies, signs the pre-prepare and makes it durable; a backup verifies it with
-// the requests in it, signs its prepare and makes that durable; verifies the prepares that it lacks, signs its commit
-// and makes that durable; verifies the commits that it lacks, and signs the reply. Raft: the leader's entry and the
-// follower's become durable at the same time.
+// PBFT: the client signs. The primary verifies, signs the pre-prepare and makes it durable. Then a backup:
+// 1. verifies the pre-prepare and its requests, signs a prepare and makes it durable;
+// 2. verifies the prepares that it lacks, signs a commit and makes it durable;
+// 3. verifies the commits that it lacks, and signs the reply.
+// Raft: the leader and the follower make the entry durable at the same time.
 Chain chain_of_a_request(const Kind& kind, double requests) {
   const double others = kind.quorums().quorum - 1.0;
   Chain chain;

@@ -1,5 +1,5 @@
-// The least that a rung can cost: the signatures and the synced transactions that its protocol cannot do without.
-// docs/performance.md counts them in words.
+// A rung's floor is its lowest possible cost: the signatures and synced transactions that its protocol requires.
+// docs/performance.md explains the counts.
 #pragma once
 
 #include "bench/rung.hpp"
@@ -17,26 +17,26 @@ struct SignatureCounts {
   double cost_us(const UnitCosts& unit) const { return signs * unit.sign_us + verifies * unit.verify_us; }
 };
 
-// What the whole group and its clients sign and verify for one slot of `requests` requests, checkpoints every
-// `checkpoint_interval` slots in proportion. What arrives beyond a quorum and agrees is not checked, and a replica does
-// not check what it signed itself; nothing else is spared.
+// Counts what the group and its clients sign and verify for one slot of `requests` requests. Includes the slot's share
+// of a checkpoint every `checkpoint_interval` slots. A replica verifies everything except its own signatures and
+// matching votes beyond a quorum.
 SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval);
 
-// What lies between a client that asks and its answer, one after the other, whatever runs beside it.
+// The operations that must run in sequence between a client's request and its answer. Parallel work is not counted.
 struct Chain {
   SignatureCounts signatures;
   double commits = 0;  // synced transactions
 };
-// For a request of a slot of `requests` requests; a replica verifies them one after another, as the product does
-// (verify_threads = 0).
+// The chain for one request in a slot of `requests` requests. A replica verifies the requests one after another, as the
+// product does (verify_threads = 0).
 Chain chain_of_a_request(const Kind& kind, double requests);
 
 struct Floor {
-  double cpu_us_per_command = 0;           // of signatures, replicas and clients together
-  std::optional<double> throughput_per_s;  // that these allow on all cores; nothing when nothing is signed
+  double cpu_us_per_command = 0;           // for signatures, at replicas and clients together
+  std::optional<double> throughput_per_s;  // the limit that signatures set on all cores; empty if nothing is signed
   double latency_us = 0;
 };
-// `requests_per_slot`: as observed. In memory a transaction costs nothing.
+// `requests_per_slot` is the observed value. Transactions cost nothing if the rung runs in memory.
 Floor floor_of(const Rung& rung, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores);
 

@@ -7,11 +7,11 @@
 namespace breakwater::bench {
 
 namespace {
-constexpr unsigned kBits = 7;  // of a value, after its highest one
+constexpr unsigned kBits = 7;  // the bits of a value that are kept after its highest set bit
 constexpr std::uint64_t kPerPower = std::uint64_t{1} << kBits;
 }  // namespace
 
-// Values below 2 * kPerPower have a bucket each; above, the bucket is the value's magnitude and its next kBits bits.
+// Each value below 2 * kPerPower has its own bucket. Larger values are grouped by magnitude and the next kBits bits.
 std::size_t Histogram::bucket_of(std::uint64_t value) {
   if (value < 2 * kPerPower) return value;
   const unsigned shift = static_cast<unsigned>(std::bit_width(value)) - kBits - 1;

@@ -6,8 +6,8 @@
 
 namespace breakwater::bench {
 
-// Log-linear, as Tene's HdrHistogram: each power of two is cut into 128 equal buckets, so that a value comes back at
-// most 1/128 too high, and none is lost. Values are microseconds here; any whole number does. One thread.
+// Log-linear, like Tene's HdrHistogram. Each power of two is cut into 128 equal buckets, so a reported value is at most
+// 1/128 too high. No value is dropped. We store microseconds, but any whole number works. One thread.
 class Histogram {
  public:
   void add(std::uint64_t value, std::uint64_t times = 1);
@@ -15,8 +15,8 @@ class Histogram {
 
   std::uint64_t count() const { return count_; }
   std::uint64_t max() const { return max_; }  // exact; 0 when empty
-  // The smallest bucket's upper end that at least the share `p` (0 to 1) of all values does not exceed; the maximum
-  // when that is smaller, 0 when empty.
+  // Finds the first bucket that, with those below it, holds at least the share `p` (0 to 1) of all values. Returns the
+  // bucket's upper end, or max() if that is smaller. Returns 0 if the histogram is empty.
   std::uint64_t percentile(double p) const;
 
  private:

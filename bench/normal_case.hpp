@@ -1,4 +1,4 @@
-// The normal case in one process: no fault, no socket, no real signature, the same every time.
+// The normal case in one process, without faults, sockets or real signatures. Every run is the same.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ struct NormalCase {
   std::uint32_t commands = 1000;  // suites reserved, after the voyage is opened
   std::uint32_t outstanding = 16;
 };
-// Runs it to its end: every command is answered and accepted, or the program aborts.
+// Runs the case to its end. Aborts the program unless every command is answered and accepted.
 void run(const NormalCase& normal);
 
 }  // namespace breakwater::bench

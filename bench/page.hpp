@@ -6,7 +6,7 @@
 
 namespace breakwater::bench {
 
-// A figure without digits after the point; microseconds as milliseconds.
+// whole() prints a figure without decimals. ms() prints microseconds as milliseconds.
 std::string whole(double value);
 std::string ms(double us);
 
@@ -14,7 +14,7 @@ std::string ms(double us);
 std::string section(const std::string& heading, const std::string& text, const std::string& content);
 
 using Cells = std::vector<std::string>;
-// Of cells that are text; the first column and the last are words, the others are figures. Empty without rows.
+// The cells are plain text. The first and last columns hold words, the others figures. Empty if there are no rows.
 std::string table(const Cells& head, const std::vector<Cells>& rows);
 
 }  // namespace breakwater::bench

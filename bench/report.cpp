@@ -19,8 +19,8 @@ std::string signed_figure(double value) { return (value < 0 ? "" : "+") + figure
 
 bool is_measured(const RungResult& r) { return r.throughput_per_s.median > 0; }
 
-// The rungs that have the product's figures but for the kind of group: the ladder itself. Without them, those of the
-// first measured rung's figures.
+// The ladder consists of the rungs that differ from the product only in the kind of group. If there are none, the first
+// measured rung takes the product's place.
 std::vector<const RungResult*> ladder(const std::vector<RungResult>& results) {
   const auto with_figures_of = [&](const Rung& model) {
     std::vector<const RungResult*> found;
@@ -69,7 +69,8 @@ std::string step_table(const std::vector<RungResult>& results) {
   return table({"step", "from", "to", "commands/s", "throughput", "CPU µs", "p50 ms"}, rows);
 }
 
-// One per kind, durability, bundle and payload that was measured with several numbers of commands outstanding.
+// Draws a curve for each kind, durability, bundle and payload that was measured at several numbers of outstanding
+// commands.
 std::string latency_curves(const std::vector<RungResult>& results) {
   std::vector<std::pair<Rung, Curve>> curves;
   for (const RungResult& r : results) {
@@ -180,18 +181,18 @@ constexpr const char* kNotesHtml =
     "is the lowest and the highest window.</li>"
     "<li>A window is invalid when the view or term changed in it, when the clients did not keep the wanted number of "
     "requests in flight, when a replica fell a log window behind or did not report, or when a command was refused or "
-    "given up. A rung counts when most of its windows do.</li>"
+    "given up. A rung is valid when most of its windows are.</li>"
     "<li>“b” is the number of commands in a request, “o” the number of commands outstanding. In an open loop, latency "
     "counts from when a command was due.</li>"
     "<li>A command of 16 bytes is a reservation (23 bytes) or its cancellation (9). One of 1 KiB is an "
     "<code>open</code> "
     "of a class that exists, which is refused and changes nothing: no booking is that large.</li>"
     "<li>Verifications, signatures and transactions are counted by the replicas and priced by the calibration; digests "
-    "are counted as the protocol needs them; “network” is the measured time of ZeroMQ’s threads; “client” that of the "
-    "clients’ thread; the rest is codec, engine, applying, and the kernel’s part in the replicas’ own threads.</li>"
+    "are counted as the protocol needs them; “network” is the measured time of ZeroMQ’s threads; “client” is the time "
+    "of the clients’ thread; the rest is codec, engine, applying, and kernel time in the replicas’ own threads.</li>"
     "<li>The signature floor is every signature and verification that the protocol needs at the observed batch size; "
-    "the latency floor is the synced transactions (with all stores writing) and the signatures that lie one after the "
-    "other. “Insecure” rungs leave signatures out to tell what they cost: such a group survives no liar.</li></ul>";
+    "the latency floor is the synced transactions (with all stores writing) and the signatures that must run in "
+    "sequence. “Insecure” rungs omit signatures to measure their cost. Such a group cannot survive a liar.</li></ul>";
 
 }  // namespace
 
@@ -206,17 +207,18 @@ std::string report_page(const Calibration& calibration, const std::vector<RungRe
   const std::string of = rungs.empty() ? "" : rungs.front()->name().substr(rungs.front()->rung.kind.name().size());
   page += section(
       "The ladder",
-      "Commands per second, each rung with one more kind of distrust (" + escaped(of) +
+      "Commands per second. Each rung adds one safeguard (" + escaped(of) +
           "). PBFT is blue; with four replicas and everything signed it is the product. The line across a bar is "
-          "what its signatures allow on all cores; where it is missing, nothing "
-          "is signed or the line is far beyond.",
+          "the limit that signatures set on all cores. The line is missing if nothing is signed or the limit is far "
+          "off the chart.",
       ladder_chart(rungs));
-  page += section("What each step costs", "Two rungs that differ in one thing.", step_table(results));
+  page += section("What each step costs", "Each row compares two rungs that differ in one thing.", step_table(results));
   page += section("Where a command’s processor time goes",
-                  "Of all replicas and clients together, in microseconds; what is counted and what is measured stands "
-                  "below.",
+                  "Microseconds for all replicas and clients together. The notes below explain what is counted and "
+                  "what is measured.",
                   cpu_chart(rungs));
-  page += section("Latency over throughput", "More commands outstanding to the right. Both axes are logarithmic.",
+  page += section("Latency over throughput",
+                  "Points further right have more commands outstanding. Both axes are logarithmic.",
                   latency_curves(results));
   page += section("Larger groups", "The product, with more replicas on the same cores.", scaling_chart(rungs));
   page += section("All rungs", "", rung_table(results));

@@ -1,4 +1,4 @@
-// The report of a measurement: one page with nothing outside it, to be read without scripts, in light and dark.
+// The report of a measurement: one self-contained page without scripts, with a light and a dark theme.
 #pragma once
 
 #include "bench/attack.hpp"
@@ -6,7 +6,8 @@
 
 namespace breakwater::bench {
 
-// A whole HTML document, of rungs, attacks or both. `made` says by what and when, in a line.
+// Returns a complete HTML document about rungs, attacks or both. `made` is one line: what produced the report, and
+// when.
 std::string report_page(const Calibration& calibration, const std::vector<RungResult>& results,
                         const std::optional<AttackReport>& attacks, const std::string& made);
 

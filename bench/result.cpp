@@ -8,9 +8,9 @@ namespace breakwater::bench {
 
 namespace {
 
-// Digests for one command, and the bytes in them: a request's body at its client and at each replica; the batch at
-// each; its two sealed records in each store; the results and the tree over them; and the memory of what was verified
-// or signed, `remembered` of these.
+// Counts the digests for one command, and the bytes hashed. They cover the request's body (at the client and each
+// replica), the batch (at each replica), its two sealed records (in each store), the results and their tree, and
+// `remembered` entries in the cache of verified or signed statements.
 double hash_us_per_command(const Rung& rung, double requests_per_slot, double remembered, const Calibration& c) {
   constexpr double kResultBytes = 100, kNodeBytes = 64;
   const double header = 4 + 8 + (rung.kind.signed_requests ? Signature::kSize : 0) + 4;

@@ -1,4 +1,4 @@
-// What a rung came to: the middle of its windows, beside its floors.
+// The result of a rung: the medians of its windows, and its floors.
 #pragma once
 
 #include "bench/calibration.hpp"
@@ -6,15 +6,14 @@
 
 namespace breakwater::bench {
 
-// Processor time of all replicas and clients for one command, in microseconds, by where it went. Signatures, digests
-// and transactions are counted and priced by the calibration; the threads' times are measured; the rest is what is
-// left.
+// A breakdown of one command's processor time at all replicas and clients, in microseconds. Signatures, digests and
+// transactions are counted, and priced by the calibration. The threads' times are measured. `rest` is the remainder.
 struct CpuParts {
   double verify = 0, sign = 0;
   double hash = 0;     // the digests that the protocol needs at the observed batch size: counted, not observed
   double store = 0;    // transactions, without the wait for the disk
   double network = 0;  // ZeroMQ's own threads, of replicas and clients: sockets
-  double client = 0;   // of the clients' thread, after their signatures
+  double client = 0;   // the clients' thread, without its signatures
   double rest = 0;     // codec, engine, applying, and the kernel's part in the replicas' own threads
 
   double sum() const { return verify + sign + hash + store + network + client + rest; }
@@ -22,32 +21,32 @@ struct CpuParts {
 
 struct JudgedWindow {
   Window window;
-  std::optional<std::string> invalid;  // why
+  std::optional<std::string> invalid;  // why the window is invalid
 };
 
-// What was seen of a rung.
+// The observations of one rung.
 struct Measurement {
   Rung rung;
   std::vector<JudgedWindow> windows;
-  std::optional<std::string> failure;  // it could not be measured, or not to its end
+  std::optional<std::string> failure;  // why the measurement failed or ended early
   double open_loop_per_s = 0;          // commands; 0: closed loop
   double checkpoint_interval = 128;    // of its group, in slots
 
   std::string name() const { return rung.name(open_loop_per_s); }
   std::size_t valid_windows() const;
-  // A rung counts when most of its windows do. Why it does not, in a line: the commonest reason.
+  // A rung is valid if most of its windows are. For an invalid rung, returns the most common reason in one line.
   std::optional<std::string> invalid_reason() const;
 };
 
 struct RungResult : Measurement {
-  // Of the valid windows; of all when none is.
+  // Computed from the valid windows, or from all windows if none is valid.
   Spread throughput_per_s, p50_us, p95_us, p99_us, max_us, cpu_us_per_command, requests_per_slot;
-  Spread bytes_per_command;                                   // that the replicas sent, to each other and to clients
-  double idle_share = 0, stolen_share = 0, others_share = 0;  // as of a window
+  Spread bytes_per_command;                                   // sent by the replicas, to each other and to clients
+  double idle_share = 0, stolen_share = 0, others_share = 0;  // as in Window
   CpuParts cpu;
   Floor floor;
 
-  // What was reached of the throughput that the signatures allow; nothing when they allow any.
+  // The throughput as a share of the limit that signatures set. Returns nothing if there is no such limit.
   std::optional<double> share_of_floor() const;
 };
 

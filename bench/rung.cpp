@@ -14,7 +14,7 @@ const std::vector<Kind> kKinds = {
 };
 constexpr Kind kTrusting{Protocol::raft, 3, false, false};
 
-// Does `pattern`, in which * stands for any text, fit the whole of `text`?
+// Whether `pattern` matches all of `text`. A * matches any text.
 bool fits(std::string_view pattern, std::string_view text) {
   if (pattern.empty()) return text.empty();
   if (pattern.front() != '*') {
@@ -32,7 +32,7 @@ Rung with(const Rung& rung, auto change) {
   return changed;
 }
 
-// Of the sizes that the ladder has no kind for, the product's kind, or Raft's without signatures.
+// If the ladder has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
 std::vector<Kind> chosen_kinds(const Choice& choice) {
   if (!choice.protocol && choice.replicas.empty()) return {product().kind};
   std::vector<Kind> chosen;

@@ -1,4 +1,4 @@
-// The rungs of the cost ladder: what is measured, and beside what.
+// The rungs of the cost ladder: the configurations that are measured and compared.
 #pragma once
 
 #include <optional>
@@ -20,7 +20,7 @@ struct Kind {
 
   bool operator==(const Kind&) const = default;
   Quorums quorums() const;
-  // PBFT that leaves signatures out is no Byzantine group: it is there to tell what they cost.
+  // PBFT without all its signatures does not tolerate liars. It exists only to measure what the signatures cost.
   bool is_insecure() const { return protocol == Protocol::pbft && !(signed_votes && signed_requests); }
   // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4".
   std::string name() const;
@@ -33,12 +33,12 @@ struct Rung {
   bool durable = true;
   std::uint32_t bundle = 1;          // commands in a request
   std::uint32_t outstanding = 256;   // commands in flight, of all clients together
-  std::uint32_t payload_bytes = 16;  // of a command, in the mean
+  std::uint32_t payload_bytes = 16;  // the mean size of a command
 
   bool operator==(const Rung&) const = default;
   std::uint32_t requests_in_flight() const { return outstanding / bundle; }
-  // "pbft-4 durable b1 o256 16B": what --only is matched with. Under an open loop of so many commands a second, which
-  // has no number outstanding, "pbft-4 durable b1 1000/s 16B".
+  // The name that --only matches, such as "pbft-4 durable b1 o256 16B". For an open loop, the commands per second
+  // replace the number outstanding: "pbft-4 durable b1 1000/s 16B".
   std::string name(double open_loop_per_s = 0) const;
 };
 
@@ -46,23 +46,23 @@ inline constexpr std::uint32_t kBundles[] = {1, 16, 64};
 inline constexpr std::uint32_t kPayloads[] = {16, 1024};
 inline constexpr std::uint32_t kOutstanding[] = {1, 16, 64, 256, 1600};
 
-// From no distrust to the product, two neighbours differing in one thing, which is what the step between them costs;
-// then the product in larger groups.
+// The kinds run from no safeguards to the product, and then to the product in larger groups. Neighbours differ in one
+// thing, so comparing them shows its cost.
 const std::vector<Kind>& kinds();
 const Rung& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
 
-// A few minutes' worth, with each step of the ladder in it.
+// These rungs take a few minutes, and cover each step of the ladder.
 std::vector<Rung> default_rungs();
-// Every combination. Not those with fewer commands outstanding than a bundle holds.
+// Every combination, except those with fewer outstanding commands than one bundle holds.
 std::vector<Rung> all_rungs();
 
-// Does `pattern`, in which * stands for any text, fit a part of `name`? An empty one fits any.
+// Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.
 bool is_part_of(std::string_view pattern, std::string_view name);
 
-// What is chosen by hand.
+// The user's choice of rungs.
 struct Choice {
   bool full = false;
-  std::optional<Protocol> protocol;                           // every kind of it
+  std::optional<Protocol> protocol;                           // every kind of this protocol
   std::vector<std::uint32_t> replicas;                        // every kind of these sizes
   std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
   bool in_memory = false;                                     // instead of durable
@@ -70,8 +70,8 @@ struct Choice {
 
   bool is_by_hand() const;
 };
-// By hand: each chosen kind (the product when no kind is chosen) with each of the figures. Otherwise the default rungs;
-// with a pattern or `full`, all of them. Of these, those that the pattern fits.
+// If the user chose kinds or parameters, combines each kind (by default the product) with each parameter value.
+// Otherwise takes the default rungs, or all rungs if a pattern or `full` is set. Returns those that match the pattern.
 std::vector<Rung> choose(const Choice& choice);
 
 }  // namespace breakwater::bench

@@ -17,7 +17,7 @@ constexpr Kind kPbft{Protocol::pbft, 4, true, true};
 constexpr Kind kPbftOfSeven{Protocol::pbft, 7, true, true};
 constexpr Kind kPbftOfTen{Protocol::pbft, 10, true, true};
 
-// Otherwise alike.
+// A step between two rungs that differ only in their kind.
 struct KindStep {
   const char* what;
   Kind from, to;
@@ -37,7 +37,7 @@ const RungResult* find(const std::vector<RungResult>& results, const Rung& rung)
   return found == results.end() || found->throughput_per_s.median <= 0 ? nullptr : &*found;
 }
 
-// The same rung, changed in one thing; nothing when the change leads nowhere.
+// A step that changes one parameter of a rung. The function returns nothing if the step does not apply.
 struct RungStep {
   const char* what;
   std::optional<Rung> (*from)(const Rung& to);

@@ -16,8 +16,8 @@ struct Step {
   double added_p50_us() const { return to->p50_us.median - from->p50_us.median; }
 };
 
-// All steps between measured rungs, in the order of the ladder; of the product's figures first. The results must
-// outlive them.
+// Returns all steps between measured rungs, in ladder order. Steps with the product's parameters come first. `results`
+// must outlive the steps.
 std::vector<Step> steps_of(const std::vector<RungResult>& results);
 
 }  // namespace breakwater::bench

@@ -1,4 +1,4 @@
-// A drawing as SVG text. Colours are classes of the page that holds it, so that it fits a light and a dark one.
+// A drawing as SVG text. Colours are CSS classes of the enclosing page, so the drawing suits light and dark themes.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace breakwater::bench {
 
-// "&", "<", ">" and quotes as entities.
+// Replaces "&", "<", ">" and quotes with entities.
 std::string escaped(std::string_view text);
 
 // Coordinates are pixels from the upper left corner. One thread.
@@ -14,9 +14,9 @@ class Svg {
  public:
   enum class Anchor { start, middle, end };
 
-  // `title` is read out instead of the drawing.
+  // Screen readers read `title` instead of the drawing.
   Svg(double width, double height, std::string_view title);
-  // `hint` shows when the pointer rests on it; empty: none.
+  // `hint` is the shape's tooltip; it may be empty.
   Svg& rect(double x, double y, double width, double height, std::string_view css, std::string_view hint = {});
   Svg& line(double x1, double y1, double x2, double y2, std::string_view css);
   Svg& circle(double x, double y, double radius, std::string_view css, std::string_view hint = {});

@@ -9,7 +9,7 @@ namespace breakwater::bench {
 
 namespace {
 
-// Of whole windows; what is left at the end is none.
+// The throughput of each complete window. An incomplete window at the end is ignored.
 std::vector<double> windows_of(const Timeline& timeline, std::size_t first, std::size_t window) {
   std::vector<double> figures;
   for (std::size_t at = first; at + window <= timeline.size(); at += window) {
@@ -18,7 +18,7 @@ std::vector<double> windows_of(const Timeline& timeline, std::size_t first, std:
   return figures;
 }
 
-// The first bucket from `first` on that agrees with `is_so`, as does the window that it begins.
+// Finds the first bucket, from `first` on, where `is_so` holds for both the bucket and the window that starts there.
 template <class Judge>
 std::optional<std::size_t> first_of(const Timeline& timeline, std::size_t first, std::size_t window, Judge is_so) {
   for (std::size_t at = first; at + window <= timeline.size(); ++at) {

@@ -16,16 +16,16 @@ class Timeline {
   static constexpr double kBucketSeconds = 0.1;
 
   static std::size_t bucket_at(std::chrono::microseconds since_begin);
-  static std::size_t buckets_in(std::chrono::milliseconds time);  // whole ones; one at least
+  static std::size_t buckets_in(std::chrono::milliseconds time);  // whole buckets; at least one
 
-  // Answered then: one value per command, of its request.
+  // Records an answer at this time. The request's latency counts once per command.
   void add(std::chrono::microseconds since_begin, std::uint64_t latency_us, std::uint64_t commands);
-  // The load was watched until then: buckets without an answer count as well, one that is not over does not.
+  // Ends the timeline at this time. Buckets without an answer count, but an incomplete bucket does not.
   void close(std::chrono::microseconds since_begin);
 
   std::size_t size() const { return buckets_.size(); }
   std::uint64_t commands(std::size_t bucket) const { return buckets_.at(bucket).count(); }
-  // Of the buckets `first` to `end` - 1; the caller guarantees that these exist, and one at least for the throughput.
+  // Both cover the buckets `first` to `end` - 1, which must exist. The throughput needs at least one bucket.
   double throughput_per_s(std::size_t first, std::size_t end) const;
   Histogram latency_us(std::size_t first, std::size_t end) const;
 
@@ -33,27 +33,27 @@ class Timeline {
   std::vector<Histogram> buckets_;
 };
 
-// What became of the throughput from some moment on. Moments are buckets. The throughput has fallen at the first moment
-// that is below half of the fault-free one and begins a window that is below it too; it is back at the next one that is
-// not below and begins a window that is not. So a stall shorter than half a window is no fall (the latencies tell), and
-// a burst shorter than half a window is no recovery.
+// How an attack changed the throughput. Times are bucket indexes, and the threshold is half of the fault-free
+// throughput. The throughput falls at the first bucket where both the bucket and the window that starts there are below
+// the threshold. It is back at the next bucket where neither is below. So a stall shorter than half a window does not
+// count as a fall (the latencies show it), and an equally short burst does not count as a recovery.
 struct Impact {
   std::optional<std::size_t> fell_at, back_at;
   double throughput_per_s = 0;  // from the attack to the end
-  Histogram latency_us;  // likewise, and of those that still waited at the end: the time until then, at the least
-  // From a window after it is back on, for in that one those are answered that waited meanwhile; from the attack on
-  // where nothing fell. Nothing when it did not come back, or too late for a whole window.
+  Histogram latency_us;         // over the same period; commands unanswered at the end count with their wait so far
+  // The settled figures start one window after the recovery, because that window clears the backlog. If the throughput
+  // never fell, they start at the attack. They are empty if there was no recovery, or no complete window remains.
   std::optional<double> settled_per_s;          // the median of the windows
   std::optional<Histogram> settled_latency_us;  // as above
-  std::size_t relapses = 0;                     // of these windows, those below half
+  std::size_t relapses = 0;                     // how many of these windows are below half
   std::vector<double> windows_per_s;            // each whole window from the attack on
 
   bool is_recovered() const { return !fell_at || back_at; }
-  // From the fall; zero where nothing fell, nothing when it did not come back.
+  // The time from the fall to the recovery. Zero if the throughput never fell; nothing if it did not recover.
   std::optional<std::chrono::milliseconds> recovery() const;
 };
-// `attacked_at` is before the end; `window` is counted in buckets. `waiting_us`: how long those have waited at the end
-// that were not answered. Without them a group that answers few would be praised for its latency.
+// `attacked_at` must be before the end. `window` is in buckets. `waiting_us` holds how long the unanswered commands had
+// waited at the end. Without it, a group that answers few commands would seem to have a good latency.
 Impact impact_of(const Timeline& timeline, std::size_t attacked_at, double fault_free_per_s, std::size_t window,
                  const Histogram& waiting_us);
 

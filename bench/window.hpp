@@ -1,4 +1,4 @@
-// Windows of a measurement, and which of them count.
+// The windows of a measurement, and the rules for a valid window.
 #pragma once
 
 #include <chrono>
@@ -9,30 +9,30 @@
 
 namespace breakwater::bench {
 
-// What was seen between two moments while a load ran.
+// The observations during one interval of a load.
 struct Window {
   double seconds = 0;
   std::uint64_t commands = 0;    // answered
-  std::uint64_t refused = 0;     // of them, where the rung expects none
+  std::uint64_t refused = 0;     // answered with a refusal that the rung does not expect
   std::uint64_t unanswered = 0;  // given up
-  Histogram latency_us;          // one value per command: of its request
+  Histogram latency_us;          // a request's latency counts once per command
 
   // From the replicas' reports at both ends.
   std::uint64_t slots = 0, requests = 0;        // executed meanwhile, by the replica that executed most
-  std::uint64_t first_view = 0, last_view = 0;  // the latest that any replica was in, at either end
-  std::uint64_t lag_slots = 0;                  // at the end, of the replica that is furthest behind
-  std::uint32_t silent_replicas = 0;            // that did not report
+  std::uint64_t first_view = 0, last_view = 0;  // the highest view of any replica, at the start and at the end
+  std::uint64_t lag_slots = 0;                  // the largest lag of a replica at the end
+  std::uint32_t silent_replicas = 0;            // replicas that did not report
 
   // How busy the clients kept the group.
-  double missing_share = 0;      // of the wanted requests in flight, over the time: 0 when all were there always
-  double intended_commands = 0;  // open loop: that were due meanwhile
+  double missing_share = 0;      // the mean share of the wanted requests that were not in flight
+  double intended_commands = 0;  // open loop: the commands that were due in this window
 
-  // Processor time of everybody, in microseconds.
+  // The processor time of all replicas and clients, in microseconds.
   double replica_cpu_us = 0, client_cpu_us = 0;
-  double replica_io_cpu_us = 0, client_io_cpu_us = 0;  // of these, in ZeroMQ's threads
-  // Of the machine's processors: idle; taken by other machines on the same host; by other processes on this one.
+  double replica_io_cpu_us = 0, client_io_cpu_us = 0;  // the part spent in ZeroMQ's threads
+  // Shares of the machine's processors: idle, taken by other machines on the host, and taken by other local processes.
   double idle_share = 0, stolen_share = 0, others_share = 0;
-  // Of all replicas.
+  // Totals over all replicas.
   std::uint64_t signatures = 0, verifications = 0, transactions = 0, bytes_sent = 0;
 
   double throughput_per_s() const { return seconds > 0 ? static_cast<double>(commands) / seconds : 0; }
@@ -43,24 +43,24 @@ struct Window {
 };
 
 struct ValidityLimits {
-  std::uint64_t lag_slots = 512;  // the log window: a replica that is further behind takes no part any more
+  std::uint64_t lag_slots = 512;  // the log window: a replica that is further behind no longer takes part
   double missing_share = 0.1;
-  double late_share = 0.05;  // open loop: of the commands that were due
+  double late_share = 0.05;  // open loop: the share of the due commands that may be late
   bool open_loop = false;
   bool is_synced = true;  // durable, and the stores lie on a disk that syncs
 };
-// Why the window does not count, in a line; nothing when it does. The first reason that applies.
+// Returns the first reason why the window is invalid, in one line. Returns nothing for a valid window.
 std::optional<std::string> why_invalid(const Window& window, const ValidityLimits& limits);
 
-// How many of the wanted requests are in flight, over the time. One thread.
+// Tracks over time how many of the wanted requests are in flight. One thread.
 class InFlightGauge {
  public:
   using Clock = std::chrono::steady_clock;
 
   void begin(Clock::time_point now, std::uint64_t wanted, std::uint64_t in_flight);
-  // There are so many from now on.
+  // Records the new number of requests in flight.
   void changed(Clock::time_point now, std::uint64_t in_flight);
-  // The share of the wanted ones that was missing since begin(), over the time.
+  // The share of the wanted requests that was missing, averaged over the time since begin().
   double missing_share(Clock::time_point now);
 
  private:
@@ -69,7 +69,7 @@ class InFlightGauge {
   std::uint64_t wanted_ = 0, in_flight_ = 0;
 };
 
-// The middle of several figures, and how far they lie apart. All zero of none.
+// The median and range of several figures. All fields are zero if there are no figures.
 struct Spread {
   double median = 0, low = 0, high = 0;
 };

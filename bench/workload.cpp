@@ -7,7 +7,7 @@ namespace breakwater::bench {
 namespace {
 
 constexpr std::uint32_t kShortestNames = 2;                         // voyage and class, a letter each
-constexpr std::uint32_t kLongestName = booking::kMaxNameBytes - 6;  // of a class: a suite's has its number behind it
+constexpr std::uint32_t kLongestName = booking::kMaxNameBytes - 6;  // of a class; a suite's name appends a number
 constexpr std::uint32_t kMostBooked = 14 + kLongestName;            // mean of reserve and cancel with the longest names
 
 // A reserve by class has 19 bytes and its two names, a cancel 9.
@@ -17,7 +17,7 @@ std::uint32_t name_bytes(std::uint32_t payload_bytes) {
 
 std::string name_of(char letter, std::size_t bytes) { return std::string(bytes, letter); }
 
-// `open` of a class of its own name and as many suites as fill `bytes`: each has a length of four bytes before it.
+// Builds an `open` of the class with enough suites to fill `bytes`. Each suite's name has a four-byte length prefix.
 Bytes open_of(const std::string& voyage, const std::string& suite_class, std::uint32_t bytes) {
   booking::Open open{voyage, suite_class, 0, {}};
   const std::size_t room = bytes - booking::encode(open).size();

@@ -1,4 +1,4 @@
-// The commands of a measurement: bookings that come and go, so that the state stays as large as it is.
+// The commands of a measurement. Bookings are made and cancelled, so that the state does not grow.
 #pragma once
 
 #include <deque>
@@ -7,11 +7,11 @@
 
 namespace breakwater::bench {
 
-// One client's. A command's encoded bytes are `payload_bytes`, in the mean:
-// - up to 72: a suite is reserved, and cancelled later; the names of voyage and class are as long as it takes (a
-//   reserve of 16 bytes in the mean has 23, its cancel 9);
-// - above: no booking is that large, so it is an `open` that names suites of a class which exists, the one large
-//   command that changes nothing. It is refused as `voyage_exists`, and only an operator may send it.
+// The commands of one client. `payload_bytes` is the mean size of an encoded command:
+// - Up to 72: the client reserves a suite and cancels it later. The names of the voyage and class are padded to reach
+//   the size. For a mean of 16 bytes, a reserve has 23 bytes and a cancel has 9.
+// - Above 72: no booking is that large, so the client sends an `open` for a class that already exists. This is the only
+//   large command that changes nothing. It is refused as `voyage_exists`, and only an operator may send it.
 // One thread.
 class Workload {
  public:
@@ -20,7 +20,7 @@ class Workload {
   // The caller guarantees a payload within these limits. Bookings are numbered from `first_booking` on.
   Workload(std::uint32_t payload_bytes, booking::BookingNumber first_booking);
 
-  // What must be executed before, by an operator.
+  // An operator must execute this command first.
   booking::Open preparation() const;
 
   struct Issued {
@@ -30,7 +30,7 @@ class Workload {
   Issued next();
   // A reservation was accepted: it may be cancelled.
   void reserved(booking::BookingNumber booking) { to_cancel_.push_back(booking); }
-  // Is this what was to come of a command?
+  // Whether `result` is the expected result of a command.
   bool is_expected(const booking::Result& result) const;
 
  private:

@@ -39,7 +39,7 @@ constexpr std::size_t kLineBytes = 2 * (4 + kMaxNameBytes) + 1 + 1 + 8;         
 constexpr std::size_t kMostOtherBytes = 64 + (kMaxClassesNamed + 1) * (4 + kMaxNameBytes);  // of any other result
 static_assert(kMaxExtraWork / kWorkPerSuiteListed * kLineBytes + kMaxCommandsPerRequest * kMostOtherBytes <=
                   kMaxCachedBytesPerClient,
-              "what one request is answered fits a session, and a frame");
+              "the answer to one request fits in a session and in a frame");
 
 Result unknown_suite(const Voyage& voyage) {
   ClassesView view{voyage.name(), {}, static_cast<std::uint32_t>(voyage.classes().size())};
@@ -66,7 +66,7 @@ Applied BookingMachine::read(ByteView bytes, const CommandContext& context) cons
   return answer(bytes, context, [&](const Command& command) { return read_command(command, context); });
 }
 
-// Within the request's budget: what a command costs is known before it is done.
+// Stays within the request's budget, because the cost of a command is known before it runs.
 template <class Run>
 Applied BookingMachine::answer(ByteView bytes, const CommandContext& context, const Run& run) const {
   const std::optional<Command> command = decode_command(bytes);
@@ -81,7 +81,7 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
   return command ? extra_work(*command, context) : 0;
 }
 
-// Nothing for what is refused at a glance.
+// A command that a quick check refuses costs no extra work.
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
   if (mutant(Mutant::work_uncharged)) return 0;
   if (const auto* const open = std::get_if<Open>(&command)) {
@@ -157,7 +157,7 @@ Result BookingMachine::on(const Open& open, const CommandContext& context) {
   }
   std::ranges::sort(names, NaturalLess{});
   const bool added = inventory_.voyage(inventory_.find_or_add(open.voyage)).add_class(open.suite_class, names);
-  BW_ASSERT(added);  // the names are distinct, and no class has one
+  BW_ASSERT(added);  // the names are distinct, and no class uses any of them
   changed_.insert(class_key(open.voyage, open.suite_class));
   return accepted(OpenView{open.voyage, open.suite_class, static_cast<std::uint32_t>(names.size())});
 }
@@ -177,7 +177,7 @@ Result BookingMachine::on(const Hold& hold, const CommandContext& context) {
   return take(hold.target, hold.booking, hold.guard, booking, context);
 }
 
-// `booking` is to be, but for its suite.
+// `booking` is the booking to create. Only its suite is still missing.
 Result BookingMachine::take(const Target& target, BookingNumber number, const Guard& guard, Booking booking,
                             const CommandContext& context) {
   const std::optional<VoyageIndex> at = inventory_.find(target.voyage);
@@ -224,7 +224,7 @@ BookingView BookingMachine::view_of(BookingNumber number, const Booking& booking
   return {number, inventory_.voyage(booking.voyage).name(), suite_of(booking).name, std::nullopt, std::nullopt};
 }
 
-// Why the client may not confirm or cancel the booking; none when it may.
+// Returns the reason why the client may not confirm or cancel the booking, or Reason::none if it may.
 Reason BookingMachine::judge_change(const Booking* booking, const Guard& guard, const CommandContext& context) const {
   if (booking == nullptr) return Reason::unknown_booking;
   const bool is_own = booking->owner == context.client || context.role == ClientRole::operator_role;
@@ -295,8 +295,8 @@ SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, Agre
   return line;
 }
 
-// Removes the record of a booking whose suite is free already. One that came and went between two checkpoints has
-// changed nothing.
+// Removes the record of a booking whose suite is already free. A booking that was created and removed between two
+// checkpoints does not count as a change.
 void BookingMachine::forget(BookingNumber number) {
   const Booking& booking = *bookings_.find(number);
   if (booking.state == BookingState::held) end_hold(number, booking);
@@ -322,7 +322,7 @@ void BookingMachine::note_creation(BookingNumber number, Booking& booking) {
   ++changes_;
 }
 
-// In order, each once, and without those that have not changed or are gone.
+// Sorts `noted_`, and removes duplicates and the bookings that are unchanged or gone.
 void BookingMachine::sweep_noted() {
   std::ranges::sort(noted_);
   const auto repeated = std::ranges::unique(noted_);

@@ -16,30 +16,30 @@
 
 namespace breakwater::booking {
 
-// What of an expired hold is remembered, so that its number is told `hold_expired`: this many, the latest to expire.
-// Older ones are unknown bookings again.
+// This many of the latest expired holds are kept, so that a command for one of them gets `hold_expired`. Older holds
+// become unknown bookings again.
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
-// The rules (docs/booking.md has them in words; those of leases, shards and the epoch: booking/control_plane.hpp):
+// The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
 // - Booking numbers are harbor-wide; a booking holds at most one suite. After `cancel`, or after its hold expired, a
 //   number may reserve or hold again.
-// - `open` is the operator's. What can bar others from writing is for operators and coordinators.
-// - A booking belongs to the client that made it: nobody else confirms or cancels it, but for operators.
+// - Only operators may `open`. Only operators and coordinators may send commands that can block other writers.
+// - A booking belongs to the client that made it. Only that client or an operator may confirm or cancel it.
 // - A client has a limited number of holds at a time, each of limited length (ServiceRules).
-// - A class that the voyage has is `voyage_exists`; a suite name that the voyage has in another class, or given twice,
-//   is `malformed`.
-// - A class that the voyage does not have is `unknown_suite`.
+// - Opening a class that the voyage already has gives `voyage_exists`. A suite name that is given twice, or that
+//   another class of the voyage uses, gives `malformed`.
+// - Asking for a class that the voyage does not have gives `unknown_suite`.
 // - A hold whose time is up (agreed time >= expiry) frees its suite before the next command is applied, whatever that
 //   command is.
 // - `confirm` of a confirmed booking is accepted again.
-// - A command that needs more work than its request has left is `too_much_at_once`, and is not begun.
+// - A command that needs more work than its request has left gives `too_much_at_once`, and does not start.
 // One thread. Leaves: "bc" + voyage, class: the class's suites; "bb" + number (big-endian): a booking; and those
 // of the control plane.
 class BookingMachine final : public StateMachine {
  public:
-  // `secret`: any number that clients do not know (SecretHash); replicas need not have the same.
+  // `secret` is any number that clients do not know (SecretHash). It may differ between replicas.
   explicit BookingMachine(std::uint64_t secret = 0) : secret_(secret), bookings_(SecretHash{secret}) {}
-  // A copy of 400,000 bookings takes 160 ms: nothing may be answered from one.
+  // Copying 400,000 bookings takes 160 ms, so no answer may depend on a copy.
   BookingMachine(const BookingMachine&) = delete;
   BookingMachine(BookingMachine&&) = default;
   BookingMachine& operator=(BookingMachine&&) = default;
@@ -56,7 +56,7 @@ class BookingMachine final : public StateMachine {
 
   Result apply_command(const Command& command, const CommandContext& context);
 
-  // Where the state tree has that booking.
+  // The booking's bucket in the state tree.
   static std::uint16_t bucket_of(BookingNumber number);
 
   struct Occupied {
@@ -99,8 +99,8 @@ class BookingMachine final : public StateMachine {
   void expire_holds(AgreedTime now);
   void begin_hold(BookingNumber number, const Booking& booking);
   void end_hold(BookingNumber number, const Booking& booking);
-  // Reading changes nothing, so it may meet a hold that is over and that no command has expired yet. One thing differs
-  // then: expire_holds() may forget an old hold that expired, of which a read still tells.
+  // A read changes nothing, so it may find a hold whose time is up but which no command has expired yet. The result
+  // differs in only one way: the read may still report an old expired hold that expire_holds() would forget.
   static bool is_over(const Booking& booking, AgreedTime now) {
     return booking.state == BookingState::expired ||
            (booking.state == BookingState::held && booking.expires_us <= now.value);
@@ -118,12 +118,12 @@ class BookingMachine final : public StateMachine {
   Inventory inventory_;
   LookUp<BookingNumber, Booking, SecretHash> bookings_;
   ByExpiry holds_;                              // current holds
-  std::map<ClientId, std::uint64_t> holds_of_;  // how many of them, by owner; never zero
+  std::map<ClientId, std::uint64_t> holds_of_;  // the number of current holds per owner; never zero
   ByExpiry expired_;                            // at most kExpiredHoldsKept
   Spread spread_;
   ControlPlane control_;
-  // Since the last take_changed(): every booking that has a Change, among others and more than once; how many have one;
-  // and those that were there then and are gone.
+  // These track changes since the last take_changed(): a list that includes every booking with a Change (and may
+  // include others and duplicates), the number of such bookings, and the bookings that existed then but are now gone.
   std::vector<BookingNumber> noted_;
   std::size_t changes_ = 0;
   std::set<BookingNumber> gone_;

@@ -1,8 +1,8 @@
 // Canonical bytes of commands: a kind byte, then the fields in the order of their declaration.
 //
-// A guard comes before the command, as a kind of its own: guarded, which of its conditions are given (bits, 1: fence,
-// 2: epoch), the fence's job and token, the epoch. Not behind it: so no guarded command, cut short, is an unguarded
-// one, and commands without a guard are what they were before there were guards.
+// A guard comes before its command, and has its own kind byte. Then follow a bit mask of its conditions (1: fence, 2:
+// epoch), the fence's job and token, and the epoch. Because the guard comes first, a truncated guarded command never
+// decodes as an unguarded one. Unguarded commands also keep the encoding that they had before guards existed.
 #include "booking/commands.hpp"
 
 #include "booking/fields.hpp"
@@ -47,7 +47,7 @@ void get_field(Reader& in, std::optional<T>& value) {
 Guard get_guard(Reader& in) {
   Guard guard;
   const std::uint8_t given = in.u8();
-  if (given == 0 || given > (kHasFence | kHasEpoch)) in.fail();  // an empty guard is none
+  if (given == 0 || given > (kHasFence | kHasEpoch)) in.fail();  // an empty guard is invalid
   if ((given & kHasFence) != 0) {
     guard.fence.emplace();
     guard.fence->job = get_name(in);

@@ -14,15 +14,15 @@
 
 namespace breakwater::booking {
 
-// What a writer believes of itself: the command is refused as stale when it is no longer so at the moment when it is
-// applied. Empty: no condition.
+// The conditions that a writer expects to be true. If one is false when the command is applied, the command is refused
+// as stale. An empty guard has no condition.
 struct Fence {
   std::string job;
   Token token = 0;
   bool operator==(const Fence&) const = default;
 };
 struct Guard {
-  std::optional<Fence> fence;  // holds the lease of this job
+  std::optional<Fence> fence;  // the writer holds the lease of this job
   std::optional<Epoch> epoch;  // this is the harbor's epoch
   bool operator==(const Guard&) const = default;
 };
@@ -43,7 +43,7 @@ struct Open {
   }
   bool operator==(const Open&) const = default;
 };
-// What to take: exactly one of a suite and a class (its lowest free suite, counted as numbers).
+// The suite to take. Give either a suite or a class. A class means its lowest free suite, in numeric order.
 struct Target {
   std::string voyage;
   std::optional<std::string> suite, suite_class;
@@ -100,7 +100,7 @@ struct Cancel {
   static void fields(auto& c, const auto& visit) { visit(field("booking"), c.booking); }
   bool operator==(const Cancel&) const = default;
 };
-// Exactly one of a voyage (with a suite, or all of them) and a booking.
+// Give either a voyage (for one suite or all of them) or a booking.
 struct Show {
   std::optional<std::string> voyage, suite;
   std::optional<BookingNumber> booking;
@@ -147,7 +147,7 @@ struct Acquire {
 struct Renew {
   std::string job;
   Token token = 0;
-  std::optional<std::uint64_t> ttl_seconds;  // none: as long as the last time
+  std::optional<std::uint64_t> ttl_seconds;  // if absent, the same as last time
 
   static constexpr Kind kKind{10, "renew", Effect::bars_others, "job", "extend a lease, counted from now"};
   static void fields(auto& c, const auto& visit) {
@@ -217,10 +217,10 @@ void for_each_kind(const auto& visit) {
 
 const Kind& describe_kind(const Command& command);
 std::string_view kind_of(const Command& command);  // as on the command line: "open", ..., "assign-shard", ...
-Guard guard_of(const Command& command);            // empty for kinds that take none
+Guard guard_of(const Command& command);            // empty for kinds that take no guard
 
-// Canonical bytes. Decoding refuses unknown kinds, left-over bytes, guards of kinds that take none, and names outside
-// the limits.
+// Canonical bytes. Decoding refuses unknown kinds, trailing bytes, a guard on a kind that takes no guard, and names
+// outside the limits.
 Bytes encode(const Command& command);
 std::optional<Command> decode_command(ByteView bytes);
 

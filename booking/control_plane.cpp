@@ -15,7 +15,7 @@ Bytes job_key(const std::string& job) { return Writer().u8('b').u8('j').text(job
 Bytes shard_key(const std::string& shard) { return Writer().u8('b').u8('s').text(shard).take(); }
 Bytes epoch_key() { return Writer().u8('b').u8('e').take(); }
 
-// The name that makes up the rest of a key; nothing when it is no name, or not alone there.
+// Returns the name in the rest of a key. Returns nothing if the name is invalid, or if more bytes follow it.
 std::optional<std::string> name_in(ByteView key) {
   Reader at(key);
   std::string name = at.text(kMaxNameBytes);

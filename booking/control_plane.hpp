@@ -13,15 +13,14 @@
 namespace breakwater::booking {
 
 // Part of the booking machine's state, under the same rules of determinism (replication/state_machine.hpp). The rules
-// (docs/booking.md has them in words):
-// - A token is good while the lease that it was granted with runs: not after `release`, and not at or after the lease's
-//   expiry by agreed time, whether somebody else has acquired the job since or not. Every other token is `stale_token`,
-//   one that was never granted among them.
-// - `acquire` grants the job's next token. While a lease runs it is `lease_held`, for its own candidate too: two
-//   processes under one name must never share a token.
-// - `renew` counts from now; without a ttl, for as long as the last time.
-// - An epoch that is not exactly the one expected is `stale_epoch`.
-// - A ttl of 0 or of more than kMaxTtlSeconds is `malformed`, and so is one job or shard too many.
+// (docs/booking.md explains them):
+// - A token is valid while its lease runs. The lease ends at `release`, or when agreed time reaches its expiry, even if
+//   nobody else has acquired the job. Any other token gives `stale_token`, including one that was never granted.
+// - `acquire` grants the job's next token. While a lease runs, it gives `lease_held`, even to the lease's own
+//   candidate: two processes with the same name must never share a token.
+// - `renew` counts from now. Without a ttl, it uses the previous ttl.
+// - An epoch that differs from the expected one gives `stale_epoch`.
+// - A ttl of 0 or above kMaxTtlSeconds gives `malformed`. So does exceeding the limit on jobs or shards.
 // One thread. Leaves: "bj" + job: token u64, the last lease's candidate, ttl in seconds u64, expiry u64 (0: released);
 // "bs" + shard: owner, epoch u64; "be": the epoch u64. Nothing that was never written has a leaf.
 class ControlPlane {
@@ -36,10 +35,10 @@ class ControlPlane {
   Result on(const ShowJob& show, AgreedTime now) const;
   Result on(const ShowEpoch& show, AgreedTime now) const;
 
-  // Why a command under this guard is to be refused now; none when it is not.
+  // Returns the reason to refuse a command with this guard now, or Reason::none.
   Reason judge(const Guard& guard, AgreedTime now) const;
 
-  // As in StateMachine. `owns`: this is a key of such a leaf, well-formed or not.
+  // See StateMachine. `owns` is true for any key of a control plane leaf, even a malformed one.
   static bool owns(ByteView key);
   std::set<Bytes> take_changed();
   std::optional<Bytes> leaf(ByteView key) const;
@@ -61,7 +60,7 @@ class ControlPlane {
   static bool runs(const Job& job, AgreedTime now) { return job.expires_us > now.value; }
   static JobView view_of(const std::string& name, const Job& job, AgreedTime now);
   void start_lease(Job& job, std::uint64_t ttl_seconds, AgreedTime now);
-  // The job whose lease runs under this token; null when it is stale.
+  // Returns the job if this token holds its lease, or null if the token is stale.
   Job* holding(const std::string& name, Token token, AgreedTime now);
   bool is_stale(const Fence& fence, AgreedTime now) const;
   void job_changed(const std::string& name);

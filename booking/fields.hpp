@@ -1,5 +1,5 @@
-// The fields that canonical bytes of commands and results are made of. Names are blobs, optionals a flag byte (0 or 1)
-// and the value. Readers latch failure, as Reader does.
+// Encodes the fields of commands and results. A name is a blob. An optional is a flag byte (0 or 1) followed by the
+// value. After a failed read, the Reader stays failed.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,7 @@ struct Overloaded : F... {
 void put_optional(Writer& out, const std::optional<std::string>& text);
 void put_optional(Writer& out, const std::optional<std::uint64_t>& value);
 
-std::string get_name(Reader& in);  // fails on what is no name (booking/names.hpp)
+std::string get_name(Reader& in);  // fails on an invalid name (booking/names.hpp)
 bool get_flag(Reader& in);
 std::optional<std::string> get_optional_name(Reader& in);
 std::optional<std::uint64_t> get_optional_u64(Reader& in);

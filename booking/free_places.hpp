@@ -9,12 +9,12 @@
 
 namespace breakwater::booking {
 
-// A set of small numbers of which the lowest is asked for. A bit for each number, and above them one for each word that
-// has any: of 10,000 places the lowest is found in three words, wherever it is. One thread.
+// A set of small numbers that finds its lowest member quickly. It has one bit per number, and a second level with one
+// bit per nonzero word. For 10,000 places, the search covers only three words of that level. One thread.
 class FreePlaces {
  public:
   bool empty() const { return first_word(filled_) == filled_.size(); }
-  // The caller guarantees that it is not empty.
+  // The caller guarantees that the set is not empty.
   std::uint32_t lowest() const {
     const std::size_t at = first_word(filled_);
     BW_ASSERT(at < filled_.size());
@@ -51,7 +51,7 @@ class FreePlaces {
   }
 
   Words places_;
-  Words filled_;  // of the words of places_
+  Words filled_;  // one bit per word of places_
 };
 
 }  // namespace breakwater::booking

@@ -1,4 +1,4 @@
-// The suites that there are, by voyage and class, and which booking has which.
+// All suites, by voyage and class, and the booking that holds each one.
 #pragma once
 
 #include <map>
@@ -13,15 +13,15 @@
 
 namespace breakwater::booking {
 
-// Positions in an Inventory and in a Voyage. They hold for its life, and in copies of it: neither voyages nor suites
-// are ever removed.
+// Positions in an Inventory and in a Voyage. They stay valid, also in copies, because voyages and suites are never
+// removed.
 using VoyageIndex = std::uint32_t;
 using SuiteIndex = std::uint32_t;
 
 struct Suite {
   static constexpr std::uint32_t kNoClass = UINT32_MAX;
   std::string name;
-  std::uint32_t suite_class = kNoClass;  // position in the voyage; none while only a booking of it was loaded
+  std::uint32_t suite_class = kNoClass;  // position in the voyage; kNoClass if only its booking is loaded so far
   std::uint32_t place = 0;               // among the suites of its class
   std::optional<BookingNumber> booking;
 };
@@ -29,10 +29,10 @@ struct Suite {
 struct SuiteClass {
   std::string name;
   std::vector<SuiteIndex> suites;  // in natural order of their names
-  FreePlaces free;                 // places in it
+  FreePlaces free;                 // positions in `suites`
 };
 
-// One thread. References and pointers into it hold until the next change.
+// One thread. References and pointers into it are valid until the next change.
 class Voyage {
  public:
   explicit Voyage(std::string name) : name_(std::move(name)) {}
@@ -43,16 +43,16 @@ class Voyage {
   std::size_t size() const { return size_; }  // suites of all classes
   const SuiteClass* find_class(std::string_view name) const;
   const Suite& suite(SuiteIndex index) const { return suites_[index]; }
-  // Nothing for a name that no class has.
+  // Returns nothing if no class has a suite with this name.
   std::optional<SuiteIndex> find_suite(std::string_view name) const;
 
-  // False, and then the voyage is not to be used any more, when it has the class, or one of the names in another.
+  // Returns false if the class exists, or if another class uses one of the names. Do not use the voyage after that.
   // The caller guarantees distinct names in natural order.
   bool add_class(const std::string& name, const std::vector<std::string>& suites);
-  // The suite of this name, which a class may bring later.
+  // Returns the suite with this name, even if its class has not been added yet.
   SuiteIndex remember_suite(const std::string& name);
 
-  // The caller guarantees that nobody has it.
+  // The caller guarantees that the suite is free.
   void occupy(SuiteIndex index, BookingNumber booking);
   void vacate(SuiteIndex index);
 
@@ -65,7 +65,7 @@ class Voyage {
   std::size_t size_ = 0;
 };
 
-// One thread. References and pointers into it hold until the next voyage is added.
+// One thread. References and pointers into it are valid until the next voyage is added.
 class Inventory {
  public:
   // By name.

@@ -1,4 +1,4 @@
-// The booking machine's state as leaves of bytes, and back.
+// Converts the booking machine's state to and from leaves.
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
@@ -70,8 +70,8 @@ bool BookingMachine::load_leaf(ByteView key, ByteView value) {
   return key[1] == 'b' && load_booking(key.subspan(2), value);
 }
 
-// Leaves come in any order: a class may come after bookings that hold its suites, and the other way round. Each side
-// completes what the other left.
+// Leaves arrive in any order: a class may come before or after the bookings that hold its suites. The later leaf fills
+// in what is missing.
 bool BookingMachine::load_class(ByteView key, ByteView value) {
   Reader at(key);
   const std::string voyage_name = at.text(kMaxNameBytes);
@@ -82,7 +82,7 @@ bool BookingMachine::load_class(ByteView key, ByteView value) {
   std::vector<std::string> names;
   for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
     std::string name = in.text(kMaxNameBytes);
-    // Exactly what leaf() gives back, or the root that was checked would not be this state's.
+    // Accept only what leaf() would return. Otherwise the verified root would not match this state.
     if (!is_name(name) || (i > 0 && !NaturalLess()(names.back(), name))) return false;
     names.push_back(std::move(name));
   }

@@ -1,4 +1,4 @@
-// Names of kinds, reasons and states, and what a name may be.
+// The names of kinds, reasons and states, and the rules for valid names.
 #include "booking/names.hpp"
 
 #include <array>
@@ -79,7 +79,7 @@ bool NaturalLess::operator()(std::string_view a, std::string_view b) const {
     b.remove_prefix(1);
   }
   if (a.empty() != b.empty()) return a.empty();
-  return whole_a < whole_b;  // equal as numbers: "C-02" and "C-2" are two names
+  return whole_a < whole_b;  // "C-02" and "C-2" are equal as numbers, but are different names
 }
 
 }  // namespace breakwater::booking

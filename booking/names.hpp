@@ -1,4 +1,4 @@
-// What a voyage, class or suite may be called, and the order of suites.
+// The rules for names of voyages, classes and suites, and the order of suites.
 #pragma once
 
 #include <string_view>

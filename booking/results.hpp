@@ -13,7 +13,7 @@
 
 namespace breakwater::booking {
 
-// Their numbers never change: receipts hold them. In which order they are judged stands in docs/booking.md.
+// The numbers never change, because receipts contain them. docs/booking.md gives the order of the checks.
 enum class Reason : std::uint8_t {
   none = 0,
   not_permitted,
@@ -47,11 +47,11 @@ struct OpenView {
   std::uint32_t suites = 0;
   bool operator==(const OpenView&) const = default;
 };
-struct BookingView {  // of reserve, hold, confirm, cancel, show --booking
+struct BookingView {  // for reserve, hold, confirm, cancel, show --booking
   BookingNumber booking = 0;
   std::string voyage, suite;
-  std::optional<SuiteState> state;               // of show --booking
-  std::optional<std::uint64_t> hold_expires_us;  // of a held booking: agreed time
+  std::optional<SuiteState> state;               // for show --booking
+  std::optional<std::uint64_t> hold_expires_us;  // for a held booking, in agreed time
   bool operator==(const BookingView&) const = default;
 };
 struct SuiteView {
@@ -60,14 +60,14 @@ struct SuiteView {
   std::optional<BookingNumber> booking;
   bool operator==(const SuiteView&) const = default;
 };
-struct VoyageView {  // of show --voyage
+struct VoyageView {  // for show --voyage
   std::string voyage;
   std::vector<SuiteView> suites;  // by class, then by number, then by name
   bool operator==(const VoyageView&) const = default;
 };
-struct ShardView {  // of assign-shard, show --shard
+struct ShardView {  // for assign-shard, show --shard
   std::string shard;
-  std::optional<std::string> owner;  // none exactly at epoch 0: never assigned
+  std::optional<std::string> owner;  // absent exactly at epoch 0, before the first assignment
   Epoch epoch = 0;
   bool operator==(const ShardView&) const = default;
 };
@@ -76,21 +76,21 @@ struct LeaseView {
   std::uint64_t expires_us = 0;  // agreed time
   bool operator==(const LeaseView&) const = default;
 };
-struct JobView {  // of acquire, renew, release, check-fence, show --job: the job as it is after the command
+struct JobView {  // for acquire, renew, release, check-fence, show --job: the job after the command
   std::string job;
-  Token token = 0;                 // the highest that was granted; 0: none was
+  Token token = 0;                 // the highest token granted, or 0 if there is none
   std::optional<LeaseView> lease;  // while it runs
   bool operator==(const JobView&) const = default;
 };
-struct EpochView {  // of bump-epoch, show --epoch
+struct EpochView {  // for bump-epoch, show --epoch
   Epoch epoch = 0;
   bool operator==(const EpochView&) const = default;
 };
 
-struct ClassesView {  // of the refusal `unknown_suite`: what the voyage has instead
+struct ClassesView {  // for the refusal `unknown_suite`: the classes that the voyage does have
   std::string voyage;
   std::vector<std::string> classes;  // the first kMaxClassesNamed, by name
-  std::uint32_t count = 0;           // of all its classes
+  std::uint32_t count = 0;           // the total number of classes
   bool operator==(const ClassesView&) const = default;
 };
 inline constexpr std::size_t kMaxClassesNamed = 16;
@@ -98,7 +98,7 @@ inline constexpr std::size_t kMaxClassesNamed = 16;
 struct Result {
   bool accepted = false;
   Reason reason = Reason::none;  // none exactly when accepted
-  // Of a refusal: none, or a ClassesView.
+  // A refusal has either no view or a ClassesView.
   std::variant<std::monostate, OpenView, BookingView, VoyageView, ShardView, JobView, EpochView, ClassesView> view;
   bool operator==(const Result&) const = default;
 };

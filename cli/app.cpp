@@ -21,7 +21,7 @@ constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant bo
   breakwater start --detach                               four replicas in ./harbor
   breakwater book --as operator open --voyage V1 --class C --suites 12
   breakwater book reserve --voyage V1 --class C --booking 8841
-  breakwater status                                       the group at a glance
+  breakwater status                                       show the group's state
   breakwater audit                                        check every store
   breakwater stop
 
@@ -30,7 +30,7 @@ With a liar among them:
   breakwater init --dir h --fault-injection
   breakwater start --dir h --detach --byzantine 0=equivocate
 
-'breakwater --help' lists all commands; each knows --help.
+'breakwater --help' lists all commands; each has its own --help.
 )";
 
 std::string one_line(std::string text) {
@@ -41,8 +41,8 @@ std::string one_line(std::string text) {
   return printable(std::move(text));
 }
 
-// Else the next file that is opened, a store perhaps, takes the place of a closed one, and the log is written to it.
-// What is written to these fails, as it does on a closed one.
+// If a standard descriptor stayed closed, the next file opened (perhaps a store) would get its number, and the log
+// would go into that file. Writes to these placeholders fail, as they do on a closed descriptor.
 void occupy_standard_descriptors() {
   for (int fd = ::open("/dev/null", O_RDONLY); fd >= 0; fd = ::open("/dev/null", O_RDONLY)) {
     if (fd <= STDERR_FILENO) continue;
@@ -53,8 +53,8 @@ void occupy_standard_descriptors() {
 
 void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option("--dir", options.dir, "the harbor's directory (default: $BREAKWATER_DIR, then ./harbor)")
-      .not_empty("names no directory");
-  app.add_flag("--json", options.json, "one JSON document on one line of stdout");
+      .not_empty("must name a directory");
+  app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
   add_init_command(app, options);
   add_start_command(app, options);
@@ -98,7 +98,7 @@ std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
 
 int run(int argc, char** argv) {
   occupy_standard_descriptors();
-  std::signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is a full disk, and told as one
+  std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
   allow_many_connections();
   if (argc == 1) {
     std::cout << kQuickStart;
@@ -115,13 +115,13 @@ int run(int argc, char** argv) {
     std::cerr << "breakwater: " << one_line(error.what()) << "; check that path\n";
     return kUserError;
   } catch (const std::bad_alloc&) {
-    std::cerr << "breakwater: there is too little memory for this\n";
+    std::cerr << "breakwater: there is not enough memory for this command\n";
     return kUserError;
   }
   std::cout.flush();
   if (std::cout.good()) return exit_code;
-  std::cerr << "breakwater: " << (exit_code == kDone ? "it was done, but its" : "the")
-            << " output could not be written; free space where it goes\n";
+  std::cerr << "breakwater: " << (exit_code == kDone ? "the command succeeded, but its" : "the")
+            << " output could not be written; free space at its destination\n";
   return exit_code == kDone ? kUnknown : exit_code;
 }
 

@@ -113,7 +113,7 @@ std::string p99_text(const bench::Histogram& latency_us) {
 
 std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 
-// What does not fit into a column, below the row.
+// Prints the details that do not fit into a column below the row.
 void print_remarks(const AttackResult& r) {
   const auto remark = [] { return std::string(4, ' '); };
   for (const std::string& promise : broken_promises(r)) std::cout << remark() << "fails: " << promise << "\n";
@@ -127,10 +127,10 @@ void print_remarks(const AttackResult& r) {
     std::cout << "\n";
   }
   if (r.impact.relapses > 0) {
-    std::cout << remark() << r.impact.relapses << " windows after it was back were below half again\n";
+    std::cout << remark() << r.impact.relapses << " windows fell below half again after the recovery\n";
   }
   if (r.refused + r.unanswered > 0) {
-    std::cout << remark() << "of the honest commands " << r.refused << " refused, " << r.unanswered << " given up\n";
+    std::cout << remark() << "honest commands: " << r.refused << " refused, " << r.unanswered << " given up\n";
   }
 }
 
@@ -179,26 +179,28 @@ void print_attacks(const AttackReport& report) {
             << "\n                              commands per second       share of      time to    p99 ms     p99 ms"
                "    CPUs         memory"
                "\n                            before under it  recovered  fault-  before  recover  under it  recovered"
-               "    all   his  + MiB  view  attacker"
+               "    all  att.  + MiB  view  attacker"
                "\n                                                          free\n";
   double others = 0;
-  std::optional<std::uint32_t> load;  // of the last line without a fault
+  std::optional<std::uint32_t> load;  // of the last "no fault" line
   for (const AttackResult& result : report.results) {
     others = std::max({others, result.others_share, result.fault_free.others_share});
     if (load != result.attack.outstanding) print_fault_free(result.fault_free, *(load = result.attack.outstanding));
     print_attack(result);
   }
   std::cout
-      << "\nThe commands are the honest clients'. Under it: from the attack to the end of its run. Recovered: from "
-         "a window after the group\nis back at half of the fault-free throughput. Who still waits at the end "
-         "counts in p99 with the time until then. CPUs: seconds of\nprocessor time a second, of all replicas, and "
-         "of the attacker. Memory: how far a correct replica's peak rose, at the most. Accused:\na replica holds "
+      << "\nOnly honest clients' commands count. Under it: from the attack to the end of its run. Recovered: from "
+         "a window after the group\nis back at half of the fault-free throughput. A command still waiting at the end "
+         "counts in p99 with its wait so far. CPUs: seconds of\nprocessor time a second, of all replicas, and "
+         "of the attacker (att.). Memory: the largest rise of a correct replica's peak. Accused:\na replica holds "
          "evidence against the attacker.\n"
-         "An attack fails when others lose more than half of the throughput, or wait more than three times as long "
-         "(p99); under a lying\nprimary: once it is replaced. It also fails when a replica grows by more than 256 "
-         "MiB, or when a client made the group leave a view.\n"
+         "The group FAILS when honest clients lose more than half of the throughput, or wait more than three times as "
+         "long "
+         "(p99); under a lying\nprimary, this applies once it is replaced. The group also fails when a replica grows "
+         "by more than 256 "
+         "MiB, or when a client makes\nthe group leave a view.\n"
          "Other processes, or other machines, took up to "
-      << bench::percent(others) << " of this machine meanwhile: runs that were disturbed differently compare ill.\n";
+      << bench::percent(others) << " of this machine meanwhile. Compare only runs with a similar share.\n";
 }
 
 }  // namespace breakwater::cli

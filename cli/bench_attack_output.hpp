@@ -6,7 +6,7 @@
 
 namespace breakwater::cli {
 
-// An entry for each attack. Figures that were not measured, or that there are not, are null.
+// Returns one entry per attack. A figure is null if it was not measured or does not apply.
 Json attacks_json(const bench::AttackReport& report);
 
 void print_attacks(const bench::AttackReport& report);

@@ -114,7 +114,7 @@ void print_machine(const Calibration& c) {
     std::cout << (writers == 1 ? " " : ", ") << figure(us) << " us "
               << (writers == 1 ? std::string("alone") : "with " + std::to_string(writers) + " stores writing");
   }
-  std::cout << "; processor time of one " << figure(c.commit_cpu_us) << " us.\n\n";
+  std::cout << "; processor time per transaction " << figure(c.commit_cpu_us) << " us.\n\n";
 }
 
 constexpr int kNameWidth = 43;
@@ -139,14 +139,14 @@ void print_rung(const RungResult& r) {
   std::cout << "\n";
 }
 
-// What other processes took while the rungs were measured is missing from every figure.
+// Reports how much processor time other processes took. That loss affects every figure.
 void print_disturbance(const std::vector<RungResult>& results) {
   constexpr double kWorthALine = 0.05;
   double most = 0;
   for (const RungResult& result : results) most = std::max(most, result.others_share + result.stolen_share);
   if (most < kWorthALine) return;
   std::cout << "\nOther processes, or other machines, took up to " << bench::percent(most)
-            << " of this one meanwhile: it can do more than this (--json says how much by rung).\n";
+            << " of this machine, so it can do better (--json shows the share per rung).\n";
 }
 
 void print_steps(const std::vector<RungResult>& results) {
@@ -179,11 +179,12 @@ void print_bench(const Calibration& calibration, const std::vector<RungResult>& 
             << "   cmd/s       (spread)  p50 ms  p99 ms   floor  CPU us   floor   of it  batch windows\n";
   for (const RungResult& result : results) print_rung(result);
   print_steps(results);
-  std::cout
-      << "\nb: commands in a request, o: commands outstanding. Medians of the valid windows. CPU: of a command, all "
-         "replicas and clients.\nFloors: the synced transactions and signatures that lie one after the other "
-         "(ms); all signatures (us), and what was reached of the\nthroughput that these allow on all cores. batch: "
-         "requests in a slot. INSECURE rungs are there for attribution only.\n";
+  std::cout << "\nb: commands in a request, o: commands outstanding. Values are medians of the valid windows.\nCPU: "
+               "per command, over all "
+               "replicas and clients. First floor: the synced transactions and signatures that run in sequence "
+               "(ms).\nSecond floor: all signatures (us). of it: the share reached of the throughput that this floor "
+               "allows on all cores.\nbatch: "
+               "requests in a slot. INSECURE rungs only show where the cost comes from.\n";
   print_disturbance(results);
 }
 

@@ -1,4 +1,4 @@
-// What `bench` prints of the ladder.
+// Prints the cost ladder for `bench`.
 #pragma once
 
 #include "bench/result.hpp"
@@ -6,7 +6,7 @@
 
 namespace breakwater::cli {
 
-// The contract's document. Figures of a rung that could not be measured are null.
+// Returns the document for `bench --json`. The figures of a rung that could not be measured are null.
 Json bench_json(const bench::Calibration& calibration, const std::vector<bench::RungResult>& results);
 
 void print_bench(const bench::Calibration& calibration, const std::vector<bench::RungResult>& results);

@@ -14,12 +14,12 @@ namespace breakwater::cli {
 
 namespace {
 
-constexpr auto kFirstLook = std::chrono::milliseconds(300);  // at the processes, when nobody answers
+constexpr auto kFirstLook = std::chrono::milliseconds(300);  // without an answer by then, check the processes
 
-// Where a request stands.
+// The state of a request.
 struct Answer {
   bool is_sent = false;
-  std::optional<Outcome> outcome;         // nothing when the waiting was cut short
+  std::optional<Outcome> outcome;         // empty if the wait was cut short
   std::optional<booking::Result> result;  // what the group decided, if that is known
 };
 
@@ -28,7 +28,7 @@ std::optional<booking::Result> result_of(const Outcome& outcome) {
   return booking::decode_result(outcome.results[0]);
 }
 
-// Until there is an outcome, an interrupt, or nobody left who could give one.
+// Waits until there is an outcome, the user interrupts, or no replica is left to answer.
 Answer ask(const Harbor& harbor, HarborClient& client, const booking::Command& command,
            Client::Clock::duration timeout) {
   Answer answer;
@@ -65,23 +65,22 @@ std::string why_not_sent(const Harbor& harbor, const std::string& as, std::size_
   if (answering == 0) return "no replica answered in time; see " + status;
   if (answering < quorums.quorum) {
     return "only " + std::to_string(answering) + " of " + std::to_string(quorums.n) +
-           " replicas answered in time, and it takes " + std::to_string(quorums.quorum) + "; see " + status;
+           " replicas answered in time, and a quorum needs " + std::to_string(quorums.quorum) + "; see " + status;
   }
-  return "the time was up; if another process books as " + as +
-         " and waits for an answer, book as another client (--as)";
+  return "time ran out; if another process books as " + as + " and waits for an answer, book as another client (--as)";
 }
 
 std::string why_unknown(const Answer& answer, const Quorums& quorums) {
   if (!answer.outcome) return "interrupted";
   if (answer.outcome->status == ReplyStatus::expired) {
-    return "the group has forgotten what became of request " + std::to_string(answer.outcome->number.value);
+    return "the group has forgotten the outcome of request " + std::to_string(answer.outcome->number.value);
   }
-  if (answer.outcome->status) return "the answer is none that this program knows";
+  if (answer.outcome->status) return "this program does not understand the answer";
   if (quorums.weak == 1) return "no replica answered in time";
-  return "no " + std::to_string(quorums.weak) + " replicas agreed in time";
+  return "fewer than " + std::to_string(quorums.weak) + " replicas agreed in time";
 }
 
-// In two lines at most: what is known, and what to do next.
+// Tells the user what is known and what to do next, in at most two lines.
 std::string tell_unknown(const Harbor& harbor, const std::string& as, const Answer& answer, std::size_t answering,
                          const booking::Command& command) {
   if (!answer.is_sent) {
@@ -91,7 +90,7 @@ std::string tell_unknown(const Harbor& harbor, const std::string& as, const Answ
   const std::string why = "unknown: " + why_unknown(answer, harbor.quorums());
   const std::string question = question_about(command);
   if (question.empty()) return why + "; ask again";
-  return why + "; it may have happened, or happen yet\n  ask with: " +
+  return why + "; it may have happened, or may still happen\n  ask with: " +
          command_for(harbor.dir, "book --as " + shell_word(as)) + " show " + question;
 }
 
@@ -166,17 +165,17 @@ std::string result_text(const booking::Result& result) {
 }
 
 std::string agreement(const Outcome& outcome) {
-  if (outcome.replicas.size() == 1) return "replica " + std::to_string(outcome.replicas[0].value) + " says so";
+  if (outcome.replicas.size() == 1) return "replica " + std::to_string(outcome.replicas[0].value) + " answered";
   return std::to_string(outcome.replicas.size()) + " replicas agree";
 }
 
-// What a command may hold: the group says "malformed" and no more.
+// Describes the limits of a command, because the group only answers "malformed".
 std::string limits_of(const booking::Command& command, const Harbor& harbor) {
   const std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
   if (std::holds_alternative<booking::Open>(command)) {
     return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
            std::to_string(booking::kMaxSuitesPerVoyage) + "; --names takes " +
-           std::to_string(booking::kMaxNamesPerOpen) + " at a time, none twice in a voyage; " + names;
+           std::to_string(booking::kMaxNamesPerOpen) + " at a time, each unique in its voyage; " + names;
   }
   if (std::holds_alternative<booking::Hold>(command)) {
     return "a hold lasts 1 to " + std::to_string(harbor.config.protocol.service.max_hold_seconds) + " seconds; " +
@@ -205,7 +204,7 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
          const booking::Command& command) {
   const Harbor harbor = open_harbor(options.harbor());
   if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
-    throw UserError("this command has " + std::to_string(bytes) + " bytes, and one may have " +
+    throw UserError("this command has " + std::to_string(bytes) + " bytes, but the limit is " +
                     std::to_string(kMaxCommandBytes) + "; use shorter names, or fewer at a time");
   }
   catch_interrupts();

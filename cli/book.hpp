@@ -1,4 +1,4 @@
-// One booking command through the group, and what a person or a script is told of it.
+// Sends one booking command to the group and prints the outcome for a person or a script.
 #pragma once
 
 #include "booking/commands.hpp"
@@ -8,7 +8,7 @@
 namespace breakwater::cli {
 
 // Sends `command` as the client `as`, keeps a receipt in `receipt_file` unless that is empty, and prints the outcome.
-// Gives the exit code. Throws UserError. Until it returns, an interrupt ends the waiting and not the process.
+// Returns the exit code. Throws UserError. During the call, an interrupt ends the wait, not the process.
 int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
          const booking::Command& command);
 

@@ -23,8 +23,8 @@ struct EvidenceFile {
   std::filesystem::path file;
 };
 
-// <harbor>/evidence/replica-0-conflicting_pre_prepares-v0-s20.bwe; a second contradiction of one kind and place differs
-// in its last word.
+// Writes files such as <harbor>/evidence/replica-0-conflicting_pre_prepares-v0-s20-<hash>.bwe. The hash separates two
+// contradictions of the same kind, view and slot.
 std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector<pbft::Evidence>& found) {
   std::vector<EvidenceFile> files;
   if (found.empty()) return files;
@@ -76,7 +76,7 @@ const char* name_of(audit::Verdict verdict) {
   return "indeterminate";
 }
 
-// A script that goes by the exit code alone takes "cannot tell" for what it is: an unknown outcome.
+// "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
 int exit_code_of(audit::Verdict verdict) {
   switch (verdict) {
     case audit::Verdict::safe: return kDone;
@@ -103,7 +103,7 @@ void print_accountability(const audit::Report& report, const Harbor& harbor) {
               << " of " << quorums.n << " are proven guilty by their signatures\n";
   }
   if (report.accountability == audit::Accountability::indeterminate) {
-    std::cout << "  who is guilty is indeterminate: " << report.indeterminate_because << "\n";
+    std::cout << "  the audit cannot tell who is guilty: " << report.indeterminate_because << "\n";
   }
 }
 
@@ -150,13 +150,13 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"former_damage", report.former_damage}};
 }
 
-// What the verdict stands on.
+// Prints the grounds for the verdict.
 void print_grounds(const audit::Report& report, const Harbor& harbor) {
   const audit::Signatures::Counts& counts = report.signatures;
   if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty()) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
   } else if (!report.sales_are_known) {
-    std::cout << "  no store here has all slots from slot 1 on, so who bought what is not recomputed\n";
+    std::cout << "  no store here has all slots from slot 1 on, so the sales are not recomputed\n";
   } else if (report.double_sold.empty()) {
     const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
     std::cout << "  no suite was sold twice"
@@ -174,12 +174,13 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
            "was lied to\n";
   }
   for (const std::string& line : report.former_damage) {
-    std::cout << "  a store of before is damaged, and may have held what contradicts the others: " << printable(line)
+    std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
               << "\n";
   }
   if (report.given_up > 0 && !report.violated()) {
-    std::cout << "  " << report.given_up << " stores are of before the group began anew from a checkpoint: this says "
-              << "nothing of what was decided there\n";
+    std::cout << "  " << report.given_up
+              << " stores are from before the group was restored from a checkpoint: this verdict "
+              << "does not cover their slots\n";
   }
   for (const SequenceNumber n : report.checkpoints_in_conflict) {
     std::cout << "  a quorum vouches for another state at checkpoint " << n.value << "\n";
@@ -191,13 +192,13 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
   std::cout << "\n";
 }
 
-// The first few of many.
+// A long list shows only this many entries.
 constexpr std::size_t kListed = 20;
 void print_rest(std::size_t all, const char* what) {
   if (all > kListed) std::cout << "  and " << all - kListed << " more " << what << "; --json lists all\n";
 }
 
-// The verdict, and what it is about.
+// Prints the verdict and what it covers.
 void print_verdict(const audit::Report& report, const Harbor& harbor) {
   const std::size_t stores = harbor.config.replicas.size() - report.missing.size();
   const bool is_range =
@@ -209,7 +210,7 @@ void print_verdict(const audit::Report& report, const Harbor& harbor) {
   switch (report.verdict) {
     case audit::Verdict::safe: std::cout << "safe: " << slots; break;
     case audit::Verdict::violated: std::cout << "VIOLATED: " << slots; break;
-    case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: nothing contradicts in " << slots << ", but"; break;
+    case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but"; break;
   }
   if (report.verdict != audit::Verdict::indeterminate) {
     std::cout << "; of its replicas " << survives(harbor.config.kind(), harbor.quorums());
@@ -220,9 +221,9 @@ void print_verdict(const audit::Report& report, const Harbor& harbor) {
     std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;
     if (store.is_old_copy()) {
       std::cout << ", but it voted on slot " << store.voted.value
-                << ": a copy of an earlier time, on which no replica may start\n";
+                << ": it is an old copy, and no replica may start on it\n";
     } else {
-      std::cout << ": what it decided later, if it did, is not known\n";
+      std::cout << ": any later decisions of that replica are not known\n";
     }
   }
 }
@@ -273,7 +274,7 @@ int audit_harbor(const GlobalOptions& options) {
   std::vector<EvidenceFile> evidence;
   try {
     evidence = write_evidence(harbor, report.evidence);
-  } catch (const std::runtime_error& error) {  // the verdict stands all the same
+  } catch (const std::runtime_error& error) {  // the verdict is still valid
     std::cerr << "breakwater: the evidence is not written to files: " << error.what() << "\n";
     for (const pbft::Evidence& e : report.evidence) evidence.push_back({e, {}});
   }
@@ -285,7 +286,7 @@ int audit_harbor(const GlobalOptions& options) {
 }  // namespace
 
 void add_audit_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("audit", "reads every store of the harbor and checks it all");
+  Subcommand command = app.add_subcommand("audit", "read and check every store of the harbor");
   command.runs([&options] {
     go_on_apart();
     return audit_harbor(options);

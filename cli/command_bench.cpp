@@ -1,4 +1,4 @@
-// bench: the cost ladder, what distrust costs; and what attacks cost.
+// bench: measures what each safeguard costs (the cost ladder), and what attacks cost.
 #include <chrono>
 #include <ctime>
 #include <fstream>
@@ -32,11 +32,11 @@ struct BenchArguments {
   bool attack = false;
 };
 
-// What is to be measured, and came of it.
+// What to measure.
 struct Plan {
   std::vector<bench::Rung> rungs;
   std::vector<bench::Attack> attacks;
-  bench::Rung attacked;  // the group for all of them
+  bench::Rung attacked;  // the group that every attack runs against
 
   bool has_attacks() const { return !attacks.empty(); }
   std::vector<std::uint32_t> group_sizes() const;
@@ -55,16 +55,17 @@ void check(const bench::Rung& rung) {
   }
   // A request must fit into a batch, and be kept with its results.
   if (std::size_t{rung.bundle} * (rung.payload_bytes + 4) + 4 > kMaxRequestBodyBytes) {
-    throw UserError(name + ": a request of so many bytes is not accepted; lower --bundle or --payload");
+    throw UserError(name + ": the request would be too large; lower --bundle or --payload");
   }
 }
 
 std::vector<bench::Rung> chosen_rungs(const BenchArguments& a) {
   bench::Choice choice = a.choice;
   if (!a.engine.empty()) choice.protocol = a.engine == "raft" ? bench::Protocol::raft : bench::Protocol::pbft;
-  if (choice.full && choice.is_by_hand()) throw UserError("--full is every rung; leave it out to choose some by hand");
+  if (choice.full && choice.is_by_hand())
+    throw UserError("--full runs every rung; leave it out to choose some by hand");
   std::vector<bench::Rung> rungs = choose(choice);
-  // An open loop has no number outstanding: rungs that differ in that alone are one.
+  // An open loop does not limit the outstanding commands, so merge rungs that differ only in that number.
   std::set<std::string> names;
   std::erase_if(rungs, [&](const bench::Rung& rung) { return !names.insert(rung.name(a.open_loop)).second; });
   if (rungs.empty() && !choice.pattern.empty()) {
@@ -84,13 +85,13 @@ std::vector<std::uint32_t> Plan::group_sizes() const {
   return sizes;
 }
 
-// The product, but for the figures given by hand: one of each.
+// Returns the product's rung, changed by the options that the user gave. Each option may have only one value.
 bench::Rung attacked_group(const BenchArguments& a) {
   const bench::Choice& choice = a.choice;
   if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
   bench::Rung rung = bench::product();
   const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
-    if (given.size() > 1) throw UserError("--attack measures one group: give " + option + " one figure");
+    if (given.size() > 1) throw UserError("--attack measures one group: give " + option + " one value");
     if (!given.empty()) figure = given.front();
   };
   take(choice.replicas, rung.kind.replicas, "--replicas");
@@ -108,7 +109,7 @@ bench::Rung attacked_group(const BenchArguments& a) {
 Plan planned(const BenchArguments& a) {
   Plan plan;
   if (a.attack) {
-    if (a.choice.full) throw UserError("--full has the attacks in it; leave out --attack, or --full");
+    if (a.choice.full) throw UserError("--full includes the attacks; leave out --attack, or --full");
     plan.attacked = attacked_group(a);
     plan.attacks = bench::choose_attacks(a.choice.pattern);
     if (plan.attacks.empty()) {
@@ -132,10 +133,10 @@ std::string today() {
   return text;
 }
 
-// Opened before anything is measured, so that a mistake in its name costs no hour.
+// Opens the report before measuring, so that a wrong file name does not waste an hour.
 std::ofstream open_report(const std::string& file) {
   if (file.empty()) return {};
-  std::ofstream out(file, std::ios::app);  // what is there stays until there is something better
+  std::ofstream out(file, std::ios::app);  // keep the old content until the new report is ready
   if (!out) throw UserError("--report " + file + ": cannot be written; name a file in a directory that exists");
   return out;
 }
@@ -147,8 +148,8 @@ void write_report(std::ofstream& out, const std::string& file, const std::string
   if (!out) throw UserError("--report " + file + ": cannot be written; free space on this disk");
 }
 
-// Before the first rung and after the last. Not in the class of the replicas, in which a commit that is done waits for
-// whoever else computes: a floor is what the machine can do.
+// Runs before the first rung and after the last. A floor is the best that the machine can do, so this avoids the
+// replicas' scheduling class, in which a finished commit waits for other busy processes.
 bench::Calibration calibrated(const TemporaryDirectory& place, const Plan& plan, int time) {
   show_progress("calibrating, " + std::to_string(time) + " of 2 ...");
   prefer_response();
@@ -158,7 +159,7 @@ bench::Calibration calibrated(const TemporaryDirectory& place, const Plan& plan,
   return std::move(*calibration);
 }
 
-// Both stop when interrupted, with what there is by then.
+// The next two functions stop on an interrupt and keep the results so far.
 void measure_rungs(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
   for (std::size_t i = 0; i < plan.rungs.size() && !was_interrupted(); ++i) {
     show_progress(std::to_string(i + 1) + " of " + std::to_string(plan.rungs.size()) + ": " +
@@ -170,7 +171,7 @@ void measure_rungs(const Plan& plan, const BenchTiming& timing, const TemporaryD
 void measure_attacks(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
   if (!plan.has_attacks() || was_interrupted()) return;
   findings.attacks = bench::AttackReport{plan.attacked, timing.open_loop_per_s.value_or(0), {}};
-  std::map<std::uint32_t, bench::FaultFree> fault_free;  // by what the honest clients have in flight
+  std::map<std::uint32_t, bench::FaultFree> fault_free;  // by the honest clients' commands in flight
   for (std::size_t i = 0; i < plan.attacks.size() && !was_interrupted(); ++i) {
     const bench::Attack& attack = plan.attacks[i];
     const bench::Rung group = bench::group_under(attack, plan.attacked);
@@ -186,7 +187,7 @@ void measure_attacks(const Plan& plan, const BenchTiming& timing, const Temporar
   }
 }
 
-// The reason why not all was measured, in a line; empty when all was.
+// Returns one line that says why measuring ended early, or an empty string if it finished.
 std::string measure(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
   try {
     measure_rungs(plan, timing, place, findings);
@@ -233,11 +234,11 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   std::ofstream report = open_report(a.report);
   catch_interrupts();
 
-  const TemporaryDirectory place(make_temporary_directory("bench"));  // of the harbors, made one after the other
+  const TemporaryDirectory place(make_temporary_directory("bench"));  // holds the harbors, one at a time
   bench::Calibration calibration = calibrated(place, plan, 1);
   Findings findings;
   const std::string ended = measure(plan, timing_of(a), place, findings);
-  // Attacks have no floors that the second one would improve.
+  // Attacks have no floors, so they do not need a second calibration.
   if (ended.empty() && !plan.rungs.empty()) calibration.improve(calibrated(place, plan, 2));
   std::vector<bench::RungResult> results;
   results.reserve(findings.rungs.size());
@@ -245,8 +246,8 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   show_progress("");
   const bool is_empty = results.empty() && (!findings.attacks || findings.attacks->results.empty());
   if (!a.report.empty() && !is_empty) {
-    const std::string made = "breakwater " + std::string(kVersion) + " bench, " + today() +
-                             (ended.empty() ? "" : "; not to its end: " + ended);
+    const std::string made =
+        "breakwater " + std::string(kVersion) + " bench, " + today() + (ended.empty() ? "" : "; ended early: " + ended);
     write_report(report, a.report, bench::report_page(calibration, results, findings.attacks, made));
   }
   if (options.json) {
@@ -268,34 +269,36 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
 }  // namespace
 
 void add_bench_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("bench", "the cost ladder: what distrust costs, on real processes");
+  Subcommand command = app.add_subcommand("bench", "measure what each safeguard costs, on real processes");
   const auto a = std::make_shared<BenchArguments>();
   bench::Choice& choice = a->choice;
   command.add_flag("--full", choice.full,
-                   "every rung, and the attacks, which takes about an hour; without it a few minutes' worth");
-  command.add_flag("--attack", a->attack,
-                   "instead of the ladder: throughput under attack, by lying replicas and by clients, "
-                   "beside the group without a fault; --replicas, --bundle, --outstanding and --payload change the "
-                   "group, --only chooses attacks");
-  command.add_option("--attacker", a->attacker, "one side of an attack, which --attack starts by itself").hidden();
-  command.add_option("--report", a->report, "also a page with the charts, in this file");
-  command.add_option("--only", choice.pattern, "rungs (or attacks) with this in their names; * stands for anything");
-  command.add_option("--engine", a->engine, "by hand: every kind of group of this engine").one_of({"pbft", "raft"});
-  command.add_option("--replicas", choice.replicas, "by hand: every kind of group of these sizes").comma_separated();
-  command.add_option("--bundle", choice.bundles, "by hand: commands in a request")
+                   "run every rung and the attacks; takes about an hour instead of a few minutes");
+  command.add_flag(
+      "--attack", a->attack,
+      "skip the ladder; measure throughput under attack by lying replicas and by clients, "
+      "compared with the group without a fault; --replicas, --bundle, --outstanding and --payload change the "
+      "group, --only chooses attacks");
+  command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
+  command.add_option("--report", a->report, "also write a page with charts to this file");
+  command.add_option("--only", choice.pattern,
+                     "run only rungs or attacks whose names contain this; * matches any text");
+  command.add_option("--engine", a->engine, "custom rungs: all groups of this engine").one_of({"pbft", "raft"});
+  command.add_option("--replicas", choice.replicas, "custom rungs: all groups of these sizes").comma_separated();
+  command.add_option("--bundle", choice.bundles, "custom rungs: commands in a request")
       .comma_separated()
       .range(1u, kMaxCommandsPerRequest);
-  command.add_option("--outstanding", choice.outstanding, "by hand: commands in flight, of all clients together")
+  command.add_option("--outstanding", choice.outstanding, "custom rungs: total commands in flight")
       .comma_separated()
       .range(1, 4096);
-  command.add_option("--payload", choice.payloads, "by hand: bytes of a command, in the mean")
+  command.add_option("--payload", choice.payloads, "custom rungs: average bytes per command")
       .comma_separated()
       .range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload);
-  command.add_flag("--in-memory", choice.in_memory, "by hand: stores in memory, nothing synced");
-  command.add_option("--windows", a->windows, "windows of a rung").range(1, 1000).show_default();
+  command.add_flag("--in-memory", choice.in_memory, "custom rungs: keep stores in memory and sync nothing");
+  command.add_option("--windows", a->windows, "measuring windows per rung").range(1, 1000).show_default();
   command.add_option("--window-ms", a->window_ms, "length of a window").range(50, 600000).show_default();
   command.add_option("--warm-up-ms", a->warm_up_ms, "load before the first window").range(0, 600000).show_default();
-  command.add_option("--open-loop", a->open_loop, "this many commands a second, whatever is answered").range(1.0, 1e6);
+  command.add_option("--open-loop", a->open_loop, "send this many commands a second, answered or not").range(1.0, 1e6);
   command.runs([&options, a] { return bench_command(options, *a); });
 }
 

@@ -106,9 +106,9 @@ void add_book_command(Subcommand app, const GlobalOptions& options) {
   const Subcommand command = app.add_subcommand("book", "send one command to the group");
   command.needs_subcommand();
   const auto a = std::make_shared<BookArguments>();
-  command.add_option("--as", a->as, "the client that asks").show_default();
+  command.add_option("--as", a->as, "the client that sends the command").show_default();
   command.add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
-      .not_empty("names no file");
+      .not_empty("must name a file");
   const SendCommand send = [&options, a](const booking::Command& c) { return book(options, a->as, a->receipt, c); };
   booking::for_each_kind([&]<class C>(std::type_identity<C>) {
     using namespace booking;

@@ -1,4 +1,4 @@
-// contrast: the four fault models, Raft beside PBFT, on real processes.
+// contrast: compares Raft and PBFT under the four fault models, on real processes.
 
 #include <iomanip>
 #include <iostream>
@@ -29,7 +29,7 @@ struct Row {
   bool as_expected() const { return (!raft || raft->as_expected) && (!pbft || pbft->as_expected); }
 };
 
-// Where the harbors are made: to be kept, or removed at the end.
+// The directory for the harbors. It is removed at the end unless the user wants to keep it.
 class Place {
  public:
   explicit Place(const std::string& keep) {
@@ -37,7 +37,7 @@ class Place {
       path_ = std::filesystem::absolute(keep);
       std::error_code failure;
       if (std::filesystem::exists(path_, failure) && !std::filesystem::is_directory(path_, failure)) {
-        throw UserError("--keep " + keep + " is no directory; name another");
+        throw UserError("--keep " + keep + " is not a directory; name another");
       }
       if (std::filesystem::exists(path_, failure) && !std::filesystem::is_empty(path_, failure)) {
         throw UserError("--keep " + keep + " exists and is not empty; name another directory, or remove it");
@@ -102,7 +102,7 @@ void print_line(const std::string& fault, const ContrastResult& r) {
             << "\n";
 }
 
-// At most `width` columns, indented.
+// Prints an indented, wrapped paragraph.
 void print_paragraph(const std::string& heading, const std::string& text) {
   constexpr std::size_t kWidth = 110;
   std::cout << "\n" << heading << "\n";
@@ -196,11 +196,12 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
 }  // namespace
 
 void add_contrast_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("contrast", "the four fault models, Raft beside PBFT, on real processes");
+  Subcommand command =
+      app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
-  command.add_option("--keep", a->keep, "keep the harbors in this new directory, to be audited");
-  command.add_option("--only", a->only, "one row: crash-stop, crash-recovery, partition, byzantine, over-budget");
-  command.add_flag("--over-budget", a->over_budget, "also f+1 replicas that lie together, more than PBFT survives");
+  command.add_option("--keep", a->keep, "keep the harbors in this new directory for an audit");
+  command.add_option("--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, over-budget");
+  command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives");
   command.runs([&options, a] { return contrast(options, *a); });
 }
 

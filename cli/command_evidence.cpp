@@ -1,4 +1,4 @@
-// evidence verify: who lied, offline, with public keys alone.
+// evidence verify: checks who lied, offline, using only public keys.
 #include <iostream>
 #include <memory>
 
@@ -24,7 +24,7 @@ std::expected<pbft::Evidence, std::string> read_evidence(const std::string& file
   const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxFileBytes);
   if (!bytes) return std::unexpected(bytes.error());
   const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(*bytes);
-  if (!evidence || pbft::encode(*evidence) != *bytes) return std::unexpected("the file is no canonical evidence");
+  if (!evidence || pbft::encode(*evidence) != *bytes) return std::unexpected("the file is not canonical evidence");
   return *evidence;
 }
 
@@ -74,7 +74,7 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     }
     if (key_was_replaced) {
       std::cout << "  it signed that as incarnation " << judged->incarnation.value
-                << "; its key was replaced since, and its successor has nothing to answer for\n";
+                << "; its key was replaced since, and its successor is not accused\n";
     }
   } else {
     std::cout << "convicts nobody: " << judged.error() << "\n";
@@ -85,9 +85,9 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
 }  // namespace
 
 void add_evidence_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand evidence = app.add_subcommand("evidence", "proof of who lied");
+  Subcommand evidence = app.add_subcommand("evidence", "check proof that a replica lied");
   evidence.needs_subcommand();
-  Subcommand command = evidence.add_subcommand("verify", "checks an evidence file, offline, with public keys alone");
+  Subcommand command = evidence.add_subcommand("verify", "check an evidence file offline, using only public keys");
   const auto a = std::make_shared<EvidenceArguments>();
   command.add_option("file", a->file, "the evidence").required();
   command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();

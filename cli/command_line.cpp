@@ -13,8 +13,8 @@ namespace breakwater::cli {
 
 namespace {
 
-// A whole number in decimal digits, without the zeros before it: CLI11 by itself takes 010 for eight and 0x10 for
-// sixteen, and a number that is too large for the largest.
+// Accepts only a whole decimal number, and strips its leading zeros. CLI11 alone would read 010 as eight, 0x10 as
+// sixteen, and a number that is too large as the maximum.
 std::string decimal(std::string& text) {
   std::uint64_t value = 0;
   const char* const end = text.data() + text.size();
@@ -26,7 +26,7 @@ std::string decimal(std::string& text) {
   return "";
 }
 
-// A range lets "nan" pass.
+// Rejects "nan", which would pass a range check.
 std::string finite(std::string& text) {
   double value = 0;
   const char* const end = text.data() + text.size();
@@ -42,7 +42,7 @@ std::vector<std::string> commands_of(const CLI::App& app) {
   return names;
 }
 
-// Of a command and of those that it belongs to, whose options it takes as well.
+// Searches a command and its parents, because a command also takes its parents' options.
 const CLI::Option* find_option(const CLI::App* app, const std::string& name) {
   for (; app != nullptr; app = app->get_parent()) {
     if (const CLI::Option* option = app->get_option_no_throw(name)) return option;
@@ -92,7 +92,7 @@ std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::
       continue;
     }
     const std::vector<std::string> commands = commands_of(*at);
-    if (commands.empty()) continue;  // a file, say
+    if (commands.empty()) continue;  // for example, a file name
     if (std::ranges::find(commands, word) == commands.end()) return unknown_word(at, "command", word, commands);
     at = at->get_subcommand(word);
   }
@@ -146,7 +146,7 @@ void Subcommand::runs(std::function<int()> action) const {
 }
 
 int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe) {
-  for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would take the next option for the value
+  for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would read the next option as the value
     if (word.starts_with("--") && word.find('=') == word.size() - 1) {
       throw UserError(std::string(word) + " has no value; give one, or leave the option out");
     }

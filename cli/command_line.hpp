@@ -1,4 +1,4 @@
-// A thin wall around CLI11. That library takes seconds to compile, so only command_line.cpp includes it.
+// A thin wrapper around CLI11. That library takes seconds to compile, so only command_line.cpp includes it.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// log: the decided slots in one replica's store.
+// log: shows the decided slots in one replica's store.
 #include <iostream>
 #include <memory>
 
@@ -43,7 +43,7 @@ Json result_line(const booking::Result& result) {
   return {{"outcome", outcome_name(result)}, {"reason", reason_json(result)}, {"result", result_json(result)}};
 }
 
-// One result per command. Null when the slots that would tell are no longer kept.
+// Returns one result per command, or null if the slots needed to compute the results are no longer kept.
 Json results_json(const Answers& answers) {
   if (!answers) return nullptr;
   Json results = Json::array();
@@ -65,7 +65,7 @@ Json results_json(const Answers& answers) {
   return results;
 }
 
-// Its signers only when their signatures were checked and make a quorum.
+// Lists the slot's signers only if their signatures were checked and form a quorum.
 Json slot_json(const audit::HistorySlot& history, bool is_signed, const ClusterConfig& config) {
   const audit::DecidedSlot& slot = history.slot;
   const bool is_proven = is_signed && history.standing != audit::Standing::unproven;
@@ -149,7 +149,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   const auto file = StoreFile::open(harbor, id);
   if (file == nullptr) {
     throw UserError("replica " + std::to_string(id.value) + " has no store in " + harbor.replica_dir(id).string() +
-                    "; start it first, or ask on its own host");
+                    "; start it first, or run this on its host");
   }
   bool first = true;
   if (options.json) {
@@ -187,7 +187,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     std::cout << "not here any more: the log begins with slot " << begins->value << "\n";
   }
   if (const auto lines = findings.lines(); !lines.empty()) {
-    throw UserError(lines.front() + "; the slots that were printed are whole");
+    throw UserError(lines.front() + "; the slots that were printed are intact");
   }
   if (!problems.empty()) throw UserError(damaged(harbor, id, problems));
   return kDone;
@@ -196,9 +196,9 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
 }  // namespace
 
 void add_log_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("log", "the decided slots in one replica's store");
+  Subcommand command = app.add_subcommand("log", "show the decided slots in one replica's store");
   const auto a = std::make_shared<LogArguments>();
-  command.add_option("--replica", a->replica, "whose store").required();
+  command.add_option("--replica", a->replica, "the replica whose store to read").required();
   command.add_option("--from", a->from, "first slot").show_default();
   command.add_option("--to", a->to, "last slot");
   command.runs([&options, a] {

@@ -20,7 +20,7 @@ UserError wrong_sides(const std::string& text, const Harbor& harbor, const std::
                    std::to_string(harbor.config.replicas.size() - 1));
 }
 
-// "0/1,2,3": two sides or more, each replica on one at most.
+// Parses "0/1,2,3". There must be at least two sides, and no replica may be named twice.
 Sides parse_sides(const std::string& text, const Harbor& harbor) {
   Sides sides(1);
   std::set<ReplicaId> named;
@@ -40,7 +40,7 @@ Sides parse_sides(const std::string& text, const Harbor& harbor) {
     if (c == '/') sides.emplace_back();
   }
   end_of_name();
-  if (sides.size() < 2) throw wrong_sides(text, harbor, "one side alone splits nothing");
+  if (sides.size() < 2) throw wrong_sides(text, harbor, "one side is not enough");
   return sides;
 }
 
@@ -63,10 +63,10 @@ int partition(const GlobalOptions& options, const PartitionArguments& a) {
 }  // namespace
 
 void add_partition_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("partition", "splits the network between running replicas (fault injection)");
+  Subcommand command = app.add_subcommand("partition", "split the network between running replicas (fault injection)");
   const auto a = std::make_shared<PartitionArguments>();
-  command.add_option("sides", a->sides, "who still hears whom: 0/1,2,3");
-  command.add_flag("--heal", a->heal, "makes the network whole again");
+  command.add_option("sides", a->sides, "the sets of replicas that still hear each other, such as 0/1,2,3");
+  command.add_flag("--heal", a->heal, "reconnect all replicas");
   command.runs([&options, a] { return partition(options, *a); });
 }
 

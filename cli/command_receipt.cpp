@@ -1,4 +1,4 @@
-// receipt verify: what the group did to one request, offline, with public keys alone.
+// receipt verify: checks the outcome of one request, offline, using only public keys.
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -23,17 +23,17 @@ std::expected<Receipt, std::string> read_receipt(const std::string& file) {
   const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxReceiptBytes);
   if (!bytes) return std::unexpected(bytes.error());
   const std::optional<Receipt> receipt = decode_receipt(*bytes);
-  if (!receipt || encode(*receipt) != *bytes) return std::unexpected("the file is no canonical receipt");
+  if (!receipt || encode(*receipt) != *bytes) return std::unexpected("the file is not a canonical receipt");
   return *receipt;
 }
 
-// A command and what became of it, in the words of the contract.
+// A command and its outcome, named as in the JSON output.
 struct Line {
   Json command, result, reason;
   std::string outcome;
 };
 
-// Nothing when a result is in no form that this program knows.
+// Returns nothing if this program cannot decode one of the results.
 std::optional<std::vector<Line>> lines_of(const Receipt& receipt) {
   std::vector<Line> lines;
   const auto commands = decode_commands(receipt.body);
@@ -100,7 +100,7 @@ void print_proved(const Receipt& receipt, const std::vector<Line>& lines, const 
   const Quorums quorums = Quorums::byzantine(static_cast<std::uint32_t>(config.replicas.size()));
   std::cout << "  signed by replicas " << signers(receipt) << " of " << quorums.n
             << "; at least one of them is honest, "
-            << "unless more than " << quorums.f << " of all lie\n";
+            << "unless more than " << quorums.f << " of the group's replicas lie\n";
 }
 
 int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
@@ -136,9 +136,9 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
 }  // namespace
 
 void add_receipt_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand receipt = app.add_subcommand("receipt", "proof of what the group answered");
+  Subcommand receipt = app.add_subcommand("receipt", "check proof of what the group answered");
   receipt.needs_subcommand();
-  Subcommand command = receipt.add_subcommand("verify", "checks a receipt, offline, with public keys alone");
+  Subcommand command = receipt.add_subcommand("verify", "check a receipt offline, using only public keys");
   const auto a = std::make_shared<ReceiptArguments>();
   command.add_option("file", a->file, "the receipt").required();
   command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();

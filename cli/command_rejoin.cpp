@@ -28,7 +28,7 @@ Json rejoin_json(ReplicaId id, const Rejoin::Outcome& o) {
 int rejoin(const GlobalOptions& options, std::uint32_t given_id) {
   const ReplicaId id(given_id);
   catch_interrupts();
-  std::signal(SIGHUP, SIG_IGN);  // half of it would leave the replica without a vote, and the user may have gone
+  std::signal(SIGHUP, SIG_IGN);  // finish even if the terminal closes, or the replica is left unable to vote
   Rejoin steps(open_harbor(options.harbor()), id, [&](const std::string& line) {
     if (!options.json) std::cout << "  " << line << std::endl;
   });
@@ -52,7 +52,7 @@ int rejoin(const GlobalOptions& options, std::uint32_t given_id) {
 }  // namespace
 
 void add_rejoin_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("rejoin", "brings a replica back that lost its store, or gives it new keys");
+  Subcommand command = app.add_subcommand("rejoin", "bring back a replica that lost its store, or give it new keys");
   const auto id = std::make_shared<std::uint32_t>(0);
   command.add_option("--id", *id, "which replica").required();
   command.runs([&options, id] { return rejoin(options, *id); });

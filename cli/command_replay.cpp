@@ -1,4 +1,4 @@
-// replay: a booking trace through the group.
+// replay: sends a booking trace to the group.
 #include <unistd.h>
 
 #include <algorithm>
@@ -27,9 +27,9 @@ struct ReplayArguments {
 struct Tally {
   std::uint64_t commands = 0, accepted = 0, unknown = 0;
   std::map<std::string, std::uint64_t> refused;
-  std::vector<std::uint64_t> latencies_us;  // per command that has an outcome: of its bundle
+  std::vector<std::uint64_t> latencies_us;  // for each command with an outcome, the latency of its bundle
 
-  // Nobody waits for their answers any more.
+  // Counts sent commands whose answers we no longer wait for.
   void give_up(std::size_t sent) {
     commands += sent;
     unknown += sent;
@@ -89,7 +89,7 @@ class Replay {
     std::set<std::pair<std::string, std::string>> classes;
     for (const TraceEvent& event : events) classes.emplace(event.voyage, event.suite_class);
     std::vector<Bytes> commands;
-    std::vector<std::uint64_t> work;  // of each
+    std::vector<std::uint64_t> work;  // per command
     for (const auto& [voyage, suite_class] : classes) {
       const auto given = capacities.find(suite_class);
       const std::uint32_t suites = given == capacities.end() ? capacities.at("default") : given->second;
@@ -126,8 +126,8 @@ class Replay {
                 << "), and nobody can book in them; give them fewer suites: --capacity\n";
     }
     if (existed > 0 && !arguments_.capacity.empty()) {
-      std::cerr << "breakwater: " << existed << " classes were there already, and keep the suites that they have; "
-                << "--capacity is for new ones\n";
+      std::cerr << "breakwater: " << existed << " classes already exist and keep their suites; "
+                << "--capacity applies only to new classes\n";
     }
     return true;
   }
@@ -137,7 +137,7 @@ class Replay {
     for (const TraceEvent& event : events) queues[event.booking % desks_.size()].push(event);
     started_ = finished_ = Client::Clock::now();
     std::size_t left = events.size();
-    // As many in a row as are in flight: nobody was answered within the timeout, and nobody else will be.
+    // Give up when as many requests time out in a row as can be in flight: later ones would time out too.
     const std::uint64_t hopeless = std::uint64_t{arguments_.outstanding} * desks_.size();
     while (left > 0 && !was_interrupted() && unanswered_ < hopeless) {
       for (std::size_t d = 0; d < desks_.size(); ++d) {
@@ -151,7 +151,7 @@ class Replay {
     show_progress(events.size(), true);
   }
 
-  // To be asked once nothing more is sent: what is under way may have run, or run yet.
+  // Call this after the last send. Commands still in flight may have run, or may still run.
   const Tally& settle() {
     tally_.give_up(std::exchange(under_way_, 0));
     return tally_;
@@ -161,7 +161,7 @@ class Replay {
  private:
   static constexpr std::size_t kOpensPerRequest = 64;
 
-  // False when nothing may go now.
+  // Returns false if nothing may be sent now.
   bool send_bundle(HarborClient& desk, TraceQueue& queue, std::size_t& left) {
     TraceQueue::Bundle bundle = queue.take(arguments_.bundle);
     const std::size_t size = bundle.commands.size();
@@ -169,7 +169,7 @@ class Replay {
     under_way_ += size;
     std::vector<Bytes> commands = std::move(bundle.commands);
     desk.submit(std::move(commands), options_.timeout_or(60), [=, this, &queue, &left](const Outcome& outcome) {
-      if (outcome.number.value != 0) tally_.add(outcome, size);  // else it was never sent, and is left out
+      if (outcome.number.value != 0) tally_.add(outcome, size);  // number 0 was never sent and does not count
       under_way_ -= size;
       unanswered_ = outcome.status ? 0 : unanswered_ + 1;
       left -= size;
@@ -233,13 +233,13 @@ void print_summary(const Tally& tally, double seconds, bool json) {
 
 int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   const std::vector<TraceEvent> events = read_trace(arguments.trace);
-  parse_capacities(arguments.capacity);  // a mistake in it shows before anything is sent
+  parse_capacities(arguments.capacity);  // report a mistake before anything is sent
   const Harbor harbor = open_harbor(options.harbor());
   std::uint32_t desks = 0;
   for (const auto& [id, client] : harbor.config.clients) desks += client.role != ClientRole::operator_role;
   if (arguments.desks > desks) {
     throw UserError("--desks " + std::to_string(arguments.desks) + ": this harbor has " + std::to_string(desks) +
-                    " desks; make one with more by 'breakwater init --desks N'");
+                    " desks; create a larger one with 'breakwater init --desks N'");
   }
   catch_interrupts();
   if (is_stopped(harbor)) {
@@ -254,8 +254,8 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   if (run.open_voyages(events)) {
     try {
       run.run(events);
-    } catch (const UserError& error) {  // one desk cannot go on: what the others came to is told all the same
-      std::cerr << "breakwater: " << error.what() << "; what was not sent is left out\n";
+    } catch (const UserError& error) {  // one desk cannot continue; still report the results so far
+      std::cerr << "breakwater: " << error.what() << "; unsent commands are left out\n";
       can_go_on = false;
     }
   } else if (!was_interrupted()) {
@@ -264,7 +264,7 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   }
   const Tally& tally = run.settle();
   if (tally.commands < events.size() && !was_interrupted() && can_go_on) {
-    std::cerr << "breakwater: the group has stopped answering; what was not sent is left out, see: " << status << "\n";
+    std::cerr << "breakwater: the group has stopped answering; unsent commands are left out; see: " << status << "\n";
   }
   print_summary(tally, run.seconds(), options.json);
   return tally.commands < events.size() || tally.unknown > 0 ? kUnknown : kDone;
@@ -273,10 +273,10 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
 }  // namespace
 
 void add_replay_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("replay", "a booking trace through the group");
+  Subcommand command = app.add_subcommand("replay", "send a booking trace to the group");
   const auto a = std::make_shared<ReplayArguments>();
   command.add_option("trace", a->trace, "a CSV file: date,action,voyage,class,booking").required();
-  command.add_option("--desks", a->desks, "clients that send").range(1, 100000).show_default();
+  command.add_option("--desks", a->desks, "how many clients send the trace").range(1, 100000).show_default();
   command.add_option("--bundle", a->bundle, "commands in one request").range(1u, kMaxCommandsPerRequest).show_default();
   command.add_option("--outstanding", a->outstanding, "requests in flight per desk").range(1, 128).show_default();
   command.add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (10)");

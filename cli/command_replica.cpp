@@ -1,4 +1,4 @@
-// replica: one replica in the foreground.
+// replica: runs one replica in the foreground.
 #include <memory>
 
 #include "cli/commands.hpp"
@@ -7,11 +7,11 @@
 namespace breakwater::cli {
 
 void add_replica_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("replica", "one replica in the foreground, logging to stderr");
+  Subcommand command = app.add_subcommand("replica", "run one replica in the foreground, logging to stderr");
   const auto id = std::make_shared<std::uint32_t>(0);
   const auto byzantine = std::make_shared<std::string>();
   command.add_option("--id", *id, "which replica").required();
-  command.add_option("--byzantine", *byzantine, "STRATEGY[:key=value,...]: this replica lies");
+  command.add_option("--byzantine", *byzantine, "STRATEGY[:key=value,...]: make this replica lie");
   command.runs([&options, id, byzantine] {
     ReplicaOptions replica{options.harbor(), ReplicaId(*id), std::nullopt, kSystemClocks};
     if (!byzantine->empty()) replica.byzantine = *byzantine;

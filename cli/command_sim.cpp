@@ -1,4 +1,5 @@
-// sim: the deterministic simulator for users: seeds, progress, a violation with its seed, trace and shrunk schedule.
+// sim: runs the deterministic simulator and shows its progress. Reports a violation with its seed, trace and shrunk
+// schedule.
 #include <unistd.h>
 
 #include <array>
@@ -48,7 +49,7 @@ std::pair<std::uint64_t, std::uint64_t> parse_range(const std::string& text) {
   return {first, last};
 }
 
-// As given, or the smallest group that survives one fault.
+// Returns --replicas if given, otherwise the smallest group size that survives one fault.
 std::string replicas_of(const SimArguments& a) {
   if (!a.replicas.empty()) return a.replicas;
   return a.engine == "raft" ? "3" : "4";
@@ -110,7 +111,7 @@ void show_faults(const sim::FaultCounts& faults) {
   std::cout << "\n";
 }
 
-// One seed: shrunk when it fails, and its trace written where asked.
+// Runs one seed. Shrinks its schedule if it fails, and writes its trace if the user asked for one.
 int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
   sim::Plan plan = sim::make_plan(seed, plan_options(a));
   sim::Outcome outcome = sim::run(plan);
@@ -146,7 +147,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
     show_faults(outcome.faults);
     if (outcome.violation) {
       show_violation(a, {seed, outcome.violation->property, outcome.violation->detail});
-      std::cout << "  shown is the smallest schedule found that still violates it\n";
+      std::cout << "  this is the smallest schedule found that still violates it\n";
     } else {
       std::cout << "seed " << seed << ": nothing violated; " << outcome.slots << " slots, " << outcome.commands
                 << " commands, " << outcome.simulated_ms / 1000 << " simulated seconds\n";
@@ -203,20 +204,20 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
 
 void add_sim_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
-      app.add_subcommand("sim", "the deterministic simulator: seeded worlds that try to break the group");
+      app.add_subcommand("sim", "run the deterministic simulator, which tries to break the group with seeded faults");
   const auto a = std::make_shared<SimArguments>();
-  command.add_option("--engine", a->engine, "pbft, or raft").show_default();
+  command.add_option("--engine", a->engine, "pbft or raft").show_default();
   command.add_option("--replicas", a->replicas,
                      "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
   const Option seeds = command.add_option("--seeds", a->seeds, "A..B").show_default();
-  command.add_option("--commands", a->commands, "commands of each world").range(1u, 100000u).show_default();
+  command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
   command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly").show_default();
-  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: this replica lies, and nobody drawn by seed");
+  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();
-  command.add_option("--seed", a->seed, "one seed, its schedule shown; shrunk when it fails").excludes(seeds);
+  command.add_option("--seed", a->seed, "run one seed and show its schedule, shrunk if it fails").excludes(seeds);
   command.add_option("--trace", a->trace,
-                     "with --seed: a readable trace, and beside it, under the same name with .mmd, a sequence diagram "
-                     "of its last part");
+                     "with --seed: write a readable trace to this file, and a sequence diagram "
+                     "of its last part to the same name with .mmd");
   command.add_flag("--first", a->first, "stop at the first violation");
   command.runs([&options, a] {
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");

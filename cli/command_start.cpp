@@ -1,4 +1,4 @@
-// start: every local replica of the harbor that is not running.
+// start: starts every local replica of the harbor that is not running.
 #include <unistd.h>
 #include <algorithm>
 #include <iostream>
@@ -27,7 +27,7 @@ struct StartArguments {
   std::vector<std::string> byzantine;
 };
 
-// "0=equivocate:from=20": replica 0. Checked before anything is started.
+// Parses items such as "0=equivocate:from=20", which makes replica 0 lie. Runs before anything is started.
 std::map<ReplicaId, std::string> liars(const Harbor& harbor, const std::vector<std::string>& given) {
   std::map<ReplicaId, std::string> out;
   for (const std::string& item : given) {
@@ -66,8 +66,8 @@ class Started {
     if (local_.empty()) {
       std::string hosts;
       for (const std::string& host : elsewhere) hosts += (hosts.empty() ? "" : ", ") + host;
-      throw UserError("no replica of " + harbor.dir.string() + " lives on this machine, but on " + hosts +
-                      "; run 'breakwater replica --id N' there, or mend the hosts in cluster.toml");
+      throw UserError("no replica of " + harbor.dir.string() + " lives on this machine; they are on " + hosts +
+                      "; run 'breakwater replica --id N' there, or fix the hosts in cluster.toml");
     }
     std::set<ReplicaId> to_start;
     for (const ReplicaId id : local_) {
@@ -91,7 +91,7 @@ class Started {
       throw;
     }
   }
-  // Those that ran at first were perhaps about to end: each is started once, when it has gone.
+  // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
   void start_who_went() {
     std::erase_if(ran_, [&](ReplicaId id) {
       if (!is_absent(process_of(harbor_, harbor_.config.replicas.at(id)))) return false;
@@ -123,7 +123,7 @@ class Started {
     const std::filesystem::path log = harbor_.replica_dir(id) / "log";
     std::string line = last_log_line(harbor_, id);
     if (::access(log.c_str(), W_OK) != 0) {
-      line = log.string() + " cannot be written; it must belong, as all of the harbor, to who starts it";
+      line = log.string() + " cannot be written; the whole harbor must belong to the user who starts it";
     }
     return "replica " + std::to_string(id.value) + " ended" + (line.empty() ? "" : ": " + line);
   }
@@ -133,13 +133,13 @@ class Started {
     if (hidden_) {
       const ReplicaEntry& replica = harbor_.config.replicas.at(*hidden_);
       return "port " + std::to_string(replica.client_port) + " of replica " + std::to_string(hidden_->value) +
-             " is taken, by no process of this harbor; stop that one, or change the ports in cluster.toml";
+             " is taken by a process outside this harbor; stop that process, or change the ports in cluster.toml";
     }
     const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
     return "see " + (harbor_.replica_dir(id) / "log").string();
   }
   std::optional<ReplicaId> hidden() const { return hidden_; }
-  // Was it started, or did it run before?
+  // True if this command started the replica or found it running.
   bool runs(ReplicaId id) const { return pids_.contains(id) || ran_.contains(id); }
 
  private:
@@ -150,13 +150,14 @@ class Started {
   const Harbor& harbor_;
   std::set<ReplicaId> local_, ran_;
   std::map<ReplicaId, pid_t> pids_;
-  std::optional<ReplicaId> hidden_;  // somebody listens where it would
+  std::optional<ReplicaId> hidden_;  // an unknown process listens on this replica's port
 };
 
-constexpr auto kSettling = std::chrono::seconds(3);  // of what was started, once a quorum answers
+constexpr auto kSettling = std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
 
-// Until each replica that runs takes part or has ended, and somebody leads if the engine needs that: one that
-// must refuse to start takes a moment to know, and a new Raft group needs all its members until its first election.
+// Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A
+// replica needs a moment to learn that it must refuse to start. A new Raft group needs all its members until its first
+// election.
 void settle(const Harbor& harbor, Started& started, std::vector<std::string>& falls) {
   const auto deadline = Client::Clock::now() + kSettling;
   std::set<ReplicaId> there;
@@ -175,8 +176,8 @@ void settle(const Harbor& harbor, Started& started, std::vector<std::string>& fa
   if (started.hidden() && !there.contains(*started.hidden())) falls.push_back(started.mend());
 }
 
-// Until a quorum answers; false when time runs out. Replicas that cannot start are told of in `falls`; too many of them
-// are a UserError, after which nothing that was started is left.
+// Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `falls`. If there are
+// too many, it stops everything that it started and throws UserError.
 bool wait_for_quorum(const Harbor& harbor, Started& started, std::chrono::milliseconds timeout,
                      std::vector<std::string>& falls) {
   const Quorums quorums = harbor.quorums();
@@ -207,7 +208,7 @@ std::uint32_t seconds_to_read_stores(const Harbor& harbor) {
   return static_cast<std::uint32_t>(bytes / kPerSecond);
 }
 
-// A harbor that exists stays as it was made.
+// Throws UserError if the options contradict the existing harbor, which `start` never changes.
 void expect_as_made(const Harbor& harbor, const InitArguments& wanted) {
   const std::string options = contradicted(wanted, harbor.config);
   if (options.empty()) return;
@@ -219,23 +220,22 @@ void expect_as_made(const Harbor& harbor, const InitArguments& wanted) {
 int start(const GlobalOptions& options, const StartArguments& arguments) {
   if (!std::filesystem::exists(options.harbor() / "cluster.toml")) {
     if (!arguments.byzantine.empty() && !arguments.init.fault_injection) {
-      throw UserError(
-          "--byzantine needs a harbor with fault injection: add --fault-injection, and this one is made so");
+      throw UserError("--byzantine needs a harbor with fault injection: add --fault-injection to create one");
     }
     try {
       init_harbor(options.harbor(), arguments.init);
     } catch (const UserError&) {
-      if (!std::filesystem::exists(options.harbor() / "cluster.toml")) throw;  // else another `start` was quicker
+      if (!std::filesystem::exists(options.harbor() / "cluster.toml")) throw;  // if it exists, another `start` won
     }
   }
   const Harbor harbor = open_harbor(options.harbor());
   expect_as_made(harbor, arguments.init);
   const std::map<ReplicaId, std::string> byzantine = liars(harbor, arguments.byzantine);
   catch_interrupts();
-  FileLock lock(harbor.dir / "start.lock");  // two at once would each start a part, and give up for want of the rest
+  FileLock lock(harbor.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
   const auto deadline = Client::Clock::now() + options.timeout_or(30);
   while (!lock.take() && !was_interrupted()) {
-    if (Client::Clock::now() >= deadline) throw UserError("another 'breakwater start' of this harbor does not end");
+    if (Client::Clock::now() >= deadline) throw UserError("another 'breakwater start' of this harbor is still running");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   Started started(harbor, byzantine);
@@ -248,7 +248,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   if (!ready) {
     if (!arguments.detach || was_interrupted()) started.stop();
     if (was_interrupted()) {
-      std::cerr << "breakwater: interrupted before a quorum answered; nothing of it is left running\n";
+      std::cerr << "breakwater: interrupted before a quorum answered; the started replicas were stopped\n";
       return kUnknown;
     }
     std::cerr << "breakwater: no quorum answered in time; " << started.mend() << "\n";
@@ -260,7 +260,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
     std::cout << "ready" << std::endl;
   }
   if (arguments.detach) return falls.empty() ? kDone : kUserError;
-  while (!was_interrupted() && std::cout) {  // whoever waits for "ready" may have gone: nobody would stop them
+  while (!was_interrupted() && std::cout) {  // if the reader of "ready" is gone, nobody else would stop the replicas
     for (const ReplicaId id : started.fallen()) std::cerr << "breakwater: " << started.describe_fall(id) << "\n";
     if (started.count() == 0) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -272,11 +272,11 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
 }  // namespace
 
 void add_start_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("start", "every replica of the harbor; makes the harbor when it is missing");
+  Subcommand command = app.add_subcommand("start", "start the harbor's local replicas; create the harbor if needed");
   const auto a = std::make_shared<StartArguments>();
   add_init_options(command, a->init);
   command.add_flag("--detach", a->detach, "return when a quorum answers");
-  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: a replica that lies")
+  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: make this replica lie")
       .one_value_each_time();
   command.runs([&options, a] { return start(options, *a); });
 }

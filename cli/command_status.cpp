@@ -1,4 +1,4 @@
-// status: the group at a glance, from the replicas themselves.
+// status: shows the state of the group, as the replicas report it.
 #include <algorithm>
 #include <iomanip>
 #include <iostream>
@@ -75,14 +75,14 @@ std::string listed(const auto& ids) {
   return text;
 }
 
-// Of a replica that did not answer.
+// Describes a replica that did not answer.
 std::string what_is_known(const Harbor& harbor, const ReplicaEntry& replica) {
   switch (process_of(harbor, replica)) {
     case ReplicaProcess::runs:
       return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();
     case ReplicaProcess::suspended: {
       const auto pid = running_replica(harbor.dir, replica.id.value);
-      return "suspended" + (pid ? ": 'kill -CONT " + std::to_string(*pid) + "' lets it go on" : std::string());
+      return "suspended" + (pid ? ": 'kill -CONT " + std::to_string(*pid) + "' resumes it" : std::string());
     }
     case ReplicaProcess::gone: return "down";
     case ReplicaProcess::hidden:
@@ -102,9 +102,9 @@ void print_replica(const StatusReport& r, const GroupStatus& group) {
     note("its clock is " + std::to_string(std::abs(s)) + " s " + (s > 0 ? "ahead of" : "behind") +
          " most others', so it cannot lead: let NTP set it");
   }
-  if (group.unheard.contains(r.replica)) note("the others have heard nothing of it for some seconds");
+  if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
   else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
-    note("it and replica " + listed(others->second) + " have heard nothing of each other for some seconds");
+    note("it and replica " + listed(others->second) + " have heard nothing from each other for some seconds");
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + listed(r.cut_off));
@@ -118,21 +118,21 @@ void print_replica(const StatusReport& r, const GroupStatus& group) {
   }
 }
 
-// What the group still bears, in a line.
+// Says in one line how many more faults the group survives.
 std::string outlook(const GroupStatus& group, const Quorums& q) {
   const std::string votes = std::to_string(group.voting().size()) + " of " + std::to_string(q.n) + " vote";
   const std::optional<std::uint32_t> spare = group.spare(q);
   if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
   if (!spare && group.voting().size() + q.n - group.reports.size() >= q.quorum) {
-    return votes + ", and it takes " + std::to_string(q.quorum) +
+    return votes + ", and a quorum needs " + std::to_string(q.quorum) +
            ": nothing is decided, unless the silent ones are only out of reach or slow (try --timeout)";
   }
-  if (!spare) return votes + ", and it takes " + std::to_string(q.quorum) + ": nothing is decided";
+  if (!spare) return votes + ", and a quorum needs " + std::to_string(q.quorum) + ": nothing is decided";
   const std::set<ReplicaId> liars = group.liars(q);
   std::string besides = liars.empty() ? "" : ", replica " + listed(liars) + " proved to lie";
   if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
     besides += ", replica " + listed(late) + " far behind";
-  if (*spare == 0) return votes + besides + ": NO SPARE, the group stops with the next one that does";
+  if (*spare == 0) return votes + besides + ": NO SPARE, the group stops if one more replica stops";
   return votes + besides + ": " + std::to_string(*spare) + " more may stop";
 }
 
@@ -190,12 +190,12 @@ int show_status(const Harbor& harbor, const GlobalOptions& options, bool on_clea
 }  // namespace
 
 void add_status_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("status", "the group at a glance, from the replicas themselves");
+  Subcommand command = app.add_subcommand("status", "show the state of the group, as the replicas report it");
   const auto watch = std::make_shared<bool>(false);
-  command.add_flag("--watch", *watch, "again every second, until interrupted");
+  command.add_flag("--watch", *watch, "refresh every second, until interrupted");
   command.runs([&options, watch] {
     int code = show_status(open_harbor(options.harbor()), options, false);
-    while (*watch && std::cout) {  // whoever read it may have gone
+    while (*watch && std::cout) {  // stop when the reader of the output is gone
       std::this_thread::sleep_for(std::chrono::seconds(1));
       code = show_status(open_harbor(options.harbor()), options, !options.json);  // keys may have changed
     }

@@ -1,4 +1,4 @@
-// stop: every local replica of the harbor, however it was started.
+// stop: stops every local replica of the harbor, however it was started.
 #include <algorithm>
 #include <iostream>
 #include <iterator>
@@ -29,16 +29,17 @@ int stop(const GlobalOptions& options) {
     std::ranges::copy(stop_processes(pids, std::chrono::seconds(10)), std::back_inserter(killed));
   };
   stop_all();
-  // A `start` under way may start more of them, until it gives up for want of these.
+  // A running `start` may start more replicas, until it gives up because the stopped ones are missing.
   FileLock start(harbor.dir / "start.lock");
   const auto deadline = Client::Clock::now() + options.timeout_or(30);
   while (!start.take()) {
-    if (Client::Clock::now() >= deadline) throw UserError("a 'breakwater start' of this harbor goes on; end it first");
+    if (Client::Clock::now() >= deadline)
+      throw UserError("a 'breakwater start' of this harbor is still running; end it first");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     stop_all();
   }
   stop_all();
-  std::string hidden;  // that listen all the same
+  std::string hidden;  // replicas that still listen, but have no visible process
   for (const auto& [id, replica] : harbor.config.replicas) {
     const ReplicaProcess process = process_of(harbor, replica);
     if (process == ReplicaProcess::gone) {
@@ -49,8 +50,8 @@ int stop(const GlobalOptions& options) {
     }
   }
   if (!hidden.empty()) {
-    std::cerr << "breakwater: somebody listens on the ports of replicas " << hidden
-              << ", whose processes are not to be seen from here; stop them where they were started\n";
+    std::cerr << "breakwater: something listens on the ports of replicas " << hidden
+              << ", whose processes are not visible from here; stop them where they were started\n";
   }
   if (options.json) {
     print_json({{"stopped", stopped.size()}, {"killed", killed.size()}});
@@ -67,7 +68,7 @@ int stop(const GlobalOptions& options) {
 }  // namespace
 
 void add_stop_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("stop", "every local replica of the harbor, cleanly");
+  Subcommand command = app.add_subcommand("stop", "stop every local replica of the harbor cleanly");
   command.runs([&options] { return stop(options); });
 }
 

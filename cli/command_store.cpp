@@ -1,4 +1,4 @@
-// store: one replica's store, offline. check: what in it is sound.
+// store: works on one replica's store, offline. `store check` shows which parts are sound.
 #include <iostream>
 #include <memory>
 
@@ -73,7 +73,7 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
   if (report->evidence != 0) std::cout << report->evidence << " pieces of evidence\n";
 }
 
-// The slots that its next start drops, when that is all that it takes (store/repair.hpp).
+// Returns the last slot that the replica's next start drops, if that alone repairs the store (store/repair.hpp).
 std::optional<SequenceNumber> mended_by_a_start(const Harbor& harbor, ReplicaId id, const FileCheck& found) {
   if (found.sound() || found.fault) return std::nullopt;
   const auto file = StoreFile::open(harbor, id);
@@ -112,8 +112,8 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
     if (problems.empty()) std::cout << "sound\n";
     else if (!dropped) std::cout << "damaged: this replica must not vote on it\n";
     else
-      std::cout << "damaged in what it need not remember: its next start drops the slots up to " << dropped->value
-                << "\n";
+      std::cout << "damaged only in data that the replica does not need: its next start drops the slots up to "
+                << dropped->value << "\n";
   }
   return problems.empty() ? kDone : kRefused;
 }
@@ -121,11 +121,11 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
 }  // namespace
 
 void add_store_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("store", "one replica's store, offline");
+  Subcommand command = app.add_subcommand("store", "check, export or import one replica's store, offline");
   command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
-  Subcommand checking = command.add_subcommand("check", "what in it is sound; exit code 1 when something is damaged");
-  checking.add_option("--replica", a->replica, "whose store").required();
+  Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");
+  checking.add_option("--replica", a->replica, "the replica whose store to check").required();
   checking.runs([&options, a] { return check(options, *a); });
   add_store_file_commands(command, options);
 }

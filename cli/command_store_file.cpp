@@ -71,7 +71,7 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const ClusterC
   return audit::refusal_of(file, config.cluster, config.engine, audit_group(config, roster, checker));
 }
 
-// Throws UserError for a file that this group has no reason to believe.
+// Throws UserError if this group cannot trust the file.
 CheckpointFile believed(const std::string& path, const Harbor& harbor) {
   const auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
   if (!bytes) throw UserError(path + ": " + bytes.error());
@@ -83,13 +83,14 @@ CheckpointFile believed(const std::string& path, const Harbor& harbor) {
   const auto its_time =
       std::ranges::find_if(former, [&](const FormerConfig& f) { return !refusal_of(*file, f.config); });
   if (its_time == former.end()) throw UserError(path + ": " + *refusal);
-  throw UserError(path + ": it is of the time before the group began anew from checkpoint " +
-                  std::to_string(its_time->given_up_at.value) + "; if the group is to go on from this file instead, " +
-                  "save the present cluster.toml, and put the one of that time back on every host: it is kept as " +
+  throw UserError(path + ": it dates from before the group was restored from checkpoint " +
+                  std::to_string(its_time->given_up_at.value) + "; to continue from this file instead, " +
+                  "save the present cluster.toml, and put the former one back on every host: it is kept as " +
                   its_time->file.string());
 }
 
-// Throws UserError while it waits for a later checkpoint, which a group that begins anew from this one never reaches.
+// Throws UserError if a readmission takes effect at a later checkpoint. A group restored from this file would never
+// reach that checkpoint.
 void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor, const Roster& roster) {
   Membership members(roster.apart(), harbor.config.group_rules());
   for (const auto& [key, value] : file.leaves) {
@@ -97,7 +98,7 @@ void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor, c
   }
   for (const Readmission& r : members.readmissions()) {
     if (r.era.effective <= file.sequence) continue;
-    throw UserError("a group could not begin anew from checkpoint " + std::to_string(file.sequence.value) +
+    throw UserError("a group cannot be restored from checkpoint " + std::to_string(file.sequence.value) +
                     ": the new keys of replica " + std::to_string(r.replica.value) + " count from checkpoint " +
                     std::to_string(r.era.effective.value) + " on; export again after that one");
   }
@@ -118,9 +119,10 @@ int export_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   const audit::Group group = audit_group(harbor.config, roster, checker);
   const auto file = audit::read_checkpoint(store->store(), harbor.config.cluster, harbor.config.engine, group);
   if (!file) throw UserError(file.error().message);
-  // What is written must be what others will take.
+  // Write only a file that others will accept.
   if (const auto refusal = audit::refusal_of(*file, harbor.config.cluster, harbor.config.engine, group)) {
-    throw UserError(store->store().where() + ": its checkpoint is no good: " + *refusal + "; export another replica's");
+    throw UserError(store->store().where() + ": its checkpoint is not valid: " + *refusal +
+                    "; export another replica's");
   }
   expect_whole_membership(*file, harbor, roster);
   if (auto written = write_new_file(a.file, audit::encode(*file), harbor.dir); !written)
@@ -129,12 +131,12 @@ int export_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   return kDone;
 }
 
-// No checkpoint is as early as this slot. So whoever starts from a checkpoint knows the keys that were made known here.
+// This slot comes before every checkpoint, so a replica that starts from a checkpoint knows the keys announced here.
 constexpr SequenceNumber kBeforeAnyCheckpoint(1);
 
-// A group that begins anew from a checkpoint does not know of later readmissions: nobody would reach the slots from
-// which they count. So the keys that came with them count from the checkpoint on. The same on each host, and done once.
-// Returns whether cluster.toml has to be written anew.
+// A group restored from a checkpoint does not know of later readmissions, and would never reach the slots where they
+// take effect. So their keys count from the checkpoint on. The change is the same on each host, and is made once.
+// Returns whether cluster.toml must be rewritten.
 bool count_keys_from(SequenceNumber checkpoint, Harbor& harbor, bool whole_group) {
   const auto count_from_there = [&](SequenceNumber& readmitted, SequenceNumber& effective) {
     if (effective <= checkpoint) return;
@@ -150,15 +152,14 @@ bool count_keys_from(SequenceNumber checkpoint, Harbor& harbor, bool whole_group
   if (whose.empty()) return false;
   if (!whole_group) {
     throw UserError("this checkpoint is from before the latest keys of replica " + whose +
-                    "; if the whole group begins anew from it, add --whole-group on every host; to bring back one " +
+                    "; to restore the whole group from it, add --whole-group on every host; to bring back one " +
                     "replica, use 'breakwater rejoin'");
   }
   return true;
 }
 
-// A replica may lose its key with the disk. Where nothing readmits it under a new one (Raft), the group that begins
-// anew takes it back: there a key guards connections and signs nothing. Returns whether cluster.toml has to be written
-// anew.
+// A replica may lose its key with its disk. Raft has no readmission, so a restore gives the replica a new key. In Raft
+// a key only protects connections and signs nothing. Returns whether cluster.toml must be rewritten.
 bool replace_lost_key(ReplicaId id, Harbor& harbor) {
   const std::filesystem::path file = harbor.replica_dir(id) / "key";
   if (harbor.config.kind().readmits || std::filesystem::exists(file)) return false;
@@ -175,9 +176,9 @@ bool replace_lost_key(ReplicaId id, Harbor& harbor) {
   return true;
 }
 
-// A group that begins anew decides the slots after the checkpoint once more. What was signed for them before must not
-// count, or one replica that kept its old store could lead the others back: so each gets a new key, which alone counts
-// there.
+// A restored group decides the slots after the checkpoint again. Old signatures for those slots must not count, or one
+// replica with its old store could lead the others back. So each replica gets a new key, and only that key counts for
+// those slots.
 void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
   ReplicaEntry& replica = harbor.config.replicas.at(id);
   const std::filesystem::path key = harbor.replica_dir(id) / "key";
@@ -198,11 +199,11 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor) {
   if (const auto written = write_new_file(mark, incarnation, harbor.dir); !written) throw UserError(written.error());
   replica.succeed({replica.incarnation.next(), kBeforeAnyCheckpoint, checkpoint}, keys.key, keys.curve_key);
   std::cerr << "breakwater: replica " << id.value << " has a new key; copy " << harbor.cluster_file().string()
-            << " to the host where you import next, and at last to every host and client\n";
+            << " to the host where you import next, and finally to every host and client\n";
 }
 
-// Or a liar could have an old request executed again. Nobody knows how far the clients had counted, but they count more
-// slowly than the clock's microseconds.
+// Without this, a liar could have an old request executed again. The clients' last request numbers are unknown, but
+// they grow more slowly than the clock's microseconds.
 void retire_request_numbers(ReplicaId id, Harbor& harbor) {
   using std::chrono::microseconds, std::chrono::system_clock;
   ProtocolSettings& protocol = harbor.config.protocol;
@@ -218,7 +219,7 @@ void retire_request_numbers(ReplicaId id, Harbor& harbor) {
   protocol.lowest_request = (is_far_behind ? before + std::chrono::hours(24) : now()).count();
 }
 
-// Throws UserError where others begin anew from this checkpoint, with new keys, and this replica would not.
+// Throws UserError if other replicas were restored from this checkpoint with new keys, and this one would keep its key.
 void expect_same_way(ReplicaId id, SequenceNumber checkpoint, const Harbor& harbor) {
   const auto begins_anew = [&](const ReplicaEntry& replica) {
     return replica.incarnation > Incarnation(0) && replica.readmitted == kBeforeAnyCheckpoint &&
@@ -228,16 +229,16 @@ void expect_same_way(ReplicaId id, SequenceNumber checkpoint, const Harbor& harb
   for (const auto& [other, replica] : harbor.config.replicas) {
     if (!begins_anew(replica)) continue;
     throw UserError("replica " + std::to_string(other.value) +
-                    " begins anew from this checkpoint, with a new key; add --whole-group here too");
+                    " was restored from this checkpoint, with a new key; add --whole-group here too");
   }
 }
 
-// Throws UserError while another replica of this machine runs: it would go on with the history that is given up.
+// Throws UserError if another replica runs on this machine, because it would continue the abandoned history.
 void expect_all_stopped(const Harbor& harbor) {
   for (const auto& [id, replica] : harbor.config.replicas) {
     const ReplicaProcess process = process_of(harbor, replica);
     if (process != ReplicaProcess::runs && process != ReplicaProcess::suspended) continue;
-    throw UserError("replica " + std::to_string(id.value) + " runs; if the whole group is to begin anew, stop all " +
+    throw UserError("replica " + std::to_string(id.value) + " runs; to restore the whole group, stop all " +
                     "replicas first; to bring back one, use 'breakwater rejoin'");
   }
 }
@@ -245,7 +246,7 @@ void expect_all_stopped(const Harbor& harbor) {
 int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   FileLock lock(open_harbor(options.harbor()).dir / kKeysLock);
   if (!lock.take()) {
-    throw UserError("another command changes the keys of this harbor; run this again when it has ended");
+    throw UserError("another command is changing the keys of this harbor; run this again when it has ended");
   }
   Harbor harbor = open_harbor(options.harbor());
   const ReplicaId id = stopped_replica(harbor, a.replica);
@@ -262,7 +263,7 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   if (!store) throw UserError(store.error().message);
   if (!store->was_empty()) {
     const std::string aside = place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
-    throw UserError(directory.string() + " holds a store already; if the whole group begins anew, put it aside: mv " +
+    throw UserError(directory.string() + " holds a store already; to restore the whole group, put it aside: mv " +
                     directory.string() + " " + aside);
   }
   const bool is_renewed = harbor.config.kind().readmits && a.whole_group;
@@ -275,7 +276,7 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   if (has_new_key || are_keys_newer) {
     if (const auto saved = save_cluster_config(harbor.cluster_file(), harbor.config); !saved) {
       if (has_new_key)
-        std::filesystem::remove(harbor.replica_dir(id) / "key");  // nobody knows it: the next try makes one
+        std::filesystem::remove(harbor.replica_dir(id) / "key");  // nobody knows this key; a retry makes another
       throw UserError(saved.error().message);
     }
     static_cast<void>(give_to_owner_of(harbor.dir, harbor.cluster_file()));
@@ -291,10 +292,9 @@ int import_checkpoint(const GlobalOptions& options, const FileArguments& a) {
                     std::strerror(error) + "; do it with chown -R before you start the replica");
   }
   if (harbor.config.kind().readmits && !a.whole_group) {
-    std::cerr
-        << "breakwater: replica " << id.value
-        << " keeps its key. If the whole group begins anew, import with --whole-group on every host: else what was "
-           "signed for the next slots before this may convict replicas that never lied\n";
+    std::cerr << "breakwater: replica " << id.value
+              << " keeps its key. To restore the whole group, import with --whole-group on every host; otherwise old "
+                 "signatures for the next slots may convict replicas that never lied\n";
   }
   tell(options, file, directory.string());
   return kDone;
@@ -318,14 +318,14 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
     command.runs([&options, a, run] { return run(options, *a); });
     return command;
   };
-  add("export", "the replica's certified checkpoint as a portable file", export_checkpoint)
-      .add_option("--replica", a->replica, "whose")
+  add("export", "write the replica's certified checkpoint to a portable file", export_checkpoint)
+      .add_option("--replica", a->replica, "the replica to export from")
       .required();
-  Subcommand import = add("import", "such a file into a replica's empty store", import_checkpoint);
-  import.add_option("--replica", a->replica, "whose").required();
+  Subcommand import = add("import", "load an exported checkpoint into a replica's empty store", import_checkpoint);
+  import.add_option("--replica", a->replica, "the replica to import into").required();
   import.add_flag("--whole-group", a->whole_group,
-                  "every replica begins anew from this file, each with a new key that counts from there on");
-  add("verify", "is it a checkpoint of the group, by its public keys?", verify_checkpoint)
+                  "use when all replicas restore from this file; each gets a new key from this checkpoint on");
+  add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)
       .add_option("--roster", a->roster, "the group's cluster.toml (default: the harbor's)");
 }
 

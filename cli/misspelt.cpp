@@ -6,8 +6,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// Letters changed, left out, added, or swapped with their neighbour, to make one of the other (optimal string
-// alignment).
+// Counts the letters to change, remove, add or swap with a neighbour to turn `a` into `b` (optimal string alignment).
 std::size_t distance(const std::string& a, const std::string& b) {
   std::vector<std::vector<std::size_t>> d(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
   for (std::size_t i = 0; i <= a.size(); ++i) d[i][0] = i;

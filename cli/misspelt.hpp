@@ -1,4 +1,4 @@
-// A word of the command line that nothing has, and the nearest one that something has.
+// Suggests the nearest known word for a misspelt word on the command line.
 #pragma once
 
 #include <optional>
@@ -7,8 +7,8 @@
 
 namespace breakwater::cli {
 
-// The one of `known` that `word` is most likely to mean: letters changed, left out, added or swapped, in a third of the
-// word at most. The first of several.
+// Returns the entry of `known` that is closest to `word`. At most a third of the word's letters may be changed,
+// removed, added or swapped. In a tie, the first entry wins.
 std::optional<std::string> nearest(const std::string& word, const std::vector<std::string>& known);
 
 }  // namespace breakwater::cli

@@ -42,7 +42,7 @@ std::string as_word(const Json& value) {
 }
 
 void print_json(const Json& json) {
-  // Names are free text within limits; anything that is no UTF-8 was refused as malformed long before.
+  // Names are free text within limits. Invalid UTF-8 was already refused as malformed.
   std::cout << json.dump(-1, ' ', false, Json::error_handler_t::replace) << std::endl;
 }
 

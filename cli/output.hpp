@@ -1,4 +1,4 @@
-// JSON out, and numbers for people.
+// Formats output: JSON for scripts, and values for people.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -15,20 +15,20 @@ using Json = nlohmann::ordered_json;
 // One document on one line of stdout.
 void print_json(const Json& json);
 
-// A value in a line for people. A name that could pass for several fields gets quotes.
+// Formats a value for people. Quotes a name that could be mistaken for several fields.
 std::string as_word(const Json& value);
 
-// Three digits after the point: more are not measured. Null for what was not measured at all.
+// Rounds to three decimals, the precision of the measurements. Returns null for a value that was not measured.
 Json rounded(double value);
 Json rounded(const std::optional<double>& value);
 
-// {"kind":"reserve", its arguments}; null bytes that do not decode are {"kind":"malformed"}.
+// Returns {"kind":"reserve", its arguments}, or {"kind":"malformed"} for a command that did not decode.
 Json command_json(const std::optional<booking::Command>& command);
-// The same of encoded bytes, those of commands about the group included: {"kind":"readmit",...}, {"kind":"advance"}.
+// The same for an encoded command, including group commands: {"kind":"readmit",...}, {"kind":"advance"}.
 Json command_json(ByteView encoded);
-// {"outcome","reason","result"} of an encoded result, likewise; null when it is neither.
+// Returns {"outcome","reason","result"} for the encoded result of a booking or group command, otherwise null.
 Json outcome_json(ByteView encoded);
-// The contract's `result`: an object, or null.
+// Returns the `result` field of the JSON output: an object, or null.
 Json result_json(const booking::Result& result);
 // [{"voyage","suite","bookings"}]
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold);

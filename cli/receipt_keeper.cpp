@@ -33,9 +33,9 @@ void ReceiptKeeper::keep(const Outcome& outcome) {
     trouble_ = written ? "" : "no receipt: " + written.error() + "; the outcome stands";
   } else if (outcome.status == ReplyStatus::executed) {
     trouble_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
-               std::to_string(weak_quorum_) + " replicas that it takes still had their signature of slot " +
+               std::to_string(weak_quorum_) + " required replicas still had their signature of slot " +
                std::to_string(outcome.sequence.value) +
-               "; the outcome stands, and a new request gets a new one: 'breakwater book --receipt FILE show ...'";
+               "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
   } else {
     trouble_ = "no receipt: the group did not execute the request";
   }
@@ -47,7 +47,7 @@ int ReceiptKeeper::report(const GlobalOptions& options, int booked) const {
     return booked;
   }
   std::cerr << "breakwater: " << trouble_ << "\n";
-  return booked == kDone ? kUnknown : booked;  // it is booked: no mistake of the caller's that kept it from being sent
+  return booked == kDone ? kUnknown : booked;  // not a usage error: the command was sent and booked
 }
 
 }  // namespace breakwater::cli

@@ -1,4 +1,4 @@
-// What `book --receipt FILE` does beside booking: asks for signed replies and keeps the receipt.
+// Asks for signed replies and saves the receipt, for `book --receipt FILE`.
 #pragma once
 
 #include "cli/app.hpp"
@@ -9,18 +9,18 @@ namespace breakwater::cli {
 // Not movable; it must outlive the client that it asks.
 class ReceiptKeeper {
  public:
-  // Throws UserError, before anything is sent: the group signs no replies, the file exists, or it could not be written.
+  // Throws UserError before anything is sent if the group does not sign replies, or the file exists or is unwritable.
   ReceiptKeeper(const Harbor& harbor, const std::string& file);
   ReceiptKeeper(const ReceiptKeeper&) = delete;
   ReceiptKeeper& operator=(const ReceiptKeeper&) = delete;
 
   void ask(Client& client) const;
-  // Writes the receipt, if one came with the outcome: a whole file or none.
+  // Writes the receipt atomically, if the outcome has one.
   void keep(const Outcome& outcome);
   bool kept() const { return trouble_.empty(); }
   const std::string& file() const { return file_; }
-  // Says in a line where the receipt is, or on stderr why there is none and how to mend that. Gives the exit code:
-  // `booked` when it was kept, or when the answer was no anyway.
+  // Prints where the receipt is, or explains on stderr why there is none and how to fix that. Returns the exit code,
+  // which is `booked` if the receipt was saved or the command did not succeed anyway.
   int report(const GlobalOptions& options, int booked) const;
 
  private:

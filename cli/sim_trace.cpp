@@ -12,7 +12,7 @@ namespace breakwater::cli {
 namespace {
 
 constexpr std::string_view kFirstWords = "%% seed";  // of a diagram
-constexpr std::size_t kDiagramArrows = 300;  // more than that nobody looks at: the last ones, which led to the end
+constexpr std::size_t kDiagramArrows = 300;          // nobody reads more, so show only the last arrows
 
 std::string contents_of(const Message& message) {
   const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
@@ -24,7 +24,7 @@ std::string contents_of(const Message& message) {
 struct TraceLine {
   std::uint64_t ms;
   std::string text;     // of the trace
-  std::string diagram;  // Mermaid; empty: not shown there
+  std::string diagram;  // Mermaid; empty if the diagram omits this line
 };
 
 using Lines = std::vector<TraceLine>;
@@ -38,7 +38,8 @@ std::ofstream open(const std::filesystem::path& file) {
 void expect_written(std::ofstream& out, const std::filesystem::path& file) {
   out.close();
   if (!out)
-    throw UserError("--trace: " + file.string() + " cannot be written to its end; make room, or name another file");
+    throw UserError("--trace: " + file.string() +
+                    " cannot be written completely; free some space, or name another file");
 }
 
 void write_text(std::ofstream& out, std::uint64_t seed, const sim::Plan& plan, const Lines& lines,
@@ -61,11 +62,12 @@ void write_diagram(std::ofstream& out, std::uint64_t seed, const sim::Plan& plan
   }
 }
 
-// Nobody named the diagram's file: it may replace an earlier diagram, and nothing else.
+// The user did not name the diagram's file, so it may only overwrite an earlier diagram.
 void expect_no_other(const std::filesystem::path& diagram) {
   std::string line;
   if (std::ifstream in(diagram); in && std::getline(in, line) && !line.starts_with(kFirstWords)) {
-    throw UserError("--trace: " + diagram.string() + ", where the diagram goes, is another file; name another trace");
+    throw UserError("--trace: " + diagram.string() +
+                    ", where the diagram goes, holds something else; name another trace");
   }
 }
 

@@ -1,4 +1,4 @@
-// What happened in one simulated world, to be read.
+// Writes a readable trace of one simulated world.
 #pragma once
 
 #include <filesystem>
@@ -7,9 +7,9 @@
 
 namespace breakwater::cli {
 
-// Runs the plan and writes every message and fault as text, a line each, and beside it, as FILE with the extension
-// .mmd, the last part as a Mermaid sequence diagram, whose path it returns. A FILE that ends in .mmd is the diagram
-// alone. Throws UserError when a file cannot be written.
+// Runs the plan and writes each message and fault as one line of `file`. Writes the last part as a Mermaid sequence
+// diagram to the same name with the extension .mmd, and returns that path. If `file` ends in .mmd, only the diagram is
+// written. Throws UserError if a file cannot be written.
 std::filesystem::path write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan);
 
 }  // namespace breakwater::cli

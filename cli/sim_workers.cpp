@@ -15,7 +15,7 @@ namespace breakwater::cli {
 
 namespace {
 
-constexpr std::uint64_t kChunk = 16;  // seeds that one process runs before it is asked again
+constexpr std::uint64_t kChunk = 16;  // seeds given to a process at a time
 
 std::string report_of(std::uint64_t seed, const sim::PlanOptions& options) {
   const sim::Outcome outcome = sim::run(sim::make_plan(seed, options));
@@ -32,11 +32,11 @@ std::string report_of(std::uint64_t seed, const sim::PlanOptions& options) {
   return line.dump() + "\n";
 }
 
-// A process with a range of seeds, which writes a line for each.
+// A process that runs a range of seeds and writes one line per seed.
 struct Worker {
   pid_t pid = -1;
   int fd = -1;
-  std::uint64_t next, left;  // the seed that it is at, and how many there are from there on
+  std::uint64_t next, left;  // the current seed, and how many seeds remain including it
   std::string pending;
 };
 
@@ -94,7 +94,7 @@ class Seeds {
     if (pid == 0) {
       ::close(ends[0]);
       for (const Worker& other : workers_)
-        ::close(other.fd);  // or they would write to nobody when this command is gone
+        ::close(other.fd);  // or the other workers would not notice when this command exits
       work(ends[1], first, seeds, options_);
     }
     ::close(ends[1]);
@@ -129,7 +129,7 @@ class Seeds {
     totals_.commands += line["commands"].get<std::uint64_t>();
     totals_.slots += line["slots"].get<std::uint64_t>();
     totals_.simulated_ms += line["ms"].get<std::uint64_t>();
-    // A sum: the order in which processes report does not show.
+    // A sum does not depend on the order in which the processes report.
     totals_.trace_hash += line["hash"].get<std::uint64_t>() * (2 * line["seed"].get<std::uint64_t>() + 1);
     for (const auto& [name, count] : line["faults"].items()) totals_.faults[name] += count.get<std::uint64_t>();
     if (line.contains("property")) totals_.failures.push_back({line["seed"], line["property"], line["detail"]});

@@ -1,5 +1,5 @@
-// Many seeds on all processors: each seed in a process of its own number, so that no outcome depends on how many there
-// are.
+// Runs many seeds in worker processes on all processors. An outcome depends on its seed, never on the number of
+// workers.
 #pragma once
 
 #include <functional>
@@ -18,11 +18,11 @@ struct SimTotals {
   std::uint64_t seeds = 0, commands = 0, slots = 0, simulated_ms = 0;
   std::vector<SimFailure> failures;  // by seed
   sim::FaultCounts faults;
-  std::uint64_t trace_hash = 0;  // of all seeds: the same however many processes ran them
+  std::uint64_t trace_hash = 0;  // covers all seeds; does not depend on the number of processes
 };
 
-// Runs the seeds first..last in `jobs` processes; a process that dies is the violation "crash" of its seed, and another
-// one goes on. `stop_at_first`: nothing is started after a violation. `progress` is called often.
+// Runs the seeds first..last in `jobs` processes. If a process dies, its seed gets the violation "crash" and another
+// process continues. With `stop_at_first`, nothing starts after a violation. Calls `progress` often.
 SimTotals run_seeds(std::uint64_t first, std::uint64_t last, const sim::PlanOptions& options, std::uint32_t jobs,
                     bool stop_at_first, const std::function<void(const SimTotals&)>& progress);
 

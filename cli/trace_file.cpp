@@ -45,7 +45,7 @@ std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name) {
     const bool unfinished = in.eof();  // no newline at its end: the file was cut, perhaps within a number
     if (!line.empty() && line.back() == '\r') line.pop_back();
     if (number == 1) {
-      if (line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);  // a spreadsheet's mark of UTF-8
+      if (line.starts_with("\xEF\xBB\xBF")) line.erase(0, 3);  // spreadsheets write a UTF-8 byte order mark
       if (line != kHeader) throw fault("the first line must be " + std::string(kHeader));
       continue;
     }
@@ -73,7 +73,7 @@ std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name) {
     }
     events.push_back(std::move(event));
   }
-  if (in.bad()) throw UserError(name + ": cannot be read to its end; copy it to a disk that works");
+  if (in.bad()) throw UserError(name + ": cannot be read completely; copy it to a disk that works");
   if (number == 0) throw UserError(name + ": is empty; a trace begins with " + std::string(kHeader));
   return events;
 }

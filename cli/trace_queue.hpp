@@ -1,4 +1,4 @@
-// What one desk has still to send of a trace.
+// The commands of a trace that one desk still has to send.
 #pragma once
 
 #include <list>
@@ -9,8 +9,8 @@
 
 namespace breakwater::cli {
 
-// A group orders requests that are in flight at once in any order. So the commands of a booking wait for each other,
-// or one that was cancelled would stay reserved. One thread.
+// The group may order concurrent requests in any way. So each command waits for the previous command of its booking;
+// otherwise a cancelled booking could stay reserved. One thread.
 class TraceQueue {
  public:
   struct Bundle {
@@ -19,7 +19,7 @@ class TraceQueue {
   };
 
   void push(const TraceEvent& event) { waiting_.push_back({event.booking, booking::encode(event.command)}); }
-  // The next ones in the trace's order that may go, at most so many: none while all of them wait for others.
+  // Returns up to `most` commands that may be sent now, in trace order. The bundle is empty if all must wait.
   Bundle take(std::size_t most) {
     Bundle bundle;
     std::size_t looks = kLookAhead;
@@ -35,13 +35,13 @@ class TraceQueue {
     in_flight_.insert(bundle.bookings.begin(), bundle.bookings.end());
     return bundle;
   }
-  // It has its outcome, or will have none.
+  // Call this when the bundle has its outcome or was given up.
   void done_with(const Bundle& bundle) {
     for (const booking::BookingNumber booking : bundle.bookings) in_flight_.erase(booking);
   }
 
  private:
-  static constexpr std::size_t kLookAhead = 1024;  // past commands that wait
+  static constexpr std::size_t kLookAhead = 1024;  // how far take() looks past waiting commands
 
   struct Waiting {
     booking::BookingNumber booking;

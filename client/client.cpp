@@ -10,17 +10,17 @@ namespace breakwater {
 
 namespace {
 constexpr auto kFirstPause = std::chrono::milliseconds(250);
-// Once it is known what an outcome usually takes: who was to order it, or to answer, may have stopped.
+// After this many times the usual latency, assume that a replica that should order or answer may have stopped.
 constexpr int kUsualLatencies = 3;
 constexpr auto kShortestPause = std::chrono::milliseconds(50);
-// Where answers take long, the group is busy, and to tell all replicas of each request would make it slower still.
+// Slow answers mean a busy group. Sending each request to all replicas would slow it further.
 constexpr auto kBusyPause = std::chrono::milliseconds(500);
-constexpr auto kMuchLater = std::chrono::milliseconds(10);  // than the first reply, beyond twice its time
+constexpr auto kMuchLater = std::chrono::milliseconds(10);  // late: twice the first reply's latency plus this
 constexpr auto kLongestPause = std::chrono::milliseconds(4000);
-constexpr auto kLookPause = std::chrono::milliseconds(100);     // between two looks for whoever orders requests
+constexpr auto kLookPause = std::chrono::milliseconds(100);     // between two searches for the leader
 constexpr auto kReceiptPause = std::chrono::milliseconds(100);  // before replicas are asked again for signed replies
 
-// Two replies that say the same of one request.
+// True if two replies to one request say the same.
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
 }
@@ -38,7 +38,7 @@ void Client::want_receipts(const Roster& roster, const SignatureChecker& checker
   receipts_wanted_.emplace(ReceiptsWanted{roster, checker, patience});
 }
 
-// The highest number that a weak quorum claims or exceeds; 0 while fewer claim anything.
+// Returns the highest number that a weak quorum claims or exceeds, or 0 if fewer replicas have made a claim.
 template <class Number>
 Number Client::believed(const std::map<ReplicaId, Number>& claimed) const {
   if (claimed.size() < quorums_.weak) return Number(0);
@@ -92,7 +92,7 @@ Client::Clock::duration Client::first_pause() const {
 void Client::receive(Clock::time_point now) {
   transport_.poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
     auto answer = decode_answer_frame(frame);
-    if (!answer) return;  // a replica that talks nonsense has no voice
+    if (!answer) return;  // ignore a malformed answer
     if (Reply* reply = std::get_if<Reply>(&*answer)) {
       on_reply(from, std::move(*reply), now);
     } else if (const auto* report = std::get_if<StatusReport>(&*answer); report != nullptr && report->replica == from) {
@@ -115,7 +115,7 @@ void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   const bool is_outcome = reply.status != ReplyStatus::overloaded && reply.status != ReplyStatus::redirected;
   if (reply.request != pending.request.digest || !is_outcome) return;
   const auto said = pending.replies.find(from);
-  // Saying the same again without the proof (a replica that restarted meanwhile) takes nothing back.
+  // A restarted replica may repeat its reply without the proof. Keep the earlier reply, which has the proof.
   const bool adds_nothing =
       said != pending.replies.end() && agree(said->second, reply) && said->second.signed_reply && !reply.signed_reply;
   if (adds_nothing) return;
@@ -124,11 +124,11 @@ void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   if (conclude(pending, last, now)) {
     pending_.erase(it);
   } else if (!pending.outcome && respondents_.has_choice() && pending.replies.size() >= quorums_.weak) {
-    ask_everybody(pending, now);  // those that were to answer have, and do not agree
+    ask_everybody(pending, now);  // the chosen replicas have answered, but they disagree
   }
 }
 
-// True when it is done, and reported.
+// Returns true if the request is finished and its outcome was reported.
 bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
   if (!pending.outcome && !is_agreed(pending, last, now)) return false;
   if (receipts_wanted_ && pending.outcome->status == ReplyStatus::executed) {
@@ -139,7 +139,7 @@ bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now
   return true;
 }
 
-// A weak quorum of distinct replicas that say the same: at least one of them is correct.
+// True if a weak quorum of distinct replicas say the same. At least one of them is correct.
 bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point now) {
   Outcome outcome;
   for (const auto& [replica, reply] : pending.replies) {
@@ -166,18 +166,19 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
   return true;
 }
 
-// To tell all has helped where the answer took its usual way after that. Where it was about to come, the group is busy.
+// Sending to all replicas helped if the answer then took about its usual time. If the answer came much sooner, it was
+// already on its way and the group is just busy.
 void Client::learn_from(const Pending& pending, Clock::time_point now, bool waited_for_one) {
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
   if (pending.was_for_one) confidence_.judge(!has_helped);
   if (pending.was_for_one && !pending.told_all) last_served_ = {pending.request.number, now};
-  if (has_helped || waited_for_one) return;  // a pause of this client's own, a new view, or a liar: nothing is usual
-  const int weight = took > usual_latency_ ? 8 : 32;  // many are answered at one blow, and some of them were just sent
+  if (has_helped || waited_for_one) return;  // not a usual latency: our own pause, a new view or a liar caused it
+  const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }
 
-// Who said otherwise is wrong: of those that agreed one is correct.
+// One of the agreeing replicas is correct, so a replica that answered differently is wrong.
 void Client::judge_respondents(const Pending& pending, bool waited_for_one) {
   for (const auto& [replica, reply] : pending.replies) {
     if (!agree(reply, pending.agreed)) respondents_.doubt(replica);
@@ -186,7 +187,7 @@ void Client::judge_respondents(const Pending& pending, bool waited_for_one) {
   if (respondents_.agreed(guide_->first_choice(believed_view())) || wants_all) tell_respondents();
 }
 
-// An outcome or a receipt is late, or the answers disagree.
+// Called when an outcome or a receipt is late, or when the answers disagree.
 void Client::ask_everybody(Pending& pending, Clock::time_point now) {
   if (!pending.outcome && respondents_.has_choice()) {
     for (std::uint32_t id = 0; id < quorums_.n; ++id) {
@@ -204,15 +205,15 @@ void Client::ask_everybody(Pending& pending, Clock::time_point now) {
   note_due(pending);
 }
 
-// Lower numbers are ordered first. While they are answered, this one is not late, and to tell all replicas would only
-// slow the group. A liar gains kBusyPause at most.
+// Lower request numbers are ordered first. While their answers keep coming, this request is not late, and sending it to
+// all replicas would only slow the group. A liar can gain at most kBusyPause from this.
 void Client::wait_while_line_moves(Pending& pending) const {
   const auto& [number, at] = last_served_;
   if (pending.told_all || pending.first_reply || number > pending.request.number) return;
   pending.next_send = std::max(pending.next_send, std::min(at + pending.pause, pending.started + kBusyPause));
 }
 
-// For drive(), which has nothing to do before.
+// Records the earliest time at which drive() has work to do.
 void Client::note_due(const Pending& pending) {
   next_due_ = std::min({next_due_, pending.next_send, pending.deadline});
 }
@@ -255,7 +256,7 @@ void Client::drive(Clock::time_point now) {
   }
   for (const RequestNumber number : given_up) {
     const auto node = pending_.extract(number);
-    if (node.mapped().outcome) {  // no receipt came of it
+    if (node.mapped().outcome) {  // the outcome is known, but no receipt came
       node.mapped().done(*node.mapped().outcome);
       continue;
     }

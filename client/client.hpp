@@ -1,4 +1,4 @@
-// The client library: requests in, outcomes out. Trusts nothing that fewer than a weak quorum of replicas say.
+// The client library: sends requests and reports outcomes. It trusts only what a weak quorum of replicas says.
 #pragma once
 
 #include <chrono>
@@ -17,60 +17,61 @@
 
 namespace breakwater {
 
-// What a request came to. `status` is empty when no weak quorum agreed in time: then the outcome is unknown, neither
+// The outcome of a request. `status` is empty if no weak quorum agreed in time. The outcome is then unknown: neither
 // success nor failure.
 struct Outcome {
   RequestNumber number;
   std::optional<ReplyStatus> status;
-  ViewNumber view;  // the view or term that a weak quorum is in or beyond: a hint
+  ViewNumber view;  // a hint: a weak quorum has reached this view or term
   SequenceNumber sequence;
   std::vector<Bytes> results;
-  std::vector<ReplicaId> replicas;      // who agreed
-  std::chrono::microseconds latency{};  // until f+1 did
-  std::optional<Receipt> receipt;       // when one was wanted, and f+1 of those who agreed signed what they said
-  std::size_t signed_replies = 0;       // how many of them did; counted only when a receipt was wanted
+  std::vector<ReplicaId> replicas;      // the replicas that agreed
+  std::chrono::microseconds latency{};  // until f+1 replicas agreed
+  std::optional<Receipt> receipt;       // set if a receipt was wanted and f+1 agreeing replicas signed
+  std::size_t signed_replies = 0;       // how many agreeing replicas signed; counted only for a receipt
 };
 
 struct ClientIdentity {
   ClientId id;
   Digest cluster;
-  std::uint64_t nonce = 0;  // random for each Client: what tells its requests from those of another (encode_commands)
+  std::uint64_t nonce = 0;  // random per Client, to tell its requests from another Client's (encode_commands)
 };
 
-// One client's requests, several outstanding. One thread; transport and signer must outlive it. `now` is passed in.
+// Sends one client's requests; several may be outstanding. The caller passes in the time. One thread. The transport and
+// the signer must outlive the client.
 class Client {
  public:
   using Clock = std::chrono::steady_clock;
   using Done = std::function<void(const Outcome&)>;
 
-  // `guide`: the engine's, for the size of the group.
+  // `guide` must match the group's engine and size.
   Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer);
 
-  // From now on a request that executed is done only when f+1 of the agreeing replies carry a good proof part, or
-  // `patience` after the outcome is known, or at its own timeout: meanwhile the replicas are asked again. Both parts
+  // From now on, an executed request is done only when f+1 agreeing replies carry a valid proof part. The client keeps
+  // asking for them until `patience` after the outcome is known, or until the request's timeout. `roster` and `checker`
   // must outlive the client.
   void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
   void greet();
-  // Asks once more, and keeps the answers that came.
+  // Asks again, and keeps the answers received so far.
   void greet_again();
   // How many replicas have answered since the last greet().
   std::size_t greeted() const { return last_requests_.size(); }
-  // The highest of this client's numbers that executed: a weak quorum knows of as high a one. Nothing until a quorum
-  // has answered since the last greet().
+  // Returns this client's highest executed request number: a weak quorum knows of one at least that high. Returns
+  // nothing until a quorum has answered since the last greet().
   std::optional<RequestNumber> spent() const;
 
-  // Sends the commands under `number`, which the caller has reserved durably (client/request_numbers.hpp), to the
-  // replica that it believes to order requests; to all when it knows none or when that takes long, or mostly did
-  // lately. The same bytes each time. `done` is called once.
+  // Sends the commands under `number`, which the caller has reserved durably (client/request_numbers.hpp). The request
+  // goes to the presumed primary or leader. It goes to all replicas if that replica is unknown, is slow to answer, or
+  // has often been slow lately. Every retry sends the same bytes. Calls `done` once.
   void submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now, Clock::duration timeout,
               Done done);
 
-  // Hands over what arrived, without waiting.
+  // Handles the answers that have arrived. Does not block.
   void receive(Clock::time_point now);
-  // Sends again what waits, and gives up what has waited too long. Cheap; call it every few milliseconds.
+  // Resends waiting requests and gives up those that timed out. It is cheap; call it every few milliseconds.
   void drive(Clock::time_point now);
 
   std::size_t outstanding() const { return pending_.size(); }
@@ -83,11 +84,11 @@ class Client {
     Done done;
     Clock::time_point started, deadline, next_send;
     Clock::duration pause;
-    bool was_for_one = false;                   // told to the first choice alone,
-    std::optional<Clock::time_point> told_all;  // and later to all, since no outcome came
+    bool was_for_one = false;                   // it was first sent only to the first choice
+    std::optional<Clock::time_point> told_all;  // when it was sent to all replicas because no outcome came
     std::optional<Clock::time_point> first_reply;
     std::map<ReplicaId, Reply> replies;
-    std::optional<Outcome> outcome;  // known; only a receipt is still waited for
+    std::optional<Outcome> outcome;  // once set, the request only waits for a receipt
     Reply agreed;                    // what f+1 said, once `outcome` is known
   };
   struct ReceiptsWanted {
@@ -118,8 +119,8 @@ class Client {
   Quorums quorums_;
   Respondents respondents_;
   Confidence confidence_;
-  Clock::duration usual_latency_{};                          // smoothed, of outcomes; 0 before the first
-  std::pair<RequestNumber, Clock::time_point> last_served_;  // without the help of the others, and when
+  Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
+  std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
   ClientTransport& transport_;
   Signer& signer_;
   std::optional<ReceiptsWanted> receipts_wanted_;
@@ -127,7 +128,7 @@ class Client {
   std::map<ReplicaId, ViewNumber> claimed_views_;
   std::map<ReplicaId, RequestNumber> last_requests_;  // since the last greet()
   Clock::time_point next_look_;
-  Clock::time_point next_due_;  // of what is pending: something is to be sent again, or given up
+  Clock::time_point next_due_;  // when a pending request must next be resent or given up
 };
 
 }  // namespace breakwater

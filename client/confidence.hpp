@@ -1,4 +1,4 @@
-// Whether it is enough to tell the replica that orders requests.
+// Decides whether it is enough to send a request only to the primary or leader.
 #pragma once
 
 #include <algorithm>
@@ -7,17 +7,17 @@
 
 namespace breakwater {
 
-// It is while that one does its work: the others would only check and pass on what it has. But a liar that leaves a
-// request lying until another replica passes it on costs the client a pause. So a client for which more than one
-// request in 32 came to that tells all replicas at once, and tries from time to time, with one request, whether the one
-// is enough. One thread.
+// It is enough while the primary does its work: the backups would only check and forward a request that the primary
+// already has. But a lying primary can delay the client by ignoring a request until a backup forwards it. If that
+// happens to more than one request in 32, the client sends to all replicas at once. From time to time it tests the
+// primary again with one request. One thread.
 class Confidence {
  public:
-  // Requests that all are told of at once before it is tried again, twice as many each time, until it was enough for
-  // long.
+  // How many requests go to all replicas before the next test. The number doubles each time, and is reset when the
+  // primary has worked well for a long time.
   static constexpr std::uint32_t kShortest = 128, kLongest = 4096;
 
-  // For the next request. Each time that it is, judge() must follow.
+  // True if the next request should go only to the primary. The caller must then call judge() for that request.
   bool is_given() {
     if (told_at_once_ > 0) {
       --told_at_once_;
@@ -25,7 +25,7 @@ class Confidence {
     }
     return doubt_ < kMost - kMiss || !std::exchange(is_trying_, true);
   }
-  // That request came to its end: without the help of the others?
+  // Reports that the request has finished. `was_enough` means that it needed no help from the other replicas.
   void judge(bool was_enough) {
     is_trying_ = false;
     if (was_enough) {
@@ -38,7 +38,7 @@ class Confidence {
   }
 
  private:
-  static constexpr std::uint32_t kMiss = 32, kMost = 4 * kMiss;  // a few may be a matter of chance
+  static constexpr std::uint32_t kMiss = 32, kMost = 4 * kMiss;  // a few misses may be chance
 
   std::uint32_t doubt_ = 0, told_at_once_ = 0, next_ = kShortest;
   bool is_trying_ = false;

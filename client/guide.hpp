@@ -1,4 +1,4 @@
-// What a client believes of the group it asks: whom to ask first, and how many equal answers are an outcome.
+// Tells a client which replica to ask first, and how many matching answers make an outcome.
 #pragma once
 
 #include <memory>
@@ -21,21 +21,21 @@ class Guide {
 
   // The replica that orders requests, as far as is known; `view` is what the client believes to be the view or term.
   virtual std::optional<ReplicaId> first_choice(ViewNumber view) const = 0;
-  // True while it is unclear who orders requests: the client asks all replicas for their status now and then.
+  // True while it is unclear which replica orders requests. The client then polls all replicas for their status.
   virtual bool is_looking() const = 0;
 
-  // Both return true when they taught of another first choice: what waits is sent to it at once. That happens a bounded
-  // number of times a term, so replicas that point at each other do not make a client run to and fro.
+  // Both return true if the first choice has changed. The client then sends its waiting requests there at once. The
+  // changes per term are bounded, so replicas that point at each other cannot send a client back and forth.
   virtual bool heard(ReplicaId from, const Reply& reply) = 0;
   virtual bool heard(ReplicaId from, const StatusReport& report) = 0;
 };
 
-// f+1 equal answers; signed requests; the primary follows from the view, so that there is nothing to look for, and
-// backups pass requests on.
+// A PBFT client signs its requests and needs f+1 matching answers. It never searches for the primary: the view
+// determines the primary, and backups forward requests.
 std::unique_ptr<Guide> pbft_guide(std::uint32_t replicas);
 
-// One answer; unsigned requests; the leader is learnt from redirections, from status reports and, until something
-// better is known, from who answers.
+// A Raft client does not sign its requests and needs one answer. It learns the leader from redirections and status
+// reports. Until then, it guesses that the replica that answers is the leader.
 std::unique_ptr<Guide> raft_guide(std::uint32_t replicas);
 
 }  // namespace breakwater

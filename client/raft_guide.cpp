@@ -4,7 +4,7 @@ namespace breakwater {
 
 namespace {
 
-// A term has one leader at most, and what is known of a later term counts more.
+// A term has at most one leader. News about a later term replaces news about an earlier one.
 class RaftGuide final : public Guide {
  public:
   explicit RaftGuide(std::uint32_t replicas) : quorums_(Quorums::crash(replicas)) {}
@@ -16,7 +16,7 @@ class RaftGuide final : public Guide {
 
   bool heard(ReplicaId from, const Reply& reply) override {
     if (reply.status == ReplyStatus::redirected) return redirected(from, reply);
-    // Followers answer what has executed already, so this is a guess.
+    // Followers also answer requests that have already executed, so this is only a guess.
     const bool is_news = reply.view > term_ || (reply.view == term_ && known_ == Known::nothing);
     return reply.status == ReplyStatus::executed && is_news && learn(reply.view, Known::guess, from);
   }
@@ -28,8 +28,8 @@ class RaftGuide final : public Guide {
   }
 
  private:
-  // Of `term_`, in the order in which it becomes known. `gone`: its leader has said that it leads no more; only its own
-  // word to the contrary, in a status report, counts after that.
+  // What we know about the leader of `term_`, in the order in which we learn it. `gone` means that the leader said it
+  // no longer leads. Only its own status report can reverse that.
   enum class Known { nothing, guess, leader, gone };
 
   bool redirected(ReplicaId from, const Reply& reply) {
@@ -39,7 +39,7 @@ class RaftGuide final : public Guide {
       return false;
     }
     const bool is_news = reply.view > term_ || known_ < Known::leader;
-    // Said again of a leader that did not answer: it may have died, and the others not know it yet.
+    // We were redirected again to a leader that did not answer. It may have died without the others knowing yet.
     looking_ = !is_news;
     return is_news && learn(reply.view, Known::leader, *reply.leader);
   }

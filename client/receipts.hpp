@@ -1,4 +1,4 @@
-// From signed replies to a receipt.
+// Builds a receipt from signed replies.
 #pragma once
 
 #include "crypto/receipt.hpp"
@@ -6,15 +6,15 @@
 
 namespace breakwater {
 
-// Those of `replies` whose proof part holds: the path leads from the reply's own content to the root, and the replica
-// that the reply names signed that root, in the incarnation that it had at that slot. What a liar attaches falls out
-// here.
+// Returns the replies with a valid proof part, which filters out a liar's false proofs. The path must lead from the
+// reply's content to the root. The replica that the reply names must have signed that root, in the incarnation that it
+// had at that slot.
 std::vector<Reply> with_good_proof(const std::vector<Reply>& replies, const Roster& roster,
                                    const SignatureChecker& checker);
 
-// The receipt of `request`, signed by the `signers` lowest of those who signed one root; nothing when no root has as
-// many. The caller guarantees that `proved` comes from with_good_proof, says the same throughout, and is ascending by
-// replica.
+// Returns the receipt for `request`, with the `signers` lowest-numbered replicas that signed the same root. Returns
+// nothing if no root has enough signers. The caller guarantees that the replies in `proved` come from with_good_proof,
+// agree with each other, and are sorted by replica.
 std::optional<Receipt> make_receipt(const Request& request, const std::vector<Reply>& proved, std::size_t signers,
                                     const Roster& roster);
 

@@ -17,7 +17,7 @@ namespace breakwater {
 
 namespace {
 
-// Root may book for a client whose directory is another user's: what is written there follows no link (O_NOFOLLOW).
+// Root may book for a client whose directory belongs to another user, so writes there follow no links (O_NOFOLLOW).
 
 class Descriptor {
  public:
@@ -44,7 +44,8 @@ std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::pa
   char text[32];
   const ssize_t size = in.get() < 0 ? -1 : ::read(in.get(), text, sizeof text);
   if (size < 0) {
-    return fault(file, std::string(std::strerror(errno)) + "; whoever books as this client must be able to read it");
+    return fault(file,
+                 std::string(std::strerror(errno)) + "; the user who books as this client must be able to read it");
   }
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text, text + size, value);
@@ -54,8 +55,8 @@ std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::pa
   return value;
 }
 
-// As many digits as before: over them, in one sector, which a disk writes whole or not at all. Costs a third of a
-// rename and its two syncs, which a desk that waits for them would stop at.
+// Overwrites the counter in place if the number of digits is unchanged. They fit in one sector, which a disk writes
+// atomically. This costs a third as much as a rename with its two syncs, which would stall a waiting desk.
 bool overwrite_durably(const std::filesystem::path& file, const std::string& text) {
   const Descriptor out(::open(file.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
   if (out.get() < 0 || ::lseek(out.get(), 0, SEEK_END) != static_cast<off_t>(text.size())) return false;
@@ -63,7 +64,7 @@ bool overwrite_durably(const std::filesystem::path& file, const std::string& tex
          ::fdatasync(out.get()) == 0;
 }
 
-// What root makes here, the client's own user must be able to write later. No effect for anybody else.
+// The client's own user must be able to write the files that root creates here. Does nothing for other users.
 void give_to_owner(const std::filesystem::path& directory, int fd) {
   struct stat owner{};
   if (fd < 0 || ::geteuid() != 0 || ::stat(directory.c_str(), &owner) != 0) return;
@@ -82,8 +83,8 @@ bool replace_durably(const std::filesystem::path& directory, const std::filesyst
   return home.get() >= 0 && ::fsync(home.get()) == 0;
 }
 
-// Locks belong to the open file: they end with it, however its process ends. Within one process, too, two files that
-// were opened apart exclude each other.
+// A lock belongs to the open file and ends with it, however the process ends. Two separate opens of the file exclude
+// each other, even within one process.
 bool lock_byte(int fd, std::uint64_t byte, short kind) {
   struct flock lock{};
   lock.l_type = kind;
@@ -93,7 +94,7 @@ bool lock_byte(int fd, std::uint64_t byte, short kind) {
   return ::fcntl(fd, F_OFD_SETLK, &lock) == 0;
 }
 
-// The lowest byte from `first` on and below `below` that is locked over another open file.
+// Returns the lowest byte in [first, below) that is locked through another open file.
 std::optional<std::uint64_t> lowest_locked(int fd, std::uint64_t first, std::uint64_t below) {
   std::optional<std::uint64_t> lowest;
   while (below > first) {
@@ -103,12 +104,12 @@ std::optional<std::uint64_t> lowest_locked(int fd, std::uint64_t first, std::uin
     lock.l_start = static_cast<off_t>(first);
     lock.l_len = static_cast<off_t>(below - first);
     if (::fcntl(fd, F_OFD_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) break;
-    lowest = below = std::max(first, static_cast<std::uint64_t>(lock.l_start));  // one of them, of any order
+    lowest = below = std::max(first, static_cast<std::uint64_t>(lock.l_start));  // the kernel reports any one lock
   }
   return lowest;
 }
 
-// When a number was taken, in seconds since the epoch.
+// The file offset that records when `number` was taken, in seconds since the epoch.
 off_t place_of_time(std::uint64_t number) { return static_cast<off_t>(number % kSessionWindow * sizeof(std::int64_t)); }
 std::int64_t seconds_now() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
@@ -135,14 +136,14 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(Re
   if (lock_ < 0 || !lock_counter()) {
     if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // its owner may be suspended
     return fault(lock_file,
-                 std::string(std::strerror(errno)) + "; whoever books as this client must be able to write it");
+                 std::string(std::strerror(errno)) + "; the user who books as this client must be able to write it");
   }
   auto taken = take_locked(spent.value);
   lock_byte(lock_, 0, F_UNLCK);
   return taken;
 }
 
-// Others have it for as long as a sync takes. Not in a call that waits: that one would know no deadline.
+// Other processes hold the lock for the length of a sync. Poll for it, because a blocking call has no deadline.
 bool RequestNumbers::lock_counter() const {
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   while (!lock_byte(lock_, 0, F_WRLCK)) {
@@ -157,7 +158,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
   const std::filesystem::path file = directory_ / "counter";
   const std::expected<std::uint64_t, std::string> counter = read_counter(file);
   if (!counter) return std::unexpected(counter.error());
-  // A block that others left behind is of no use any more. Nor is a counter that was set back.
+  // Our block is useless if other processes have moved far past it, or if the counter was set back.
   const bool is_usable = next_ <= last_ && next_ > spent && *counter >= last_ && *counter < next_ + kSessionWindow;
   if (!is_usable) {
     const std::uint64_t first = std::max({*counter, last_, spent}) + 1;
@@ -169,8 +170,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
     if (room == 0) return std::nullopt;
     const std::uint64_t last = first + std::min(room, block_) - 1;
     if (!replace_durably(directory_, file, last)) {
-      return fault(file,
-                   std::string("cannot be written: ") + std::strerror(errno) + "; free space or mend permissions");
+      return fault(file, std::string("cannot be written: ") + std::strerror(errno) + "; free space or fix permissions");
     }
     next_ = first;
     last_ = last;
@@ -182,7 +182,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
   const std::int64_t now = seconds_now();
   if (::pwrite(lock_, &now, sizeof now, place_of_time(next_)) != sizeof now) {
     return fault(directory_ / "counter.lock",
-                 std::string("cannot be written: ") + std::strerror(errno) + "; free space or mend permissions");
+                 std::string("cannot be written: ") + std::strerror(errno) + "; free space or fix permissions");
   }
   in_use_.insert(next_);
   return RequestNumber(next_++);
@@ -194,7 +194,7 @@ void RequestNumbers::release(RequestNumber number) {
 }
 
 std::optional<std::uint64_t> RequestNumbers::oldest_in_use(std::uint64_t below) const {
-  const std::uint64_t window = below > kSessionWindow ? below - kSessionWindow : 1;  // what fell out is lost already
+  const std::uint64_t window = below > kSessionWindow ? below - kSessionWindow : 1;  // lower numbers are already lost
   std::optional<std::uint64_t> others = lowest_locked(lock_, window, below);
   while (others && is_abandoned(*others)) others = lowest_locked(lock_, *others + 1, below);
   if (in_use_.empty()) return others;

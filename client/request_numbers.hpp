@@ -12,31 +12,31 @@
 
 namespace breakwater {
 
-// A group remembers a window of numbers per client (replication/sessions.hpp): a request whose number falls out of it
-// never executes, and nobody can tell whether it had. So a number is in use from take() to release(), and none is taken
-// that would move the window past one in use, in this process or in another. A process that ends releases its own; one
-// that was suspended bars the others for kLongestUse and no longer, and is told that its request expired when it goes
-// on. Only who is suspended while it changes the counter bars them until it goes on.
+// A group remembers a window of numbers per client (replication/sessions.hpp). A request whose number leaves the window
+// can no longer execute, and nobody can tell whether it did before. So a number is in use from take() to release(), and
+// take() never moves the window past a number that any process is using. A process that exits releases its numbers. A
+// suspended process blocks the others for at most kLongestUse; when it resumes, it learns that its request expired.
+// Only a process that is suspended while changing the counter blocks the others until it resumes.
 //
-// The directory holds `counter`, the last number taken, and `counter.lock`: a process locks its byte 0 to change the
-// counter, and its byte n to use number n. When each number was taken stands in the file, in a place for each of a
-// window. One thread; another object, of any process, may use the same directory.
+// The directory holds `counter`, the last number taken, and `counter.lock`. A process locks byte 0 of `counter.lock` to
+// change the counter, and byte n to use number n. That file also records when each number of the window was taken. One
+// thread; other objects, in any process, may use the same directory.
 class RequestNumbers {
  public:
   static constexpr std::chrono::seconds kLongestUse{60};
 
-  // Numbers are taken from the counter `block` at a time, since each time costs a sync, and one by one where the window
-  // has no room for so many. Those that are left at the end are never used.
+  // Takes `block` numbers from the counter at a time, because each update costs a sync. Takes single numbers if the
+  // window has no room for a block. Numbers left over at the end are never used.
   RequestNumbers(std::filesystem::path client_directory, std::uint64_t block);
   ~RequestNumbers();
   RequestNumbers(const RequestNumbers&) = delete;
   RequestNumbers& operator=(const RequestNumbers&) = delete;
 
-  // A number above `spent` that nobody had before and nobody gets again: that is on disk when this returns. Nothing
-  // while it would be too far above one in use, or while another process holds the counter for longer than a disk
-  // takes. The error is one line with the mend.
+  // Returns a number above `spent` that is handed out only once; this is on disk before the call returns. Returns
+  // nothing if the number would be too far above one in use, or if another process holds the counter for longer than a
+  // disk write takes. The error is one line that includes the fix.
   std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent);
-  // The caller guarantees that it is in use. Its request is answered, or given up.
+  // Call this when the request is answered or given up. The caller guarantees that `number` is in use.
   void release(RequestNumber number);
 
  private:
@@ -49,9 +49,9 @@ class RequestNumbers {
 
   std::filesystem::path directory_;
   std::uint64_t block_;
-  int lock_ = -1;                      // of counter.lock, from the first take() on
+  int lock_ = -1;                      // the descriptor of counter.lock, opened by the first take()
   std::set<std::uint64_t> in_use_;     // by this object
-  std::uint64_t next_ = 1, last_ = 0;  // of the block at hand
+  std::uint64_t next_ = 1, last_ = 0;  // the rest of the current block
 };
 
 }  // namespace breakwater

@@ -5,15 +5,15 @@
 namespace breakwater {
 
 bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
-  // Who orders requests has changed, and may have been one of those that were to answer.
+  // Another replica orders requests now, and it may be one of the chosen respondents.
   if (chosen_ && first_choice != first_choice_) {
     want_all();
     return true;
   }
   if (chosen_ || !first_choice || quorums_.weak < 2 || ++outcomes_ < trial_) return false;
   std::set<ReplicaId> chosen;
-  // All clients the same ones: who is answered together asks again together, and shares a slot. (Each a choice of its
-  // own made slots a sixth smaller.)
+  // All clients choose the same replicas. Clients that get their answers together send again together and share a slot.
+  // (When each client made its own choice, slots were a sixth smaller.)
   for (std::uint32_t i = 0; i < quorums_.n && chosen.size() + 1 < quorums_.weak; ++i) {
     const ReplicaId candidate((first_choice->value + 1 + i) % quorums_.n);
     if (candidate == *first_choice || !heard_.contains(candidate) || doubted_.contains(candidate)) continue;
@@ -21,7 +21,7 @@ bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
   }
   outcomes_ = 0;
   if (chosen.size() + 1 < quorums_.weak) {
-    doubted_.clear();  // by the next trial it may have recovered
+    doubted_.clear();  // a doubted replica may recover before the next trial
     trial_ = std::min(2 * trial_, kLongestTrial);
     return false;
   }

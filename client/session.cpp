@@ -65,7 +65,7 @@ void ClientSession::send(RequestNumber number, Waiting request, Clock::time_poin
   client_.submit(number, commands, now, left, [this, number, request = std::move(request)](const Outcome& outcome) {
     numbers_.release(number);
     const bool is_reused = outcome.status == ReplyStatus::number_reused;
-    if (is_reused || outcome.status == ReplyStatus::expired) spent_.reset();  // others have used more than was known
+    if (is_reused || outcome.status == ReplyStatus::expired) spent_.reset();  // others used more numbers than we knew
     if (is_reused) return waiting_.push_front(request);
     --outstanding_;
     request.done(outcome);

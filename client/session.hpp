@@ -1,4 +1,4 @@
-// One client's requests under numbers of their own: what a caller uses who does not count numbers itself.
+// Numbers and sends one client's requests, for callers that do not manage request numbers themselves.
 #pragma once
 
 #include <deque>
@@ -8,13 +8,13 @@
 
 namespace breakwater {
 
-// Before its first request it asks the group for the highest number that executed, so that a counter that was restored
-// from a copy does no harm; and again whenever a number turns out to be spent. A request whose number another one had
-// before has not run, and never will: it gets the next number, and its caller hears nothing of it. One that expired may
-// have run: that is its outcome.
+// Before its first request, the session asks the group for the highest executed number, so that a counter restored from
+// a copy does no harm. It asks again whenever a number turns out to be spent. A request with a reused number has not
+// run and never will, so the session silently retries it with the next number. An expired request may have run, so the
+// caller gets "expired" as its outcome.
 //
-// A request waits here until the group has answered, and while its number would move the window past one in use
-// (client/request_numbers.hpp). One thread. Client and its parts must outlive it.
+// A request waits here until the group has answered that question, and while its number would move the window past one
+// in use (client/request_numbers.hpp). One thread. The Client and its parts must outlive the session.
 class ClientSession {
  public:
   using Clock = Client::Clock;
@@ -24,8 +24,8 @@ class ClientSession {
   // `done` is called once, from drive() or Client::receive(); it may submit again. When a request was given up before
   // it was sent, its outcome has the number 0: it did not run.
   void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, Client::Done done);
-  // Sends what may go and gives up what has waited too long. Cheap; call it every few milliseconds, with
-  // Client::drive(). The error is one line: numbers cannot be had.
+  // Sends the requests that are ready and gives up those that timed out. It is cheap; call it every few milliseconds,
+  // with Client::drive(). Returns a one-line error if it cannot take request numbers.
   std::expected<void, std::string> drive(Clock::time_point now);
 
   // Requests without an outcome.
@@ -43,9 +43,9 @@ class ClientSession {
 
   Client& client_;
   RequestNumbers& numbers_;
-  std::deque<Waiting> waiting_;  // in the order in which they are to go
+  std::deque<Waiting> waiting_;  // in sending order
   std::size_t outstanding_ = 0;
-  bool is_asking_ = false;  // what is spent
+  bool is_asking_ = false;  // asking the group which numbers are spent
   std::optional<RequestNumber> spent_;
   Clock::time_point next_question_;
 };

@@ -11,7 +11,7 @@ namespace {
 
 Authenticated dropped(RejectReason reason) { return {.dropped = reason}; }
 
-// A client's statement, or another replica's, must not pass for the sender's own.
+// A statement by a client or another replica must not be accepted as the sender's own.
 bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
   const Signatory& signer = outer.statement.signer;
   return signer.role == SignerRole::replica && signer.id == sender.value;
@@ -20,7 +20,7 @@ bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
 }  // namespace
 
 bool SignatureAuthenticator::holds(const SignedStatement& s) const {
-  [[maybe_unused]] const StatementKind kind = s.statement.kind;  // mutants alone ask
+  [[maybe_unused]] const StatementKind kind = s.statement.kind;  // only mutants use it
   if (mutant(Mutant::pre_prepare_unsigned) && kind == StatementKind::pre_prepare) return true;
   if (mutant(Mutant::view_change_unsigned) && kind == StatementKind::view_change) return true;
   if (mutant(Mutant::client_unsigned) && kind == StatementKind::request) return true;
@@ -62,14 +62,14 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
 
   for (const Carried& item : rest) {
     if (holds(item.signed_statement)) continue;
-    // Who passes on the words of a signer that is unknown here may know more, and is not to blame.
+    // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
     const Signatory& signer = item.signed_statement.statement.signer;
     if (item.carriage != Carriage::covered && !checker_.knows(signer)) {
       return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client
                                                        : RejectReason::unknown_incarnation);
     }
     if (item.carriage != Carriage::covered) return dropped(RejectReason::bad_carried_signature);
-    // Without an outer signature the channel alone says who sent it, and that convinces nobody else.
+    // Without an outer signature, only the channel identifies the sender, and that proves nothing to others.
     if (!has_outer) return dropped(RejectReason::bad_nested_signature);
     return {.signed_lie = mint(SignedLie{std::move(message)})};
   }

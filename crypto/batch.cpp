@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 
-// In the count: no request carries a signature.
+// This bit in the count means that no request carries a signature.
 constexpr std::uint32_t kUnsigned = 0x8000'0000;
 
 std::size_t least_bytes(bool is_signed) { return 4 + 8 + (is_signed ? Signature::kSize : 0) + 4; }

@@ -1,4 +1,4 @@
-// Making and reading batches: where their canonical bytes and digests come from.
+// Builds and decodes batches, and defines their canonical bytes and digests.
 #pragma once
 
 #include "crypto/digest.hpp"
@@ -10,9 +10,9 @@ Digest request_body_digest(ByteView body);
 // A request with its digest computed from `body`.
 Request make_request(ClientId client, RequestNumber number, Bytes body, Signature signature);
 
-// Layout: time u64 | count u32 | per request: client u32, number u64, signature 64, body blob. Where every signature is
-// zero (nothing is signed under the fault model of crashes), the count's highest bit is set and none is there.
-// The digest covers all of it, signatures included, so that a batch with a forged request convicts its primary.
+// Layout: time u64 | count u32 | per request: client u32, number u64, signature 64, body blob. If all signatures are
+// zero (the crash fault model signs nothing), they are omitted, and the highest bit of the count is set.
+// The digest covers everything, including the signatures, so that a batch with a forged request convicts its primary.
 BatchPtr make_batch(AgreedTime time, std::vector<RequestPtr> requests);
 // Null for bytes that are not exactly one canonical batch within the limits of replication/request.hpp. Empty batches
 // are refused too.

@@ -14,16 +14,16 @@ struct CurveKeyPair {
 CurveKeyPair new_curve_key_pair();
 CurvePublicKey curve_public_key(const CurveSecretKey& secret);
 void wipe(CurveSecretKey& secret);
-// From the system's source of secrets.
+// Returns bytes from the system's secure random source.
 Bytes random_bytes(std::size_t count);
 
-// What two parties share. The caller guarantees that no nonce seals two texts under one key.
+// The key that two parties share. The caller guarantees that no nonce is used twice with one key.
 class BoxKey {
  public:
   using Nonce = FixedBytes<struct BoxNonceTag, 24>;
   static constexpr std::size_t kTagBytes = 16;  // a box is its tag, then the encrypted text
 
-  // Nothing when `theirs` is one of the few keys that would make the shared key public.
+  // Returns nothing if `theirs` is one of the few keys that would make the shared key public.
   static std::optional<BoxKey> between(const CurvePublicKey& theirs, const CurveSecretKey& own);
   BoxKey(const BoxKey&) = default;
   BoxKey& operator=(const BoxKey&) = default;

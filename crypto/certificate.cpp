@@ -17,7 +17,7 @@ bool Certificate::has_distinct_signers(std::size_t at_least, std::uint32_t repli
   if (entries.size() < at_least) return false;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (entries[i].signer.value >= replicas) return false;
-    // Ascending strictly, so that one signer never counts twice, under two incarnations or two signatures.
+    // Signers must be strictly ascending, so that none is counted twice, with two incarnations or two signatures.
     if (i > 0 && entries[i].signer <= entries[i - 1].signer) return false;
   }
   return true;
@@ -37,7 +37,7 @@ void encode(Writer& out, const Certificate& certificate) {
 
 Certificate decode_certificate(Reader& in) {
   const std::optional<Statement> statement = Statement::decode(in.raw(Statement::kBytes));
-  // One spelling only: a signer that means nothing must not be room for other bytes.
+  // The encoding must be unique, so the unused signer field must not carry other bytes.
   if (!statement || statement->signer != kNobody) in.fail();
   const std::uint32_t count = in.count(kMaxSigners, kEntryBytes);
   if (in.failed()) return {};

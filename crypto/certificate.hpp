@@ -10,7 +10,7 @@ namespace breakwater {
 
 inline constexpr std::size_t kMaxSigners = 64;  // bound on what a decoder accepts; groups are smaller
 
-// `statement.signer` is meaningless (zero): each signer signed the statement with itself put in.
+// `statement.signer` is unused (zero). Each signer signed the statement with its own identity in that field.
 struct Certificate {
   struct Entry {
     ReplicaId signer;
@@ -22,7 +22,7 @@ struct Certificate {
   std::vector<Entry> entries;  // ascending by signer, each once
 
   SignedStatement signed_by(const Entry& entry) const;
-  // Signers ascending and distinct, as many as `at_least`, each below `replicas`.
+  // True if there are `at_least` signers or more, and they are ascending, distinct and below `replicas`.
   bool has_distinct_signers(std::size_t at_least, std::uint32_t replicas) const;
   auto operator<=>(const Certificate&) const = default;
 };

@@ -10,7 +10,7 @@ static_assert(Digest::kSize == crypto_generichash_BYTES);
 
 namespace {
 
-// BLAKE2b-256 over parts. Inputs never fail: the only errors of the library are wrong sizes, which are constants.
+// BLAKE2b-256 over several parts. It cannot fail: the library rejects only wrong sizes, and ours are constants.
 class Hasher {
  public:
   // Starts with the domain, length first, so that no domain is a prefix of another.

@@ -1,5 +1,5 @@
-// When each incarnation of each replica speaks. A replica that lost its store, or changes its key, comes back as its
-// next incarnation (docs/protocol.md, "Readmission").
+// Records which incarnation of each replica signs for which slots. A replica that lost its store, or changes its key,
+// comes back as its next incarnation (docs/protocol.md, "Readmission").
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// One incarnation of one replica. The first of each is there from the beginning: both slots are 0.
+// One incarnation of one replica. The first incarnation exists from the start, so both of its slots are 0.
 struct Era {
   Incarnation incarnation;
   SequenceNumber readmitted;  // s: the slot whose execution readmitted it
@@ -18,8 +18,8 @@ struct Era {
   auto operator<=>(const Era&) const = default;
 };
 
-// Any thread. Eras are added only. Replicas that have executed the same slots know the same ones; one that is behind
-// knows fewer, and one whose configuration is newer more.
+// Any thread. Eras are never removed. Replicas that have executed the same slots know the same eras. A replica that is
+// behind knows fewer, and a replica with a newer configuration knows more.
 class Incarnations {
  public:
   Incarnations();
@@ -27,7 +27,7 @@ class Incarnations {
   // A group of `replicas` in which each is in the incarnation `first`.
   static std::shared_ptr<Incarnations> of(std::uint32_t replicas, Incarnation first = Incarnation(0));
 
-  // The later one of two eras given for one incarnation stands: what was executed is the authority.
+  // If two eras are given for one incarnation, the later one wins, because the executed readmission is the authority.
   void add(ReplicaId id, const Era& era);
 
   std::uint32_t replicas() const;
@@ -37,12 +37,12 @@ class Incarnations {
   Incarnation latest(ReplicaId id) const;
   // The E of the earliest known incarnation that is not before `incarnation`; beyond every slot when there is none.
   SequenceNumber effective_from(ReplicaId id, Incarnation incarnation) const;
-  // Whose votes on slot `n` count: pre-prepare, prepare, commit, checkpoint, reply.
+  // The incarnation whose votes on slot `n` count: pre-prepare, prepare, commit, checkpoint, reply.
   Incarnation at(ReplicaId id, SequenceNumber n) const;
   bool votes_on(ReplicaId id, Incarnation incarnation, SequenceNumber n) const;
-  // Does a view-change of this incarnation from the low watermark `low` count among view-changes whose highest low
-  // watermark is `min_s`? The old incarnation's while nobody is past its readmission; the new one's from E on, where
-  // nothing is left that the old one promised. In between the replica has none.
+  // True if this incarnation's view-change from the low watermark `low` counts among view-changes whose highest low
+  // watermark is `min_s`. The old incarnation counts while no replica is past the readmission. The new one counts from
+  // E on, where no promise of the old one remains. In between, neither counts.
   bool asks(ReplicaId id, Incarnation incarnation, SequenceNumber low, SequenceNumber min_s) const;
   // Which incarnation's view-change from `low` counts, if any does.
   std::optional<Incarnation> asking_from(ReplicaId id, SequenceNumber low) const;

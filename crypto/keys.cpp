@@ -75,9 +75,9 @@ Signature Ed25519Signer::sign(const Statement& statement) {
   return key->second.sign(statement.encode());
 }
 
-// A statement comes back inside certificates, view-changes and retransmissions, so what held is remembered. Keyed by
-// statement *and* signature, for a signer can mint many signatures that hold; what failed is not kept, for anyone
-// can send that without end.
+// Valid signatures are cached, because a statement comes back in certificates, view-changes and retransmissions. The
+// cache key is the statement *and* the signature, because a signer can make many valid signatures. Failures are not
+// cached, because anyone can send any number of them.
 struct Ed25519Checker::State {
   static constexpr std::size_t kMemoPlaces = 65'536;
   std::atomic<std::uint64_t> verifications = 0;

@@ -20,7 +20,7 @@ using Seed = FixedBytes<struct SeedTag, 32>;
 class SigningKey {
  public:
   static SigningKey from_seed(const Seed& seed);
-  static Seed random_seed();  // new keys, and the nonces of clients: nothing else here is random
+  static Seed random_seed();  // for new keys and client nonces; nothing else here is random
   SigningKey(SigningKey&&) noexcept;
   SigningKey& operator=(SigningKey&&) noexcept;
   ~SigningKey();
@@ -39,7 +39,7 @@ bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& sign
 class Ed25519Signer final : public Signer {
  public:
   Ed25519Signer(SigningKey key, Signatory identity);
-  // With the key of each incarnation that it may sign for, at least one; its identity is the latest.
+  // Takes a key for each incarnation that it may sign for (at least one). Its identity is the latest incarnation.
   Ed25519Signer(std::map<Incarnation, SigningKey> keys, Signatory latest);
   Signature sign(const Statement& statement) override;
   Signatory identity() const override { return identity_; }
@@ -58,18 +58,18 @@ class Ed25519Checker final : public SignatureChecker {
   ~Ed25519Checker() override;
   bool holds(const SignedStatement& signed_statement) const override;
   bool knows(const Signatory& signer) const override;
-  // It holds, and need not be checked: this process signed it. The caller guarantees that.
+  // Caches the signature as valid without checking it. The caller guarantees that this process made it.
   void remember(const SignedStatement& signed_here);
   std::uint64_t verifications() const;
 
  private:
   const Roster& roster_;
   struct State;
-  std::unique_ptr<State> state_;  // the counter and the memo of signatures that held
+  std::unique_ptr<State> state_;  // the counter and the cache of valid signatures
 };
 
-// Signs, and has the checker know what it signed: replicas get their own statements back inside others'. Both must
-// outlive it. One thread.
+// Signs, and adds each signature to the checker's cache, because replicas get their own statements back inside other
+// messages. The signer and the checker must outlive it. One thread.
 class RememberingSigner final : public Signer {
  public:
   RememberingSigner(Signer& signer, Ed25519Checker& checker) : signer_(signer), checker_(checker) {}

@@ -56,8 +56,8 @@ std::optional<std::string> check_known_signature(const KnownSignature& known) {
   const SigningKey key = SigningKey::from_seed(fixed_from_hex<Seed>(known.seed));
   const Bytes message = from_hex(known.message).value_or(Bytes{});
   const auto signature = fixed_from_hex<Signature>(known.signature);
-  if (key.public_key() != fixed_from_hex<PublicKey>(known.public_key)) return "a known seed gives another public key";
-  if (key.sign(message) != signature) return "a known message gets another signature";
+  if (key.public_key() != fixed_from_hex<PublicKey>(known.public_key)) return "a known seed gives the wrong key";
+  if (key.sign(message) != signature) return "a known message gets the wrong signature";
   if (!ed25519_holds(key.public_key(), message, signature)) return "a known signature does not hold";
   for (const std::size_t flipped : {std::size_t{0}, std::size_t{32}}) {  // in R, and in S
     Signature wrong = signature;
@@ -89,7 +89,7 @@ constexpr std::string_view kEmptyBlake2b = "0e5751c026e543b2e8ab2eb06099daa1d1e5
 std::optional<std::string> check_digest() {
   Digest digest;
   crypto_generichash(digest.bytes.data(), Digest::kSize, nullptr, 0, nullptr, 0);
-  if (digest != fixed_from_hex<Digest>(kEmptyBlake2b)) return "BLAKE2b gives another digest";
+  if (digest != fixed_from_hex<Digest>(kEmptyBlake2b)) return "BLAKE2b gives the wrong digest";
   return std::nullopt;
 }
 

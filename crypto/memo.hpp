@@ -1,4 +1,4 @@
-// A bounded memory of what was verified.
+// A bounded cache of verified digests.
 #pragma once
 
 #include <mutex>
@@ -9,9 +9,9 @@
 
 namespace breakwater {
 
-// Remembers digests, at most one in each of `places` places: a new one displaces the old one of its place, so that a
-// look-up is one comparison and nothing grows. Who chooses digests that share a place makes others be verified again,
-// no more. Any thread.
+// Keeps at most one digest in each of `places` places. A new digest replaces the old one in its place, so a lookup is
+// one comparison and the cache never grows. An attacker who picks colliding digests can only cause other digests to be
+// verified again. Any thread.
 class Memo {
  public:
   explicit Memo(std::size_t places) : kept_(places) { BW_ASSERT(places > 0); }

@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-// Each kind of node hashes in its own domain: a leaf never passes for an interior node, nor a result for a state.
+// Each kind of node has its own hash domain, so a leaf cannot pose as an interior node, or a result as a state.
 Digest node_digest(std::string_view domain, const Digest& left, const Digest& right) {
   return hash(domain, left.view(), right.view());
 }
@@ -18,7 +18,7 @@ Digest node_digest(std::string_view domain, const Digest& left, const Digest& ri
 constexpr std::string_view kStateNode = "state-node";
 constexpr std::string_view kResultNode = "merkle-node";
 
-// Binds the place as well: otherwise the last of three leaves would also pass for the second of two.
+// Hashes the position too. Otherwise the last of three leaves could pose as the second of two.
 Digest placed_leaf(const Digest& leaf, std::uint32_t index, std::uint32_t leaves) {
   Writer place;
   place.reserve(8);
@@ -51,7 +51,7 @@ Digest state_node_over(std::vector<Digest> level) {
   return level[0];
 }
 
-// Empty subtrees of one height are alike: so are whole pages of the lower levels.
+// Empty subtrees of the same height are equal, so whole pages of the lower levels are equal too.
 StateNodes::StateNodes() {
   static const std::array<std::shared_ptr<Page>, kCount / kPage> kEmpty = [] {
     std::vector<Digest> nodes(kCount);
@@ -118,7 +118,7 @@ Digest StateTree::root() {
     nodes_.set(node, state_bucket_digest(leaves));
   }
   std::sort(dirty_.begin(), dirty_.end());
-  // Level by level: the dirty nodes become their parents, each once.
+  // Go up level by level: replace the dirty nodes with their parents, without duplicates.
   while (!dirty_.empty() && dirty_.front() > 1) {
     for (std::uint32_t& node : dirty_) node /= 2;
     dirty_.erase(std::unique(dirty_.begin(), dirty_.end()), dirty_.end());
@@ -130,7 +130,7 @@ Digest StateTree::root() {
   return nodes_[1];
 }
 
-// The last of an odd level moves up as it is.
+// If a level has an odd number of nodes, its last node moves up unchanged.
 MerkleTree::MerkleTree(const std::vector<Digest>& leaves) : levels_(1) {
   const auto count = static_cast<std::uint32_t>(leaves.size());
   levels_[0].reserve(count);

@@ -39,7 +39,7 @@ class StateTree {
 
   StateTree();
   void put(ByteView key, ByteView value) { put(key, value, state_bucket(key)); }
-  // False: there was no such leaf.
+  // Returns false if there was no such leaf.
   bool erase(ByteView key) { return erase(key, state_bucket(key)); }
   // For a caller who knows the key's bucket already.
   void put(ByteView key, ByteView value, std::uint32_t bucket);
@@ -50,7 +50,7 @@ class StateTree {
 
  private:
   struct Leaf {
-    std::string key;  // short ones lie in place, beside the digest
+    std::string key;  // a short key is stored inline, next to the digest
     Digest digest;
   };
   // Where the key's leaf is, or would be.
@@ -63,11 +63,11 @@ class StateTree {
   std::vector<bool> is_dirty_;
 };
 
-// The tree's parts by themselves, for whoever checks a piece of a state against its root.
+// The tree's hash functions, for callers that check a piece of a state against its root.
 Digest state_leaf(ByteView key, ByteView value);
-// Of the leaves' digests in key order; zero for none.
+// Hashes the digests of the leaves, in key order. Returns zero for an empty bucket.
 Digest state_bucket_digest(std::span<const Digest> leaves);
-// The node over a whole level below it; their number is a power of two.
+// Computes a node from a whole level below it. The size of `level` must be a power of two.
 Digest state_node_over(std::vector<Digest> level);
 
 // A proof that a leaf is under a root: the siblings from the leaf upwards.
@@ -77,8 +77,8 @@ struct MerklePath {
   std::vector<Digest> siblings;
 };
 
-// Over the results of a slot. RFC 6962 shape: the left subtree is the largest power of two below the count. A leaf is
-// hashed with its index and the count, so that a root vouches for a leaf at its place. One thread.
+// The tree over the results of a slot. As in RFC 6962, the size of the left subtree is the largest power of two below
+// the count. A leaf is hashed with its index and the count, so the root also proves the leaf's position. One thread.
 class MerkleTree {
  public:
   // The caller guarantees fewer than 2^32 leaves.
@@ -90,7 +90,7 @@ class MerkleTree {
  private:
   std::vector<std::vector<Digest>> levels_;  // from the hashed leaves up to the root
 };
-// False for a path of the wrong shape or another place, whatever the bytes.
+// Returns false for a path with the wrong shape or position. Any input is safe.
 bool merkle_path_leads_to(const Digest& leaf, const MerklePath& path, const Digest& root);
 
 }  // namespace breakwater

@@ -27,14 +27,14 @@ Scalar scalar_of(std::initializer_list<ByteView> parts) {
 
 }  // namespace
 
-// R = r B, S = r + k a: as in the standard, but that r comes from the salt too.
+// R = r B and S = r + k a, as in the standard, except that r also depends on the salt.
 Signature minted_signature(const Seed& seed, ByteView message, std::uint64_t salt) {
   std::array<std::uint8_t, crypto_hash_sha512_BYTES> expanded{};
   crypto_hash_sha512(expanded.data(), seed.bytes.data(), seed.bytes.size());
   expanded[0] &= 248;
   expanded[31] &= 127;
   expanded[31] |= 64;
-  std::array<std::uint8_t, 64> wide{};  // reduced, since the multiplication below wants it so
+  std::array<std::uint8_t, 64> wide{};  // the multiplication below needs a reduced scalar
   std::copy_n(expanded.begin(), 32, wide.begin());
   Scalar secret{};
   crypto_core_ed25519_scalar_reduce(secret.data(), wide.data());

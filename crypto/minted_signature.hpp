@@ -1,12 +1,12 @@
-// The power of a dishonest signer: any number of Ed25519 signatures on one message, all of which hold.
+// Makes any number of valid Ed25519 signatures on one message, as a dishonest signer can.
 #pragma once
 
 #include "crypto/keys.hpp"
 
 namespace breakwater {
 
-// Each `salt` gives another one. For attacks: correct signers sign a message in one way only, and a receiver that
-// remembers what it verified has to verify each of these anew. The caller guarantees that crypto_start() was called.
+// Each `salt` gives a different signature. This is for attacks: a correct signer has only one signature per message,
+// and a receiver must verify each of these despite its cache. The caller guarantees that crypto_start() was called.
 Signature minted_signature(const Seed& seed, ByteView message, std::uint64_t salt);
 
 }  // namespace breakwater

@@ -8,7 +8,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::string_view kMagic = "breakwater-receipt/1\n";
-constexpr std::size_t kMaxSiblings = 32;  // as many as 2^32 leaves have
+constexpr std::size_t kMaxSiblings = 32;  // enough for 2^32 leaves
 constexpr std::uint32_t kFewestReplicas = 4;
 
 Digest leaf_of(const Receipt& receipt) {
@@ -53,28 +53,28 @@ std::optional<Receipt> decode_receipt(ByteView bytes) {
 }
 
 std::expected<void, std::string> judge(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker) {
-  if (roster.replicas() < kFewestReplicas) return std::unexpected("the roster's group is too small to bear a liar");
+  if (roster.replicas() < kFewestReplicas) return std::unexpected("the roster's group is too small to tolerate a liar");
   const Quorums quorums = Quorums::byzantine(roster.replicas());
   const Statement& statement = receipt.replies.statement;
   if (statement.cluster != roster.cluster()) return std::unexpected("it is about another cluster");
   if (statement != without_signer(reply_statement(roster.cluster(), {}, receipt.sequence(), statement.digest)) ||
       receipt.sequence().value == 0) {
-    return std::unexpected("what was signed is no reply to a request");
+    return std::unexpected("the signed statement is not a reply to a request");
   }
   const auto commands = decode_commands(receipt.body);
-  if (!commands) return std::unexpected("its request is no list of commands");
-  if (commands->size() != receipt.results.size()) return std::unexpected("it has not one result per command");
+  if (!commands) return std::unexpected("its request is not a list of commands");
+  if (commands->size() != receipt.results.size()) return std::unexpected("it does not have one result per command");
   if (!merkle_path_leads_to(leaf_of(receipt), receipt.path, statement.digest)) {
     return std::unexpected("its path does not lead from this request and outcome to what was signed");
   }
-  // Exactly f+1, so that one fact has one form: more would prove nothing more.
+  // Require exactly f+1 signers, to keep the form canonical. More signers would prove nothing more.
   if (receipt.replies.entries.size() != quorums.weak ||
       !receipt.replies.has_distinct_signers(quorums.weak, quorums.n)) {
     return std::unexpected("it is not signed by exactly " + std::to_string(quorums.weak) +
                            " distinct replicas of this roster, in order");
   }
   for (const Certificate::Entry& entry : receipt.replies.entries) {
-    // Whoever holds keys that were replaced must not vouch for later slots with them.
+    // A key that was replaced must not vouch for later slots.
     const auto known = roster.incarnation_at(entry.signer, receipt.sequence());
     if (known < entry.incarnation) {
       return std::unexpected("replica " + std::to_string(entry.signer.value) +

@@ -1,4 +1,4 @@
-// Receipts: what became of one request, signed by f+1 replicas. They prove it offline, with public keys alone.
+// A receipt is the outcome of one request, signed by f+1 replicas. It can be verified offline with only public keys.
 #pragma once
 
 #include <expected>
@@ -35,24 +35,24 @@ struct Receipt {
   RequestNumber number;
   Bytes body;                  // the request's commands (replication/request.hpp)
   std::vector<Bytes> results;  // one per command
-  MerklePath path;             // of this request's leaf, to the root that `replies` signs
+  MerklePath path;             // from this request's leaf to the root that `replies` signs
   Certificate replies;         // the slot's reply statement; exactly f+1 distinct replicas
 
   SequenceNumber sequence() const { return replies.statement.sequence; }
 };
 
-// A longer file is no receipt. Results are bounded where they are made (replica/application.hpp).
+// A longer file cannot be a receipt. The size of results is limited where they are made (replica/application.hpp).
 inline constexpr std::size_t kMaxReceiptBytes = 8 * 1024 * 1024;
 
 // Canonical layout: "breakwater-receipt/1\n" | client u32 | request number u64 | body blob | results u32, each a blob |
 // path: index u32, leaves u32, siblings u32, each 32 | the certificate: reply statement 102, signers u32, each
-// (id u32, incarnation u32, signature 64), ascending. One receipt, one spelling.
+// (id u32, incarnation u32, signature 64), ascending. Each receipt has exactly one encoding.
 Bytes encode(const Receipt& receipt);
-// Nothing for other bytes than those that encode() makes of some receipt, whether it proves anything or not.
+// Returns nothing unless encode() could have produced these bytes. It does not check that the receipt is valid.
 std::optional<Receipt> decode_receipt(ByteView bytes);
 
-// Nothing when it proves what it says: at least one correct replica of the roster's group signed it, while at most f
-// lie. Else why it proves nothing, in a line. Any roster and any receipt.
+// Succeeds if the receipt is valid. Then at least one correct replica in the roster signed it, provided that at most f
+// lie. Otherwise it returns the reason, in one line. Any roster and any receipt are safe to pass.
 std::expected<void, std::string> judge(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker);
 
 }  // namespace breakwater

@@ -9,12 +9,12 @@ namespace breakwater {
 struct Roster::Replicas {
   std::shared_ptr<Incarnations> incarnations = std::make_shared<Incarnations>();
   mutable std::shared_mutex mutex;
-  std::map<std::pair<ReplicaId, Incarnation>, PublicKey> keys;  // nothing is taken out: its places stay where they are
+  std::map<std::pair<ReplicaId, Incarnation>, PublicKey> keys;  // never erased, so pointers to keys stay valid
 };
 
 Roster::Roster(Digest cluster) : cluster_(cluster), replicas_(std::make_shared<Replicas>()) {}
 
-// The key first: whoever sees the incarnation finds its key.
+// Add the key first, so that a thread that sees the incarnation also finds its key.
 void Roster::add_replica(ReplicaId id, const Era& era, PublicKey key) {
   {
     const std::unique_lock lock(replicas_->mutex);
@@ -46,7 +46,7 @@ std::optional<Incarnation> Roster::incarnation_at(ReplicaId id, SequenceNumber n
 
 const PublicKey* Roster::key_of(const Signatory& signer) const {
   if (signer.role == SignerRole::client) {
-    // Clients have one incarnation: another number would be a second spelling of the same signer.
+    // Clients have only one incarnation. Another number would be a second encoding of the same signer.
     const ClientEntry* entry = signer.incarnation == Incarnation(0) ? client(ClientId(signer.id)) : nullptr;
     return entry == nullptr ? nullptr : &entry->key;
   }

@@ -16,9 +16,9 @@ struct ClientEntry {
   ClientRole role;
 };
 
-// The public keys of one cluster. Clients are added while it is built; replicas' incarnations also later, as
-// readmissions execute, while any thread reads it. Keys are never taken out: they verify what was signed before. Copies
-// share what they know of replicas.
+// The public keys of one cluster. Clients are added only during setup. Incarnations of replicas are also added later,
+// when readmissions execute, and any thread may read meanwhile. Keys are never removed, because they verify old
+// signatures. Copies of a roster share their data about replicas.
 class Roster {
  public:
   Roster() : Roster(Digest{}) {}
@@ -30,15 +30,15 @@ class Roster {
   void add_replica(ReplicaId id, const Era& era, PublicKey key);
   void add_client(ClientId id, ClientEntry entry);
 
-  // A copy that shares nothing: it learns of no readmission from this one, nor this one from it.
+  // Returns an independent copy. Neither roster sees the later readmissions of the other.
   Roster apart() const;
 
   const Digest& cluster() const { return cluster_; }
   std::uint32_t replicas() const { return incarnations()->replicas(); }
   const std::shared_ptr<Incarnations>& incarnations() const;
-  // The incarnation that signs for slot `n`; nothing for a stranger.
+  // The incarnation that signs for slot `n`, or nothing for an unknown replica.
   std::optional<Incarnation> incarnation_at(ReplicaId id, SequenceNumber n) const;
-  // Valid as long as the roster or a copy of it.
+  // The pointer is valid as long as the roster or a copy of it exists.
   const PublicKey* key_of(const Signatory& signer) const;
   const ClientEntry* client(ClientId id) const;
   // True when a client, or a replica in its first incarnation, has this key.

@@ -8,9 +8,9 @@
 
 namespace breakwater {
 
-// How a carried signature stands to the outer one.
+// How a signature in a message relates to the outer signature.
 enum class Carriage : std::uint8_t {
-  outer,    // the sender's own; everything else is checked only if it holds
+  outer,    // the sender's own; the others are checked only if this one is valid
   covered,  // inside the bytes that the outer signature covers: if it fails, the sender signed a lie
   beside,   // merely attached: if it fails, the message is dropped and nobody is convicted
 };

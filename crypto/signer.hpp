@@ -5,8 +5,8 @@
 
 namespace breakwater {
 
-// Signs statements as one replica or client. Deterministic: the same statement, the same signature.
-// Engines get one injected; crypto/keys.hpp has the Ed25519 one, the simulator a fast stand-in.
+// Signs statements as one replica or client. The same statement always gets the same signature.
+// Engines are given a signer. crypto/keys.hpp has the Ed25519 signer, and the simulator has a fast substitute.
 class Signer {
  public:
   virtual ~Signer() = default;
@@ -19,9 +19,9 @@ class Signer {
 class SignatureChecker {
  public:
   virtual ~SignatureChecker() = default;
-  // False for an unknown signer, another cluster, and a signature that does not hold.
+  // Returns false for an unknown signer, another cluster, or an invalid signature.
   virtual bool holds(const SignedStatement& signed_statement) const = 0;
-  // False when no key is known for `signer`: lets a rejection name the better reason. Never needed for safety.
+  // Returns false if no key is known for `signer`. This only gives rejections a better reason; safety never needs it.
   virtual bool knows(const Signatory& signer) const {
     static_cast<void>(signer);
     return true;

@@ -24,7 +24,7 @@ std::string_view name_of(StatementKind kind);
 
 enum class SignerRole : std::uint8_t { replica = 1, client = 2 };
 
-// Who signs: replicas and clients are numbered apart.
+// Identifies a signer. Replicas and clients are numbered separately.
 struct Signatory {
   SignerRole role;
   std::uint32_t id;
@@ -51,7 +51,7 @@ struct Statement {
 
   auto operator<=>(const Statement&) const = default;
   std::array<std::uint8_t, kBytes> encode() const;
-  // Refuses another length, tag, kind or role.
+  // Refuses a wrong length, tag, kind or role.
   static std::optional<Statement> decode(ByteView bytes);
 };
 
@@ -63,7 +63,7 @@ struct SignedStatement {
 inline constexpr std::size_t kSignedStatementBytes = Statement::kBytes + Signature::kSize;
 
 void encode(Writer& out, const SignedStatement& signed_statement);
-// Latches the reader's failure when the bytes are no statement.
+// Marks the reader as failed if the bytes are not a statement.
 SignedStatement decode_signed_statement(Reader& in);
 
 // What a client signs for `request`.

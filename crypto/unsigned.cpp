@@ -4,7 +4,7 @@ namespace breakwater {
 
 Signature PlaceholderSigner::sign(const Statement&) {
   Signature placeholder;
-  placeholder.bytes.fill(0xff);  // as an Ed25519 signature it never holds: its S is above the group's order
+  placeholder.bytes.fill(0xff);  // never a valid Ed25519 signature: its S is above the group's order
   return placeholder;
 }
 

@@ -1,19 +1,19 @@
-// Signatures that are left out, so that their cost can be told apart. For harbors that say so themselves, and are
-// worth nothing else (node/cluster_config.hpp: BenchSettings).
+// Skips signatures, so that their cost can be measured. Only harbors that are configured for benchmarks use this, and
+// they are unfit for anything else (node/cluster_config.hpp: BenchSettings).
 #pragma once
 
 #include "crypto/signer.hpp"
 
 namespace breakwater {
 
-// Whose signatures are neither made nor checked.
+// Selects the signatures that are neither made nor checked.
 struct Waived {
   bool votes = false;     // whatever replicas sign: pre-prepares, prepares, commits, checkpoints, replies, ...
   bool requests = false;  // what clients sign
 };
 
-// Gives the same bytes for every statement, and proves nothing. They are not zero, which engines take for a signature
-// that is still to be made.
+// Returns the same bytes for every statement, and proves nothing. The bytes are not zero, because engines read zero as
+// "not signed yet".
 class PlaceholderSigner final : public Signer {
  public:
   explicit PlaceholderSigner(Signatory identity) : identity_(identity) {}
@@ -24,8 +24,8 @@ class PlaceholderSigner final : public Signer {
   Signatory identity_;
 };
 
-// Lets pass unchecked what is waived, and asks `checker` about the rest. `checker` must outlive it. Any thread, if the
-// checker allows it.
+// Accepts waived signatures without a check, and passes the rest to `checker`, which must outlive it. Any thread, if
+// the checker allows it.
 class WaivingChecker final : public SignatureChecker {
  public:
   WaivingChecker(const SignatureChecker& checker, Waived waived) : checker_(checker), waived_(waived) {}

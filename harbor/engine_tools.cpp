@@ -13,7 +13,7 @@ constexpr EngineTools kTools[] = {{"pbft", pbft_guide, audit::decode_pbft_slot, 
                                   {"raft", raft_guide, audit::decode_raft_slot, false}};
 static_assert(std::size(kTools) == std::size(kEngineKinds));
 
-// The engine's own guide, but for whether requests are signed.
+// Wraps the engine's guide and overrides only whether requests are signed.
 class SigningAsTold final : public Guide {
  public:
   SigningAsTold(std::unique_ptr<Guide> guide, bool signs_requests)

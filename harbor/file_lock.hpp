@@ -1,14 +1,14 @@
-// One command at a time, of those that would undo each other's work.
+// A lock for commands that would undo each other's work if they ran at the same time.
 #pragma once
 
 #include <filesystem>
 
 namespace breakwater {
 
-// In a harbor: for who makes new keys for replicas.
+// The harbor's lock file for commands that make new replica keys.
 inline constexpr const char* kKeysLock = "rejoin.lock";
 
-// A lock on `file`, which is made when it is missing. It ends with this object, and with its process.
+// A lock on `file`, which is created if missing. The lock is released when this object or its process ends.
 class FileLock {
  public:
   explicit FileLock(const std::filesystem::path& file);  // throws UserError when the file cannot be opened
@@ -16,7 +16,7 @@ class FileLock {
   FileLock(const FileLock&) = delete;
   FileLock& operator=(const FileLock&) = delete;
 
-  // False while another process has it.
+  // Returns false while another process holds the lock.
   bool take();
   void release();
 

@@ -1,4 +1,4 @@
-// What cluster.toml said before the group began anew from a checkpoint. The keys of that time judge its stores.
+// Copies of cluster.toml from before a restore from a checkpoint. Their keys verify the stores of that time.
 #pragma once
 
 #include "harbor/harbor.hpp"
@@ -10,18 +10,18 @@ struct FormerConfig {
   SequenceNumber given_up_at;  // the checkpoint
   ClusterConfig config;
 
-  // Was this incarnation of the replica there?
+  // True if this configuration includes that incarnation of the replica.
   bool knows(ReplicaId id, Incarnation incarnation) const {
     const auto replica = config.replicas.find(id);
     return replica != config.replicas.end() && replica->second.incarnation >= incarnation;
   }
 };
 
-// Those that can be read; of one checkpoint the earliest first.
+// Returns the readable copies. Copies for the same checkpoint are listed oldest first.
 std::vector<FormerConfig> former_configs(const Harbor& harbor);
 
-// Before this replica begins anew from the checkpoint. Once for the whole group: where another one has begun already,
-// the file is there. Throws UserError.
+// Saves a copy before this replica is restored from the checkpoint. The group needs only one copy, so this does nothing
+// if another replica's restore has saved it. Throws UserError.
 void keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber checkpoint);
 
 }  // namespace breakwater

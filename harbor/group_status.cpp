@@ -14,7 +14,7 @@ namespace breakwater {
 
 namespace {
 
-// The operator may ask, and so may any desk: whichever key is here.
+// The operator and every desk may ask for the status, so use any client whose key is here.
 std::string asking_client(const Harbor& harbor) {
   for (const auto& [id, client] : harbor.config.clients) {
     if (std::filesystem::exists(harbor.client_dir(client.name) / "key")) return client.name;
@@ -37,7 +37,7 @@ bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
   });
 }
 
-// By what it says itself.
+// Whether the replica votes, according to its own report.
 bool votes(const StatusReport& report) {
   constexpr std::string_view kWithoutVote[] = {"joining", "silent", "quarantined", "paused", "candidate"};
   return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
@@ -53,7 +53,7 @@ std::chrono::milliseconds now_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
 }
 
-// They do not know it themselves: the others stopped hearing them when they executed the readmission.
+// Outdated replicas do not know their state: the others stopped listening to them on executing the readmission.
 void find_outdated(const Harbor& harbor, GroupStatus& group) {
   for (auto& [id, report] : group.reports) {
     const std::vector<Readmitted> known = group.readmissions(id, harbor.quorums());
@@ -65,8 +65,8 @@ void find_outdated(const Harbor& harbor, GroupStatus& group) {
   }
 }
 
-// Whether somebody listens where its clients ask it. A process may be out of sight: in another container, or started
-// before the harbor was moved.
+// Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
+// another container, or have started before the harbor was moved.
 bool is_listening(const ReplicaEntry& replica) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -77,7 +77,7 @@ bool is_listening(const ReplicaEntry& replica) {
   for (const addrinfo* place = found; place != nullptr; place = place->ai_next) {
     const int fd = ::socket(place->ai_family, place->ai_socktype | SOCK_CLOEXEC, place->ai_protocol);
     const bool connected =
-        fd >= 0 && ::connect(fd, place->ai_addr, place->ai_addrlen) == 0;  // on this machine: at once
+        fd >= 0 && ::connect(fd, place->ai_addr, place->ai_addrlen) == 0;  // a local connect returns at once
     if (fd >= 0) ::close(fd);
     if (connected) return true;
   }
@@ -91,7 +91,7 @@ std::uint64_t counter(const StatusReport& report, std::string_view name) {
   return found == report.counters.end() ? 0 : found->second;
 }
 
-// Of a replica that lives in another directory, nobody here knows whether it runs.
+// We cannot tell whether a replica runs if it lives in another directory.
 ReplicaProcess process_of(const Harbor& harbor, const ReplicaEntry& replica) {
   if (!std::filesystem::exists(harbor.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
   const std::optional<pid_t> pid = running_replica(harbor.dir, replica.id.value);
@@ -106,7 +106,7 @@ bool is_stopped(const Harbor& harbor) {
   });
 }
 
-// More than f others say so: one of them at least is correct.
+// A clock is astray if it is far from more than f other clocks, because at least one of those is correct.
 void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds most) {
   std::vector<std::chrono::milliseconds> clocks;
   for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
@@ -132,7 +132,7 @@ void GroupStatus::find_apart(const Quorums& quorums) {
   }
 }
 
-// Of two that are out of touch, one has to go: each way is tried, as long as a quorum is left.
+// If two replicas cannot hear each other, one must be left out. Tries both choices, as long as a quorum remains.
 std::set<ReplicaId> GroupStatus::in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const {
   if (ids.size() < quorums.quorum) return ids;
   for (const ReplicaId id : ids) {
@@ -195,7 +195,7 @@ SequenceNumber GroupStatus::reached(const Quorums& quorums, SequenceNumber Statu
 }
 
 std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
-  constexpr std::uint64_t kFarBehind = 1024;  // slots: some seconds
+  constexpr std::uint64_t kFarBehind = 1024;  // slots; a few seconds of work
   const SequenceNumber furthest = reached(quorums, &StatusReport::executed);
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : reports) {
@@ -250,7 +250,7 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
   find_outdated(harbor, group);
   group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = harbor.config.kind().needs_a_leader;
-  if (!harbor.config.kind().needs_a_leader) group.find_apart(harbor.quorums());  // else only the leader talks to all
+  if (!harbor.config.kind().needs_a_leader) group.find_apart(harbor.quorums());  // in Raft only the leader talks to all
   group.quorum_healthy = is_healthy(harbor, group);
   return group;
 }

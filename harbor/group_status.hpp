@@ -1,4 +1,4 @@
-// What the replicas of a harbor say of themselves, and what this machine knows of those that say nothing.
+// Collects the status reports of a harbor's replicas, and what this machine knows about the silent ones.
 #pragma once
 
 #include <chrono>
@@ -10,66 +10,67 @@
 
 namespace breakwater {
 
-// Of a replica's process, as far as it can be seen from here. `hidden`: it lives here and listens, but is not to be
-// seen.
+// The state of a replica's process, as seen from this machine. `hidden` means that the replica lives here and its port
+// is open, but its process is not visible.
 enum class ReplicaProcess { runs, suspended, hidden, gone, elsewhere };
 ReplicaProcess process_of(const Harbor& harbor, const ReplicaEntry& replica);
 
-// Every replica lives on this machine, and none of them runs.
+// True if every replica lives on this machine and none of them runs.
 bool is_stopped(const Harbor& harbor);
 
-// 0 when the replica does not tell it.
+// Returns 0 if the report does not have this counter.
 std::uint64_t counter(const StatusReport& report, std::string_view name);
 
 struct GroupStatus {
-  std::map<ReplicaId, StatusReport> reports;  // of those that answered
+  std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
   std::set<ReplicaId> outdated;               // have the keys of an earlier incarnation: no other replica hears them
-  // Who answered and votes, but more than f others have heard nothing of it for some seconds. And pairs: each of the
-  // two says so of the other. No liar can say either of a correct replica that hears it.
+  // `unheard`: replicas that answered and vote, but that more than f others have not heard for some seconds.
+  // `out_of_touch`: pairs in which each replica reports that it does not hear the other. A liar cannot put a correct
+  // replica that hears it on either list.
   std::set<ReplicaId> unheard;
   std::map<ReplicaId, std::set<ReplicaId>> out_of_touch;
-  // By how much their clocks are ahead of this machine's; and those that are too far from most others' to vote for what
-  // a primary proposes, or to lead.
+  // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `astray`: replicas whose clocks are so far
+  // from most others that they cannot vote for a primary's proposal, or lead.
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
-  std::map<ReplicaId, std::chrono::milliseconds> astray;  // by how much, ahead of most others
-  bool follows_any_clock = false;                         // whoever is astray votes, and does not lead
+  std::map<ReplicaId, std::chrono::milliseconds> astray;  // how far ahead of most other clocks
+  bool follows_any_clock = false;                         // a replica that is astray votes, but does not lead
 
-  // From `clocks_ahead`: more than `most` apart.
+  // Fills `astray` from `clocks_ahead`. Two clocks may differ by up to `most`.
   void find_astray(const Quorums& quorums, std::chrono::milliseconds most);
 
   // Fills `unheard` and `out_of_touch`.
   void find_apart(const Quorums& quorums);
-  // As many of `ids` as possible who all hear each other; less than a quorum if there is none.
+  // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
 
-  // Who answered and is beyond asking whether the group has a history.
+  // Returns the replicas that answered and have finished asking whether the group has a history.
   std::set<ReplicaId> joined() const;
-  // Who answered and votes: none that is quarantined, readmitted and not counted yet, unheard, astray, or without room
-  // on its disk.
+  // Returns the replicas that answered and vote. This excludes those that are quarantined, readmitted but not yet
+  // counted, unheard, astray, or out of disk space.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
-  // Its incarnations after the first, as a weak quorum says; ascending.
+  // Returns the replica's incarnations after the first, in ascending order, as a weak quorum reports them.
   std::vector<Readmitted> readmissions(ReplicaId id, const Quorums& quorums) const;
-  // Proved to have lied, as a weak quorum says: it may stop voting at any time.
+  // Returns the replicas that a weak quorum reports as proven liars. They may stop voting at any time.
   std::set<ReplicaId> liars(const Quorums& quorums) const;
-  // The highest slot that a weak quorum names: one of them at least does not lie. `but`: nor is this one asked.
+  // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
   SequenceNumber reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
                          std::optional<ReplicaId> but = std::nullopt) const;
-  // Are far behind what a weak quorum has reached: they vote, but the group would have to wait for them.
+  // Returns the replicas that are far behind a weak quorum. They vote, but the group would have to wait for them.
   std::set<ReplicaId> behind(const Quorums& quorums) const;
-  // How many more may stop until nothing is decided any more, liars and those behind not counted on; nothing when it
-  // has come to that.
+  // Returns how many more replicas may stop while the group still decides, without relying on liars or on replicas that
+  // are behind. Returns nothing if the group already cannot decide.
   std::optional<std::uint32_t> spare(const Quorums& quorums) const;
 };
 
-// Asks all replicas, and waits until all answered or `timeout` passed; a replica whose process is known to be gone
-// (local, no pid) or suspended is not waited for.
+// Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
+// process is known to be gone (local, no pid) or suspended.
 GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest);
 
-// Asks again and again. Each look connects anew, which takes four round trips: so it waits longer after a look that no
-// quorum answered. `harbor` must outlive it.
+// Polls the group. Each poll connects again, which takes four round trips, so the wait grows after a poll that no
+// quorum answered. `harbor` must outlive this object.
 class GroupWatch {
  public:
   explicit GroupWatch(const Harbor& harbor) : harbor_(harbor) {}

@@ -10,8 +10,8 @@ void expect_cluster_file_of(const std::filesystem::path& dir) {
   if (std::filesystem::exists(dir / "cluster.toml") || !std::filesystem::is_directory(dir)) return;
   for (const auto& entry : std::filesystem::directory_iterator(dir)) {
     if (!entry.path().filename().string().starts_with("replica-")) continue;
-    throw UserError((dir / "cluster.toml").string() + " is missing, and " + entry.path().filename().string() +
-                    " lies beside its place; copy the file from another host, or from a backup");
+    throw UserError((dir / "cluster.toml").string() + " is missing, but " + entry.path().filename().string() +
+                    " is in that directory; copy the file from another host, or from a backup");
   }
 }
 
@@ -21,8 +21,8 @@ Harbor open_harbor(const std::filesystem::path& dir) {
     throw UserError("no harbor at " + dir.string() + "; start one with: " + command_for(dir, "start --detach") +
                     ", or name yours with --dir");
   }
-  if (!std::filesystem::is_regular_file(dir / "cluster.toml")) {  // a pipe would be waited for without end
-    throw UserError((dir / "cluster.toml").string() + " is no file; put the harbor's own there");
+  if (!std::filesystem::is_regular_file(dir / "cluster.toml")) {  // reading a pipe could block forever
+    throw UserError((dir / "cluster.toml").string() + " is not a file; put the harbor's cluster.toml there");
   }
   if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   auto config = load_cluster_config(dir / "cluster.toml");

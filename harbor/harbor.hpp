@@ -21,13 +21,13 @@ struct Harbor {
   Quorums quorums() const { return config.quorums(); }
 };
 
-// Throws UserError where a harbor lost its cluster.toml: whoever makes another one in its place loses the bookings.
+// Throws UserError if a harbor lost its cluster.toml. Creating a new harbor in its place would lose the bookings.
 void expect_cluster_file_of(const std::filesystem::path& dir);
 
-// Throws UserError: without a harbor it says in one line how to start one.
+// Throws UserError. If there is no harbor, the error says how to start one.
 Harbor open_harbor(const std::filesystem::path& dir);
 
-// What a user types to start it.
+// Returns the command that starts the harbor.
 std::string start_command(const Harbor& harbor);
 
 // A client of the group with its keys and connections. Not movable: parts refer to each other.
@@ -44,12 +44,12 @@ class HarborClient {
   Client& client() { return *client_; }
   ClientTransport& transport() { return *transport_; }
   const std::string& name() const { return name_; }
-  // As ClientSession::submit(), from now on. pump() sends it.
+  // Like ClientSession::submit(), with the timeout starting now. pump() sends the request.
   void submit(std::vector<Bytes> commands, Client::Clock::duration timeout, Client::Done done) {
     session_->submit(std::move(commands), Client::Clock::now(), timeout, std::move(done));
   }
   std::size_t outstanding() const { return session_->outstanding(); }
-  // Sends what is due. Throws UserError when no number can be had.
+  // Sends the requests that are due. Throws UserError if it cannot take a request number.
   void drive(Client::Clock::time_point now);
 
  private:

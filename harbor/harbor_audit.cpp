@@ -18,11 +18,11 @@ struct Place {
   std::filesystem::path directory;
   bool is_former = false;
   SequenceNumber given_up_at = {};  // node/former_stores.hpp
-  // Found there. Neither a file nor a problem: there is no store, or its replica has not begun yet.
+  // What we found there. With neither a file nor a problem, there is no store or its replica has not begun yet.
   bool can_be_read = false;
-  bool has_other_rules = false;  // than cluster.toml
+  bool has_other_rules = false;  // its rules differ from cluster.toml
   std::vector<std::string> problems = {};
-  std::string unread = {};  // why this process cannot look at it; whoever can may find anything there
+  std::string unread = {};  // why this process cannot read the store, which may hold anything
   std::unique_ptr<StoreFile> file = nullptr;
 };
 
@@ -37,7 +37,7 @@ std::vector<Place> places_of(const Harbor& harbor, audit::Unread& unread) {
   return places;
 }
 
-// What the file itself tells, before LMDB maps it.
+// Checks the raw file before LMDB maps it.
 void look_at(const Harbor& harbor, Place& place) {
   const std::filesystem::path& directory = place.directory;
   std::error_code why;
@@ -78,9 +78,9 @@ void open_store(const Harbor& harbor, Place& place) {
   }
 }
 
-// A store keeps the group's rules, the clients' keys among them, and is refused under other ones. Then either that
-// store or cluster.toml is wrong, and a wrong cluster.toml would convict the innocent. It takes f+1 members to vouch
-// for it.
+// A store records the group's rules, including the clients' keys, and does not open under different rules. In that case
+// either the store or cluster.toml is wrong. A wrong cluster.toml would convict innocent replicas, so f+1 members must
+// vouch for it.
 void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
   const bool is_disputed =
       std::ranges::any_of(places, [](const Place& p) { return p.has_other_rules && !p.is_former; });
@@ -100,7 +100,7 @@ void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
   }
 }
 
-// A history that ended when the group began anew from a checkpoint, and what cluster.toml said then; null: not known.
+// A history that ended when the group was restored from a checkpoint, with its cluster.toml (null if unknown).
 struct GivenUp {
   SequenceNumber at;
   const ClusterConfig* config;
@@ -127,7 +127,7 @@ audit::Report examine(const ClusterConfig& config, const std::map<ReplicaId, aud
 
 audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress) {
   if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
-    throw UserError(harbor.cluster_file().string() + " says " + warning + "; there is nothing to audit it by");
+    throw UserError(harbor.cluster_file().string() + " says " + warning + "; such a group cannot be audited");
   }
   audit::Unread unread;
   std::vector<Place> places = places_of(harbor, unread);
@@ -143,7 +143,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   settle_whose_rules_hold(harbor, places);
   for (Place& place : places) {
     if (place.unread.empty()) continue;
-    if (place.is_former) unread.push_back("a store of before is not read: " + place.unread);
+    if (place.is_former) unread.push_back("a former store was not read: " + place.unread);
     else place.problems.push_back(place.unread);
   }
 
@@ -170,7 +170,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   }
   for (const auto& [history, stores] : given_up) {
     report.given_up += stores.size();
-    // Where nobody signs, nothing tells two histories apart that ended at one checkpoint.
+    // Without signatures, we cannot tell apart two histories that ended at the same checkpoint.
     if (report.violated() || !harbor.config.kind().readmits) continue;
     audit::Report before =
         examine(history.config != nullptr ? *history.config : harbor.config, {}, progress, stores, {});

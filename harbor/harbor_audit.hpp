@@ -6,10 +6,10 @@
 
 namespace breakwater {
 
-// Reads while the replicas run. The store of a replica that does not run is checked first, by a process apart
-// (node/store_guard.hpp), since it may be damaged in any way; what is wrong with one store is a finding about it, and
-// keeps nobody from the others. `progress` is called as by audit::examine(). Throws UserError when there is no store at
-// all. No store may be open in this process.
+// Works while the replicas run. The store of a stopped replica may be damaged in any way, so a child process checks it
+// first (node/store_guard.hpp). A problem in one store becomes a finding and does not stop the audit of the others.
+// Calls `progress` as audit::examine() does. Throws UserError if there is no store at all. No store may be open in this
+// process.
 audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress);
 
 }  // namespace breakwater

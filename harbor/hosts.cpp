@@ -13,7 +13,7 @@ namespace breakwater {
 
 namespace {
 
-// As comparable bytes; empty for what is no address of the internet.
+// Returns the address as comparable bytes, or an empty string if it is not an IP address.
 std::string address_of(const sockaddr* address) {
   if (address == nullptr) return {};
   if (address->sa_family == AF_INET) {

@@ -5,8 +5,8 @@
 
 namespace breakwater {
 
-// Loopback, or a name or address of one of this machine's interfaces. Each name is looked up once in a process, which
-// may take as long as its name server does. One thread.
+// True for loopback, and for a name or address of one of this machine's interfaces. A process looks up each name once,
+// and waits as long as the name server takes. One thread.
 bool is_local(const std::string& host);
 // The same for callers with a deadline: false while a lookup takes longer than a moment.
 bool is_known_to_be_local(const std::string& host);

@@ -34,7 +34,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
 }
 
 void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {
-  if (was_interrupted()) throw UserError("interrupted before the harbor was made; nothing of it is left");
+  if (was_interrupted()) throw UserError("interrupted before the harbor was made; no files are left");
   std::filesystem::create_directories(directory);
   if (const auto written = write_secret_keys(directory / "key", keys); !written)
     throw UserError(written.error().message);
@@ -74,7 +74,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
     const NewKeys keys = new_keys();
     const std::string name = id == 0 ? "operator" : "desk-" + std::to_string(id);
-    // The first desk is who `book` speaks as when nothing is said: it leads background jobs, too.
+    // `book` uses the first desk by default, so that desk may also lead background jobs.
     const ClientRole role = id == 0 ? ClientRole::operator_role : id == 1 ? ClientRole::coordinator : ClientRole::desk;
     config.clients[ClientId(id)] = {ClientId(id), name, role, keys.key, keys.curve_key};
     write_keys(dir / "clients" / name, keys.secret);
@@ -94,7 +94,8 @@ void check(const InitArguments& a, const EngineKind& kind) {
                     " replicas; name one for all, or one for each");
   }
   for (const std::string& host : a.hosts) {
-    if (!is_host(host)) throw UserError("--hosts: '" + host + "' is no host; give its name or address, without a port");
+    if (!is_host(host))
+      throw UserError("--hosts: '" + host + "' is not a host; give its name or address, without a port");
   }
   if (a.base_port != 0 && a.base_port + 2 * replicas > 65536) {
     throw UserError("--base-port " + std::to_string(a.base_port) + ": the group needs " + std::to_string(2 * replicas) +
@@ -142,9 +143,9 @@ ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) 
   std::filesystem::path dir = std::filesystem::weakly_canonical(std::filesystem::absolute(wanted));  // d/, or a link
   if (!dir.has_filename()) dir = dir.parent_path();
   if (dir == std::filesystem::current_path()) {
-    throw UserError("--dir " + wanted.string() + " is the current directory; go out of it, or name another one");
+    throw UserError("--dir " + wanted.string() + " is the current directory; leave it, or name another one");
   }
-  // Built beside its place and moved there whole: a half-made harbor never exists, and no keys are left of one.
+  // Build the harbor next to its destination, then rename it. A failure leaves no half-made harbor and no keys.
   catch_interrupts();
   const std::filesystem::path fresh = dir.string() + ".new-" + std::to_string(::getpid());
   if (!std::filesystem::create_directories(fresh)) throw UserError(fresh.string() + " exists; run this again");
@@ -157,7 +158,7 @@ ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) 
   std::error_code taken;
   std::filesystem::rename(fresh, dir, taken);
   if (taken == std::errc::directory_not_empty || taken == std::errc::file_exists) {
-    throw UserError(wanted.string() + " has come into being meanwhile; name another --dir, or remove it");
+    throw UserError(wanted.string() + " was just created by another process; name another --dir, or remove it");
   }
   if (taken == std::errc::device_or_resource_busy) {
     throw UserError(wanted.string() + " is a mount point; name a directory inside it");

@@ -17,7 +17,7 @@ struct InitArguments {
   bool fault_injection = false;
 };
 
-// Of a replica or a client.
+// The keys of a replica or a client.
 struct NewKeys {
   SecretKeys secret;
   PublicKey key;
@@ -25,10 +25,10 @@ struct NewKeys {
 };
 NewKeys new_keys();
 
-// Those that ask for another harbor than this one: "--desks, --hosts".
+// Returns the options that contradict the existing harbor, such as "--desks, --hosts".
 std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);
-// Keys, cluster.toml and directories, all or nothing. Throws UserError; refuses to overwrite. Returns what the file
-// says.
+// Creates the keys, cluster.toml and the directories atomically, and returns the configuration. Refuses to overwrite a
+// harbor. Throws UserError.
 ClusterConfig init_harbor(const std::filesystem::path& dir, InitArguments arguments);
 
 }  // namespace breakwater

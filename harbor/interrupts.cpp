@@ -13,9 +13,9 @@ bool was_interrupted() { return interrupted != 0; }
 
 void catch_interrupts() {
   const auto note = [](int) { interrupted = 1; };
-  // Also where a shell ignores SIGINT, as it does for what it starts with '&'.
+  // Catch SIGINT even if the shell has it ignored, as it does for a command started with '&'.
   for (const int number : {SIGINT, SIGTERM, SIGQUIT}) std::signal(number, note);
-  // Where 'nohup' has it ignored, the end of the terminal is no request.
+  // Under 'nohup', SIGHUP stays ignored: closing the terminal is then not a request to stop.
   if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN) std::signal(SIGHUP, note);
   std::signal(SIGPIPE, SIG_IGN);
 }

@@ -1,10 +1,10 @@
-// Being told to end: by Ctrl-C, by whoever closes the terminal, by a reader that goes.
+// Handles Ctrl-C, a closed terminal and a closed output pipe.
 #pragma once
 
 namespace breakwater {
 
-// From now on a signal that asks to end only says so, to who has something to finish or to stop first. A reader of the
-// output that goes is no reason to end: run() tells of it by the exit code.
+// From now on, a stop signal only sets a flag, so that the caller can finish or clean up first. A closed output pipe
+// does not end the process; run() reports it through the exit code.
 void catch_interrupts();
 bool was_interrupted();
 

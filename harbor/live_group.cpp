@@ -11,8 +11,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kLook = std::chrono::milliseconds(20);  // between two looks at a condition
-constexpr auto kPatience = std::chrono::seconds(30);   // for what a sound group does at once
+constexpr auto kLook = std::chrono::milliseconds(20);  // between two checks of a condition
+constexpr auto kPatience = std::chrono::seconds(30);   // for steps that a healthy group does at once
 
 Harbor make_harbor(const std::filesystem::path& dir, const std::string& engine) {
   InitArguments init;
@@ -41,7 +41,7 @@ void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds 
   }
 }
 
-// Delegates, so that whatever is thrown from here on finds a whole object, whose destructor stops what was started.
+// This constructor delegates, so that the destructor runs and stops the started replicas if the body throws.
 LiveGroup::LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine, std::size_t most_files)
     : LiveGroup(harbor, most_files, Idle{}) {
   for (const auto& [id, replica] : harbor_.config.replicas) {

@@ -1,4 +1,4 @@
-// A harbor of real processes that a command makes, breaks and looks at.
+// A harbor of real processes that a command creates, breaks and inspects.
 #pragma once
 
 #include "harbor/group_status.hpp"
@@ -6,7 +6,7 @@
 
 namespace breakwater {
 
-// A condition that an experiment waited for and that did not come, or an interruption by the user. In one line.
+// An experiment timed out while waiting for a condition, or the user interrupted it. The message is one line.
 struct ExperimentFailed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -17,11 +17,11 @@ Harbor make_harbor(const std::filesystem::path& dir, const InitArguments& init);
 // Owns the processes: none outlives it. One thread.
 class LiveGroup {
  public:
-  // Starts all replicas of a fresh harbor, and waits until each has joined and a quorum works. `most_files`: that each
-  // may have open; 0: as many as this process. Throws UserError, ExperimentFailed.
+  // Starts all replicas of a fresh harbor, and waits until each has joined and a quorum works. `most_files` is each
+  // replica's open-file limit; 0 keeps this process's limit. Throws UserError, ExperimentFailed.
   explicit LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine = {},
                      std::size_t most_files = 0);
-  // Makes the harbor before that, with fault injection.
+  // The same, but first creates the harbor, with fault injection.
   LiveGroup(const std::filesystem::path& dir, const std::string& engine,
             const std::map<ReplicaId, std::string>& byzantine);
   ~LiveGroup();
@@ -33,9 +33,9 @@ class LiveGroup {
   const std::map<ReplicaId, pid_t>& processes() const { return pids_; }
 
   GroupStatus status() const;
-  // The one that orders requests, as it says itself; of several the one in the latest view or term. Waits for one.
+  // Waits for a replica that reports that it orders requests. Of several, returns the one in the latest view or term.
   ReplicaId leader() const;
-  // Until all running replicas, of which `but` is left out, are in one view or term and have executed the same.
+  // Waits until all running replicas except `but` are in the same view or term and have executed the same slots.
   void wait_until_level(const std::set<ReplicaId>& but = {}) const;
 
   // kill -9; returns when the process is gone.
@@ -52,7 +52,7 @@ class LiveGroup {
   std::map<ReplicaId, pid_t> pids_;
 };
 
-// Waits for `condition`, looking now and then; throws ExperimentFailed that says `what` did not come.
+// Polls `condition` until it holds. On timeout, throws ExperimentFailed with `what` in the message.
 void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds timeout, const std::string& what);
 
 }  // namespace breakwater

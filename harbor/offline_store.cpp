@@ -11,7 +11,7 @@ ReplicaId stopped_replica(const Harbor& harbor, std::uint32_t id) {
                     std::to_string(harbor.config.replicas.size() - 1));
   }
   if (running_replica(harbor.dir, id)) {
-    throw UserError("replica " + std::to_string(id) + " runs; stop it first, its store changes while it works");
+    throw UserError("replica " + std::to_string(id) + " runs; stop it first, because it changes its store");
   }
   return ReplicaId(id);
 }
@@ -21,7 +21,7 @@ FileCheck check_offline(const Harbor& harbor, ReplicaId id) {
   if (!verdict) throw UserError(verdict.error().message);
   if (!verdict->exists || (verdict->check.content.empty && verdict->check.sound())) {
     throw UserError("replica " + std::to_string(id.value) + " has no store in " + harbor.replica_dir(id).string() +
-                    "; start it first, or ask on its own host");
+                    "; start it first, or run this on its host");
   }
   return verdict->check;
 }

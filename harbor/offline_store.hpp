@@ -1,4 +1,4 @@
-// The store of a replica that does not run, looked at before anything in it is believed.
+// Checks the store of a stopped replica before anything in it is trusted.
 #pragma once
 
 #include "harbor/harbor.hpp"
@@ -9,7 +9,7 @@ namespace breakwater {
 // Throws UserError for a replica that the harbor does not have, or that runs.
 ReplicaId stopped_replica(const Harbor& harbor, std::uint32_t id);
 
-// The check of its pages and values (node/store_guard.hpp). Throws UserError when there is no store.
+// Checks the store's pages and values (node/store_guard.hpp). Throws UserError if there is no store.
 FileCheck check_offline(const Harbor& harbor, ReplicaId id);
 
 }  // namespace breakwater

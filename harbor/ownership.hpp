@@ -5,8 +5,8 @@
 
 namespace breakwater {
 
-// Gives `made`, and all that lies in it, to the owner of `model`. Does nothing for anybody but root, whose files are
-// his own anyway. 0, or the errno of what cannot be changed.
+// Gives `made` and everything in it to the owner of `model`. Does nothing unless the caller is root. Returns 0, or the
+// errno of the first failure.
 int give_to_owner_of(const std::filesystem::path& model, const std::filesystem::path& made);
 
 }  // namespace breakwater

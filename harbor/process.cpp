@@ -42,7 +42,7 @@ namespace {
   ::_exit(127);
 }
 
-// Waits for the end of a process of whatever parent, reaped by it or not. False when it still runs.
+// Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   if (fd < 0) return true;
@@ -57,7 +57,7 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input,
                     std::size_t most_files) {
   words.insert(words.begin(), std::filesystem::read_symlink("/proc/self/exe").string());
-  // Until the child is another program it has this one's handlers, which would swallow a request to end: so it waits.
+  // Until exec, the child has our signal handlers, which would swallow a request to stop. So block signals for now.
   sigset_t all, before;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, &before);
@@ -77,7 +77,7 @@ pid_t spawn_replica(const Harbor& harbor, ReplicaId id, const std::string& byzan
 
 bool has_ended(pid_t pid) {
   const bool ended = wait_for_end(pid, std::chrono::milliseconds(0));
-  if (ended) ::waitpid(pid, nullptr, WNOHANG);  // a child of ours is not left a zombie
+  if (ended) ::waitpid(pid, nullptr, WNOHANG);  // reap it if it is our child
   return ended;
 }
 

@@ -33,7 +33,7 @@ bool write_all(int fd, ByteView bytes) {
   return true;
 }
 
-// 0, or the error.
+// Returns 0 or an errno.
 int write_synced(const std::filesystem::path& file, ByteView bytes,
                  const std::optional<std::filesystem::path>& harbor) {
   const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, harbor ? 0600 : 0644);
@@ -61,7 +61,7 @@ std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& f
     in.read(block, sizeof block);
     bytes.insert(bytes.end(), block, block + in.gcount());
   }
-  // Read to its end: anything else is a file that is not there, a directory, or a broken disk.
+  // If reading stopped before the end, the file is missing, is a directory, or is on a broken disk.
   if (bytes.size() > max) return std::unexpected("the file is longer than any such proof");
   if (!in.eof() || in.bad()) return std::unexpected("the file cannot be read");
   return bytes;
@@ -81,7 +81,7 @@ std::expected<void, std::string> write_new_file(const std::filesystem::path& fil
                                                 const std::optional<std::filesystem::path>& harbor) {
   const std::filesystem::path part = directory_of(file) / (".part-" + std::to_string(::getpid()));
   int error = write_synced(part, bytes, harbor);
-  // A second name, then the first one goes: unlike a rename it never takes the place of another file.
+  // Link, then unlink: unlike a rename, this never replaces another file.
   if (error == 0 && ::link(part.c_str(), file.c_str()) != 0) error = errno;
   ::unlink(part.c_str());
   if (error == 0) error = error_of_syncing(directory_of(file));

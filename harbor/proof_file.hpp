@@ -1,4 +1,4 @@
-// Files that prove something, evidence and receipts: read whole or not at all, written whole or not at all.
+// Reads and writes evidence and receipt files, always completely or not at all.
 #pragma once
 
 #include <expected>
@@ -10,16 +10,16 @@
 
 namespace breakwater {
 
-// The error says in a few words why the file cannot be read, or that it is longer than `max` bytes; no more than that
-// is ever read of it.
+// The error says briefly why the file cannot be read, or that it is longer than `max` bytes. Reading stops at that
+// limit.
 std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& file, std::size_t max);
 
-// Why a new file of that name cannot come to be, as far as one can tell beforehand; one line with the mend.
+// Checks in advance, as far as possible, that the file can be created. The error is one line that includes the fix.
 std::expected<void, std::string> can_write_new_file(const std::filesystem::path& file);
 
-// Under its name it is there whole and synced, or not at all; what had that name before stays. The error is one line
-// with the mend. Everybody may read it, since proofs are made to be shown; one that is written for a `harbor` is for
-// the harbor's owner alone.
+// The file appears complete and synced, or not at all. It never replaces an existing file. The error is one line that
+// includes the fix. Everybody may read the file, because proofs are meant to be shown. If `harbor` is given, only the
+// harbor's owner may read it.
 std::expected<void, std::string> write_new_file(const std::filesystem::path& file, ByteView bytes,
                                                 const std::optional<std::filesystem::path>& harbor = std::nullopt);
 

@@ -38,7 +38,7 @@ void go_on_apart() {
   }
   if (WIFEXITED(ended)) ::_exit(WEXITSTATUS(ended));
   const int deadly = WTERMSIG(ended);
-  if (std::ranges::find(kOfReading, deadly) == kOfReading.end()) {  // somebody ended it: this one goes the same way
+  if (std::ranges::find(kOfReading, deadly) == kOfReading.end()) {  // it was killed: die of the same signal
     ::signal(deadly, SIG_DFL);
     ::raise(deadly);
   }

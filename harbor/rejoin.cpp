@@ -70,11 +70,10 @@ Rejoin::Rejoin(Harbor harbor, ReplicaId id, std::function<void(const std::string
                     std::to_string(harbor_.config.replicas.size() - 1));
   }
   if (!harbor_.config.kind().readmits) {
-    throw UserError(
-        "rejoin is not supported in a " + harbor_.config.engine +
-        " group: its members sign nothing, so nobody could tell what a new incarnation of " + name() +
-        " promised from what the lost one did; the group goes on without it, until it is made anew from a " +
-        "checkpoint (docs/operations.md, A lost disk)");
+    throw UserError("rejoin is not supported in a " + harbor_.config.engine +
+                    " group: its members sign nothing, so nobody could tell what a new incarnation of " + name() +
+                    " promised from what the lost one did; the group goes on without it, until it is restored from a " +
+                    "checkpoint (docs/operations.md, A lost disk)");
   }
   if (!is_local(entry().host)) {
     throw UserError(name() + " runs on host " + entry().host + "; run 'breakwater rejoin' there");
@@ -84,7 +83,7 @@ Rejoin::Rejoin(Harbor harbor, ReplicaId id, std::function<void(const std::string
     const passwd* user = ::getpwuid(harbor_info.st_uid);
     const std::string owner =
         user != nullptr ? user->pw_name : "its owner (" + std::to_string(harbor_info.st_uid) + ")";
-    throw UserError(name() + " would have files of root afterwards; run this as " + owner + ", as with 'runuser -u'");
+    throw UserError(name() + " would end up with files owned by root; run this as " + owner + ", as with 'runuser -u'");
   }
 }
 
@@ -179,7 +178,7 @@ void Rejoin::begin() {
   say_(!outcome_.lost ? name() + " takes part: it keeps its store and gets new keys"
                       : name() + (are_keys_lost ? " lost its keys" : " does not take part") +
                             ": it will come back with an empty store");
-  if (!next) make_keys();  // else the group may know them already
+  if (!next) make_keys();  // keep existing keys: the group may already know them
   write_durably(under_way, outcome_.lost ? "lost\n" : "kept\n");
   enter_missing(known);  // the next one comes after those whose keys are lost
 }
@@ -215,7 +214,7 @@ void Rejoin::expect_movable_store() const {
                   " is a mount point and cannot be put aside; move data.mdb out of it, and run this again");
 }
 
-// Who has just been started listens for a moment before it takes part.
+// A replica that has just started listens for a moment before it takes part.
 GroupStatus Rejoin::settled_group() const {
   const Clock::time_point patience = Clock::now() + kSettling;
   const auto ask = [&] { return ask_group(harbor_, std::chrono::seconds(3), false); };
@@ -248,14 +247,14 @@ void Rejoin::make_keys() const {
   rename_durably(fresh, home() / "key.next");
 }
 
-// Nothing when there are no keys, or only what is left of some.
+// Returns nothing if the key file is missing or incomplete.
 std::optional<Rejoin::PublicHalf> Rejoin::public_half_in(const char* file) const {
   const auto keys = load_secret_keys(home() / file);
   if (!keys) return std::nullopt;
   return PublicHalf{SigningKey::from_seed(keys->seed).public_key(), curve_public_key(keys->curve)};
 }
 
-// Nothing when the user interrupted it. An outcome without a status: the group did not answer in time.
+// Returns nothing if the user interrupted. An outcome without a status means that the group did not answer in time.
 std::optional<breakwater::Outcome> Rejoin::order(HarborClient& client, const GroupCommand& command,
                                                  Clock::duration patience) {
   const auto answer = std::make_shared<std::optional<breakwater::Outcome>>();
@@ -275,7 +274,7 @@ std::optional<Era> Rejoin::readmit(const PublicHalf& half, Clock::time_point dea
     if (answer->status != ReplyStatus::executed || answer->results.size() != 1) continue;
     const auto result = decode_group_result(answer->results[0]);
     if (result && result->reason == GroupReason::not_in_effect_yet) {
-      // An earlier readmission is: the group has to come to its checkpoint first, with or without other work.
+      // An earlier readmission is pending. The group must first reach its checkpoint, with or without other work.
       if (!waits_for_earlier) say_("an earlier readmission does not count yet: carrying the group to its checkpoint");
       waits_for_earlier = true;
       ++outcome_.advances;
@@ -298,7 +297,7 @@ void Rejoin::stop_replica() {
   if (const auto pid = running_replica(harbor_.dir, id_.value)) stop_processes({*pid}, std::chrono::seconds(10));
 }
 
-// Its slots are fetched again; what it holds may still be of use to a person.
+// The replica fetches its slots again, but the old store may still be useful to an operator.
 void Rejoin::set_store_aside() {
   const fs::path store = home() / "store";
   if (fs::exists(store / "data.mdb")) {
@@ -306,7 +305,7 @@ void Rejoin::set_store_aside() {
     rename_durably(store, aside);
     say_("the old store is put aside as " + aside.string());
   }
-  end_doubt(store);  // it was about that one
+  end_doubt(store);  // the doubt was about the old store
 }
 
 void Rejoin::keep_old_key() {
@@ -350,10 +349,10 @@ bool Rejoin::carry(Clock::time_point deadline) {
         if (has_a_view && counts) return true;
         if (!report.waiting_for.empty()) outcome_.waits_for = report.waiting_for;
       } else {
-        // Between its fork and its exec a process is not to be found by its command line.
+        // Between fork and exec, a process cannot be found by its command line.
         if (started_ ? has_ended(*started_) : !running_replica(harbor_.dir, id_.value)) {
-          fs::remove(home() / "rejoin");  // it may have lost its store once more: the next run begins anew
-          throw UserError(name() + " ended: " + last_log_line(harbor_, id_) + "; mend that, and run this again");
+          fs::remove(home() / "rejoin");  // it may have lost its store again, so the next run starts over
+          throw UserError(name() + " ended: " + last_log_line(harbor_, id_) + "; fix that, and run this again");
         }
         outcome_.waits_for = name() + " to start; see " + (home() / "log").string();
       }

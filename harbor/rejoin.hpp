@@ -26,10 +26,10 @@ class Rejoin {
     SequenceNumber readmitted, effective;
     bool lost = false;     // it started from an empty store
     bool resumed = false;  // an earlier run had begun it
-    bool changed = false;  // the keys, by this run
+    bool changed = false;  // this run changed the keys
     std::uint64_t advances = 0;
-    bool votes = false;     // else time ran out: run it again
-    std::string waits_for;  // then
+    bool votes = false;     // false if time ran out: run the command again
+    std::string waits_for;  // set if `votes` is false
   };
 
   struct PublicHalf {
@@ -51,7 +51,7 @@ class Rejoin {
   std::filesystem::path home() const { return harbor_.replica_dir(id_); }
   void begin();
   GroupStatus settled_group() const;
-  void expect_quorum_of_others(const GroupStatus& group) const;  // else throws UserError
+  void expect_quorum_of_others(const GroupStatus& group) const;  // throws UserError
   void make_keys() const;
   std::optional<PublicHalf> public_half_in(const char* file) const;
   PublicHalf own() const { return {entry().key, entry().curve_key}; }
@@ -62,7 +62,7 @@ class Rejoin {
   void set_store_aside();
   void keep_old_key();
   void enter(const PublicHalf& half, const Era& era);        // in cluster.toml
-  void enter_missing(const std::vector<Readmitted>& known);  // likewise, but for what this run enters itself
+  void enter_missing(const std::vector<Readmitted>& known);  // the same, except for this run's own entry
   void start_replica();
   static std::optional<breakwater::Outcome> order(HarborClient& client, const GroupCommand& command,
                                                   Clock::duration patience);

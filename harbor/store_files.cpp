@@ -13,7 +13,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   if (!std::filesystem::exists(directory / "data.mdb")) return nullptr;
   const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
   auto disk = LmdbDisk::open(directory, OpenMode::read_only);
-  // LMDB makes its lock file where there is none, and whoever makes it owns it.
+  // LMDB creates a missing lock file, which then belongs to the user of this process.
   if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);
   StoreIdentity identity = store_identity(harbor.config, id);

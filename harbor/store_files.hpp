@@ -1,4 +1,4 @@
-// The stores of a harbor, opened to be read, whether their replicas run or not.
+// Opens the stores of a harbor for reading, whether their replicas run or not.
 #pragma once
 
 #include "harbor/harbor.hpp"
@@ -8,12 +8,12 @@
 
 namespace breakwater {
 
-// By this process, as things are: permissions, descriptors, memory.
+// This process lacks the permissions, descriptors or memory to read the store.
 struct UnreadableStore : UserError {
   using UserError::UserError;
 };
 
-// A store of this group that names other rules than cluster.toml.
+// The store belongs to this group, but its rules differ from cluster.toml.
 struct OtherRules : UserError {
   using UserError::UserError;
 };
@@ -21,10 +21,10 @@ struct OtherRules : UserError {
 // Not movable: the store refers to the disk.
 class StoreFile {
  public:
-  // Null when replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore, OtherRules, and
-  // UserError for one that is not its own.
+  // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
+  // OtherRules, or UserError if the store does not belong to that replica.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id);
-  // The same of one that lies in `directory`, such as the store of an earlier incarnation.
+  // The same for a store in `directory`, such as the store of an earlier incarnation.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory);
   const Store& store() const { return *store_; }
 
@@ -34,7 +34,7 @@ class StoreFile {
   std::optional<Store> store_;
 };
 
-// What of the protocol's configuration judges certificates and evidence; without a `self`.
+// Returns the part of the protocol's configuration needed to check certificates and evidence. It has no `self`.
 pbft::Config judging_config(const ClusterConfig& config, const Roster& roster);
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// Directories that are gone at the end.
+// Temporary directories that remove themselves.
 #pragma once
 
 #include <filesystem>
@@ -6,11 +6,11 @@
 
 namespace breakwater {
 
-// A new one among the machine's temporary directories: breakwater-<name>-XXXXXX. Throws UserError.
+// Creates breakwater-<name>-XXXXXX in the machine's temporary directory. Throws UserError.
 std::filesystem::path make_temporary_directory(std::string_view name);
 
-// A directory that is gone at the end, with all that it holds; what cannot be removed stays. Made before the group
-// whose harbor it is, so that it outlives the group's processes.
+// The destructor removes the directory and its content, as far as it can. Create this object before the group that uses
+// the directory, so that it outlives the group's processes.
 class TemporaryDirectory {
  public:
   explicit TemporaryDirectory(std::filesystem::path dir) : dir_(std::move(dir)) {}

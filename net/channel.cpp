@@ -14,7 +14,7 @@ using namespace std::string_view_literals;
 // 0xff | 8 bytes of no meaning | 0x7f | version u8 u8 | mechanism, 20 bytes | 32 bytes that libzmq leaves zero
 constexpr std::size_t kGreetingBytes = 64;
 constexpr std::string_view kGreeting = "\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE\0"sv;
-constexpr std::size_t kMostHandshakeBytes = 1024;  // that wait at one time; an honest peer has less than 600
+constexpr std::size_t kMostHandshakeBytes = 1024;  // buffered at one time; an honest peer needs less than 600
 
 // A frame: flags u8 | size u8, or u64 big-endian | body
 constexpr std::uint8_t kLong = 2, kCommand = 4;
@@ -82,7 +82,7 @@ std::nullopt_t Channel::fail() {
   return std::nullopt;
 }
 
-// The body of the next frame, when all of it is here.
+// Returns the body of the next frame, once all of it has arrived.
 std::optional<ByteView> Channel::peek_frame() {
   Reader in(ByteView(input_).subspan(consumed_));
   const std::uint8_t flags = in.u8();
@@ -104,7 +104,7 @@ void Channel::consume(ByteView frame) {
   consumed_ = static_cast<std::size_t>(frame.data() - input_.data()) + frame.size();
 }
 
-// Drops what was read. The memory is then what the frame under way needs, however large the last one was.
+// Drops the consumed bytes. The buffer then fits the current frame, however large the previous frame was.
 void Channel::make_room(std::size_t frame_bytes) {
   input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(consumed_));
   consumed_ = 0;
@@ -136,7 +136,7 @@ BoxKey::Nonce Channel::write_nonce(std::string_view prefix, Writer& out) {
   return nonce_of(prefix, ByteView(out.ordered_u64(++sent_nonce_).bytes()).last(8));
 }
 
-// The peer's numbers must rise, so that nobody can repeat or reorder what it sent.
+// The peer's nonces must increase, so that nobody can replay or reorder its messages.
 std::optional<BoxKey::Nonce> Channel::read_nonce(std::string_view prefix, Reader& in) {
   const ByteView bytes = in.raw(8);
   const std::uint64_t number = Reader(bytes).ordered_u64();

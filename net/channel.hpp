@@ -14,34 +14,34 @@ namespace breakwater {
 //   INITIATE  the client's own key, which vouches for that one   ->
 //                                                                <-  READY
 //
-// Each side accepts exactly the next of these, and then messages of one part. Anything else breaks the channel for
-// good. It knows the size of a message before it holds the message. No clock; one thread.
+// Each side accepts only the next command in this order, and after that only single-part messages. Anything else breaks
+// the channel permanently. The channel learns a message's size before it buffers the message. No clock; one thread.
 class Channel {
  public:
-  // `own` must outlive the channel. `most_bytes`: of one message that arrives.
+  // `own` must outlive the channel. `most_bytes` limits the size of one incoming message.
   static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes);
   static Channel of_server(const CurveKeyPair& own, std::size_t most_bytes);
 
-  // What this side sends first. To be called once.
+  // Returns the bytes that this side sends first. Call it once.
   Bytes opening();
   void arrived(ByteView bytes);
 
-  // True when the peer's next command of the handshake is here. Cheap.
+  // True when the peer's next handshake command has arrived. This check is cheap.
   bool has_step();
-  // Takes that command, at the cost of up to two key exchanges, and returns what to send: nothing after the last one,
-  // or when the channel broke. A server sends its last answer only if it admits peer().
+  // Processes that command, which costs up to two key exchanges. Returns the bytes to send; there are none after the
+  // last command, or if the channel broke. A server sends its last answer only if it admits peer().
   Bytes step();
   bool has_answered_hello() const { return state_ == State::initiate; }
   bool is_open() const { return state_ == State::open; }
   bool is_broken() const { return state_ == State::broken; }
-  // Proven once the channel is open.
+  // The peer's key, which is authenticated once the channel is open.
   const CurvePublicKey& peer() const { return peer_; }
 
-  // The next whole message, decrypted into `room` at a multiple of 8. Call it until it gives none.
+  // Decrypts the next complete message into `room`, aligned to 8 bytes. Call it until it returns nothing.
   std::optional<ByteView> next_message(Bytes& room);
   // The caller guarantees that the channel is open, and sends sealed messages in this order.
   Bytes seal(ByteView message);
-  // Memory for what arrived.
+  // The memory that the input buffer uses.
   std::size_t held_bytes() const { return input_.capacity(); }
 
  private:
@@ -59,7 +59,7 @@ class Channel {
   BoxKey::Nonce write_nonce(std::string_view prefix, Writer& out);
   std::optional<BoxKey::Nonce> read_nonce(std::string_view prefix, Reader& in);
 
-  // --- channel_handshake.cpp. Each gives the command to send, or nothing when the handshake failed.
+  // --- channel_handshake.cpp. Each returns the command to send, or nothing if the handshake failed.
   std::optional<Bytes> hello();
   std::optional<Bytes> answer(ByteView command);
   std::optional<Bytes> on_hello(Reader& in);
@@ -77,11 +77,11 @@ class Channel {
   CurvePublicKey peer_;
   CurveKeyPair transient_;  // for this connection alone
   CurvePublicKey peer_transient_;
-  std::optional<BoxKey> key_;  // of HELLO and WELCOME; then of the two transient keys
+  std::optional<BoxKey> key_;  // first for HELLO and WELCOME, then between the two transient keys
   Bytes cookie_;
   std::uint64_t sent_nonce_ = 0, received_nonce_ = 0;
   Bytes input_;
-  std::size_t consumed_ = 0;  // of input_
+  std::size_t consumed_ = 0;  // bytes of input_
 };
 
 }  // namespace breakwater

@@ -16,7 +16,7 @@ constexpr std::string_view kInitiate = "\x08INITIATE", kInitiateNonce = "CurveZM
 constexpr std::string_view kReady = "\x05READY", kReadyNonce = "CurveZMQREADY---";
 constexpr std::size_t kPaddingBytes = 72, kHelloZeros = 64, kCookieBytes = 96, kRandomNonceBytes = 16;
 constexpr std::size_t kVouchBytes = BoxKey::kTagBytes + 2 * CurvePublicKey::kSize;
-// What each side says of itself. Nothing that a peer says there is read.
+// The metadata that each side sends. The peer's metadata is ignored.
 constexpr std::string_view kDealer = "\013Socket-Type\0\0\0\006DEALER"sv, kRouter = "\013Socket-Type\0\0\0\006ROUTER"sv;
 
 CurvePublicKey read_key(Reader& in) {
@@ -41,7 +41,7 @@ std::optional<Bytes> Channel::read_box(std::string_view prefix, Reader& in) {
 
 void Channel::agree_on_key() { key_ = BoxKey::between(peer_transient_, transient_.secret_key); }
 
-// The state says which command is read, never the peer.
+// Our state decides which command is parsed. The peer has no say in it.
 std::optional<Bytes> Channel::answer(ByteView command) {
   Reader in(command);
   const auto is = [&](std::string_view name) { return as_text(in.raw(name.size())) == name; };
@@ -101,7 +101,8 @@ std::optional<Bytes> Channel::on_welcome(Reader& in) {
   return out.take();
 }
 
-// READY: nonce | box from S' to C' of metadata. The vouch must name this server: a liar could pass on one made for it.
+// READY: nonce | box from S' to C' of metadata. The vouch must name this server. Otherwise a lying server could forward
+// a vouch that it had received.
 std::optional<Bytes> Channel::on_initiate(Reader& in) {
   if (!std::ranges::equal(in.raw(kCookieBytes), cookie_)) return std::nullopt;
   agree_on_key();

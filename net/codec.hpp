@@ -1,5 +1,5 @@
-// Frames: the FlatBuffers schema (net/schema/) to and from messages. The verifier runs at this gate, before any field
-// is read. Pure functions; any thread.
+// Converts between messages and FlatBuffers frames (net/schema/). The verifier runs at this gate, before any field is
+// read. Pure functions; any thread.
 #pragma once
 
 #include <expected>
@@ -25,7 +25,7 @@ namespace breakwater {
 // `oversized`, `wrong_kind` (a statement of another kind than its message), `sender_mismatch` (a replica's message
 // signed as a client), `unexpected_message` (another protocol number, an unknown message).
 Bytes encode_frame(const pbft::PbftMessage& message);
-// `limits`: of its group. A longer body is refused before it is read.
+// `limits` are the group's limits. A longer body is refused before it is read.
 std::expected<pbft::PbftMessagePtr, RejectReason> decode_pbft_frame(ByteView frame,
                                                                     const pbft::BodyLimits& limits = pbft::kAnyGroup);
 
@@ -33,7 +33,7 @@ std::expected<pbft::PbftMessagePtr, RejectReason> decode_pbft_frame(ByteView fra
 Bytes encode_frame(const raft::RaftMessage& message);
 std::expected<raft::RaftMessagePtr, RejectReason> decode_raft_frame(ByteView frame);
 
-// Between replicas (state transfer, whatever the engine). Refusals: likewise. What is no such frame is an engine's.
+// Between replicas (state transfer, for any engine), with the same refusals. All other frames belong to the engine.
 Bytes encode_frame(const TransferMessage& message);
 bool is_transfer_frame(ByteView frame);
 std::expected<std::shared_ptr<const TransferMessage>, RejectReason> decode_transfer_frame(ByteView frame);
@@ -41,7 +41,7 @@ std::expected<std::shared_ptr<const TransferMessage>, RejectReason> decode_trans
 // Between a client and a replica.
 struct StatusQuery {
   bool with_state_digest = true;
-  bool silence = false;  // from now on, answers only to requests that are asked over this connection
+  bool silence = false;  // from now on, answer only the requests that arrive on this connection
 };
 // Fault injection, by the operator only: from now on the replica drops what goes to or comes from these replicas.
 struct PartitionOrder {
@@ -55,7 +55,7 @@ struct Readmitted {
   CurvePublicKey curve_key;
   auto operator<=>(const Readmitted&) const = default;
 };
-// What it says of others counts once, however often a liar repeats it: so that is in sets.
+// Claims about other replicas are sets, so that each counts once, however often a liar repeats it.
 struct StatusReport {
   ReplicaId replica;
   std::string engine;
@@ -69,23 +69,23 @@ struct StatusReport {
   std::uint64_t uptime_s = 0, rss_bytes = 0;
   std::vector<std::pair<std::string, std::uint64_t>> counters;  // metrics by name
   std::set<ReplicaId> cut_off;                                  // by a PartitionOrder
-  RequestNumber last_request;       // the highest number of the client that asked, of those that executed
-  Incarnation incarnation;          // whose keys it has
-  std::set<ReplicaId> unheard;      // who has said nothing for some seconds
-  std::set<Readmitted> readmitted;  // everybody, as executed so far, by replica and incarnation
+  RequestNumber last_request;                                   // the asking client's highest executed request number
+  Incarnation incarnation;                                      // the incarnation whose keys it has
+  std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
+  std::set<Readmitted> readmitted;                              // all executed readmissions, by replica and incarnation
 };
 
 using ClientFrame = std::variant<RequestPtr, StatusQuery, PartitionOrder>;  // client to replica
 using ReplicaAnswer = std::variant<Reply, StatusReport>;                    // replica to client
-// A reply's proof part travels only with `signed_reply`, its leader only when redirected. Texts and lists of a report
-// are cut to what a reader accepts. The decoders refuse as above; a message of the other direction is
+// A reply carries its proof only with `signed_reply`, and its leader only when redirected. A report's texts and lists
+// are truncated to the reader's limits. The decoders refuse as above; a message for the opposite direction is
 // `unexpected_message`.
 Bytes encode_frame(const Request& request);
 Bytes encode_frame(const StatusQuery& query);
 Bytes encode_frame(const PartitionOrder& order);
 Bytes encode_frame(const Reply& reply);
 Bytes encode_frame(const StatusReport& report);
-// `refuses`, if given, is asked of a request before its body costs anything.
+// `refuses`, if given, can reject a request before any work is spent on its body.
 std::expected<ClientFrame, RejectReason> decode_client_frame(
     ByteView frame, const std::function<std::optional<RejectReason>(const RequestHead&)>& refuses = nullptr);
 std::expected<ReplicaAnswer, RejectReason> decode_answer_frame(ByteView frame);

@@ -28,7 +28,7 @@ Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message
   return wire::take_frame(builder);
 }
 
-// Our own text, cut where a reader would refuse it: a long line must not hide a whole report.
+// Truncates our own text to the reader's limit, so that one long line does not get the whole report refused.
 flatbuffers::Offset<flatbuffers::String> put_text(FlatBufferBuilder& builder, const std::string& text,
                                                   std::size_t max) {
   return builder.CreateString(text.data(), std::min(text.size(), max));
@@ -73,7 +73,7 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in, s
   std::size_t total = 0;
   for (std::size_t i = 0; i < wire::size_of(in.results()); ++i) {
     const ByteView result = wire::view_of(in.results()->Get(static_cast<flatbuffers::uoffset_t>(i))->bytes());
-    // Offsets may share their target: without this, one large result named 256 times would be copied 256 times.
+    // Offsets may share a target. Without this check, a large result with 256 references would be copied 256 times.
     total += result.size();
     if (total > frame_bytes) return std::unexpected(RejectReason::malformed);
     reply.results.emplace_back(result.begin(), result.end());

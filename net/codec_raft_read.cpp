@@ -1,5 +1,5 @@
-// Frames between Raft replicas: reading. The verifier has run before any of these looks at a field; each refuses sizes
-// before it copies or decodes. Members are trusted to follow the protocol, but what comes in is bounded all the same.
+// Reads frames between Raft replicas. The verifier runs before any field is read, and each function checks sizes before
+// it copies or decodes. Members are trusted to follow the protocol, but their input is still bounded.
 #include "net/codec.hpp"
 #include "net/frame.hpp"
 #include "net/schema/raft_generated.h"
@@ -10,11 +10,11 @@ namespace {
 
 using Decoded = std::expected<raft::RaftMessagePtr, RejectReason>;
 
-// Envelope and message; the elements of the longest list.
+// The envelope, the message, and the elements of the longest list.
 constexpr std::uint32_t kMaxTables = 8 + raft::kMaxEntriesPerAppend;
 constexpr std::size_t kMaxEntryBytes = 8 + kMaxBatchBytes;
 constexpr std::size_t kMaxArchivedBytes = 8 + kMaxEntryBytes;
-// As raft/messages.hpp has it, which counts batches; each entry has its term besides.
+// The limit in raft/messages.hpp counts only the batches. Each entry also has a term.
 constexpr std::size_t kMaxEntriesBytes = raft::kMaxAppendBytes + 8 * raft::kMaxEntriesPerAppend;
 
 Decoded refused(RejectReason reason) { return std::unexpected(reason); }
@@ -29,7 +29,7 @@ Decoded read(const wire::raft::RequestVoteResult& in) {
                                                    in.granted(), AgreedTime(in.clock()));
 }
 
-// Offsets may share their target: the bytes are counted as often as they are named.
+// Offsets may share a target, so the bytes are counted once per reference.
 Decoded read(const wire::raft::AppendEntries& in) {
   const std::size_t count = wire::size_of(in.entries());
   if (count > raft::kMaxEntriesPerAppend) return refused(RejectReason::oversized);

@@ -1,5 +1,5 @@
-// Frames between Raft replicas: writing. Offsets are made one statement at a time, for the order of evaluation of
-// arguments would show in the bytes.
+// Writes frames between Raft replicas. Each offset is created in its own statement. Otherwise the bytes would depend on
+// the order in which arguments are evaluated.
 #include "net/codec.hpp"
 #include "net/frame.hpp"
 #include "net/schema/raft_generated.h"

@@ -1,5 +1,5 @@
-// Frames between replicas: reading. The verifier has run before any of these looks at a field; each refuses sizes
-// before it copies, and kinds before it decodes a body.
+// Reads frames between replicas. The verifier runs before any field is read. Each function checks sizes before it
+// copies, and kinds before it decodes a body.
 #include "net/codec.hpp"
 #include "net/frame.hpp"
 #include "net/schema/replica_generated.h"
@@ -19,7 +19,7 @@ constexpr std::size_t kMaxArchivedBytes =
 
 Decoded refused(RejectReason reason) { return std::unexpected(reason); }
 
-// The statement of a message whose sender is its signer: a replica's, and of the kind that belongs to the message.
+// Reads the statement of a message that its sender signed. The signer must be a replica, and the kind must match.
 std::expected<SignedStatement, RejectReason> read_header(const wire::SignedStatement& in, StatementKind kind) {
   std::expected<SignedStatement, RejectReason> header = wire::from_wire(in);
   if (!header) return header;
@@ -53,7 +53,7 @@ Decoded read(const wire::replica::Prepare& in) {
   return std::make_shared<pbft::Prepare>(*header, *primary, wire::from_wire(*in.primary_signature()));
 }
 
-// A message that is its statement and nothing else.
+// Reads a message that consists only of its statement.
 template <class Vote>
 Decoded read_vote(const wire::SignedStatement& in, StatementKind kind) {
   const auto header = read_header(in, kind);

@@ -1,5 +1,4 @@
-// Frames of state transfer. The verifier has run before any field is looked at; sizes are refused before anything is
-// copied.
+// State transfer frames. The verifier runs before any field is read, and sizes are checked before anything is copied.
 #include "net/codec.hpp"
 #include "net/frame.hpp"
 #include "net/schema/transfer_generated.h"
@@ -79,7 +78,7 @@ std::optional<StatePart> part_of(std::uint8_t part) {
   return static_cast<StatePart>(part);
 }
 
-// Offsets may share their target: what is copied is counted as often as it is named.
+// Offsets may share a target, so copied data is counted once per reference.
 Decoded read(const wire::transfer::StateRequest& in) {
   const auto part = part_of(in.part());
   const std::size_t count = wire::size_of(in.wants());
@@ -120,7 +119,7 @@ Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
       const ByteView key = wire::view_of(leaf->key());
       const ByteView value = wire::view_of(leaf->value());
       bytes += key.size() + value.size();
-      if (bytes > frame_bytes) return refused(RejectReason::malformed);  // one large leaf, named many times
+      if (bytes > frame_bytes) return refused(RejectReason::malformed);  // many references to one large leaf
       out.leaves.push_back({leaf->place(), Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
     }
   }

@@ -1,4 +1,4 @@
-// Whether a door falls behind with connections that come and go, and whose they are. Internal to net/.
+// Detects when a door cannot keep up with short-lived connections, and finds their source. Internal to net/.
 #pragma once
 
 #include <algorithm>
@@ -8,15 +8,15 @@
 
 namespace breakwater {
 
-// Pieces that are not decrypted are cheap: so many of them count as one piece of an admitted key.
+// Pieces that are not decrypted are cheap, so this many count as one piece from an admitted key.
 inline constexpr std::size_t kOtherPiecesForOne = 16;
 
-// ZeroMQ accepts and reads at its own speed, and does not tell how much it holds. But it hands over one piece of each
-// connection in turn. So the door is behind while the socket is never empty, and nearly all pieces are of connections
-// that are new or ended. No sockets; one thread.
+// ZeroMQ accepts and reads at its own speed, and does not report how much it has queued. But it delivers one piece from
+// each connection in turn. So the door is behind if the socket is never empty, and nearly all pieces come from new or
+// closed connections. No sockets; one thread.
 class DoorBacklog {
  public:
-  // As address_of() gives it. It is empty when it is not known, and stands for all addresses then.
+  // A result of address_of(). An unknown address is empty, and stands for all addresses.
   using Address = std::string;
 
   explicit DoorBacklog(std::size_t most_pieces) : most_pieces_(most_pieces) {}
@@ -30,7 +30,7 @@ class DoorBacklog {
   }
   void socket_was_empty() { pieces_.clear(); }
 
-  // Their new connections have to wait. If all had to, a liar could keep a restarted replica out.
+  // The addresses whose new connections must wait. If all had to wait, a liar could keep a restarted replica out.
   std::set<Address> culprits() const {
     constexpr std::size_t kMostAddresses = 16;
     if (pieces_.size() <= most_pieces_) return {};

@@ -1,5 +1,5 @@
-// What the wire schemas share: opening a hostile frame, closing one of our own, and the common types of
-// net/schema/common.fbs. Internal to net/: the generated types are only declared here.
+// Code that the wire schemas share: verifying an untrusted frame, finishing our own frames, and converting the types of
+// net/schema/common.fbs. Internal to net/. The generated types are only declared here.
 #pragma once
 
 #include <flatbuffers/flatbuffers.h>
@@ -19,16 +19,16 @@ struct Signatory;
 struct SignedStatement;
 struct Request;
 
-// Raised whenever a schema changes. A frame of another number is refused as `unexpected_message`.
+// Increase this whenever a schema changes. A frame with a different number is refused as `unexpected_message`.
 inline constexpr std::uint16_t kProtocol = 10;
 
-// Largest frames that a decoder looks at, whatever the transport lets through.
+// The largest frames that a decoder accepts, even if the transport allows more.
 inline constexpr std::size_t kMaxReplicaFrameBytes = 16 * 1024 * 1024;
 inline constexpr std::size_t kMaxClientFrameBytes = 512 * 1024;
 inline constexpr std::size_t kMaxAnswerFrameBytes = 16 * 1024 * 1024;
 
-// A frame at an address aligned for the widest number of the schemas. Generated accessors read in place; ZeroMQ hands
-// over aligned bytes, so that the copy is made for other callers only. `frame` must outlive it.
+// A frame that is aligned for the widest number in the schemas, because generated accessors read in place. The ZeroMQ
+// transport delivers aligned bytes, so only other callers need a copy. `frame` must outlive this object.
 class AlignedFrame {
  public:
   explicit AlignedFrame(ByteView frame);
@@ -56,7 +56,7 @@ std::expected<const Envelope*, RejectReason> open_envelope(const AlignedFrame& f
 // The finished buffer of `builder`.
 Bytes take_frame(const flatbuffers::FlatBufferBuilder& builder);
 
-// A vector that may be absent, as a view into the frame; as a count.
+// The bytes (as a view into the frame) or the size of a vector that may be absent.
 ByteView view_of(const flatbuffers::Vector<std::uint8_t>* bytes);
 template <class T>
 std::size_t size_of(const flatbuffers::Vector<T>* vector) {
@@ -84,8 +84,8 @@ Signature from_wire(const Signature64& signature);
 // `malformed` for a role or a kind that does not exist.
 std::expected<breakwater::Signatory, RejectReason> from_wire(const Signatory& signatory);
 std::expected<breakwater::SignedStatement, RejectReason> from_wire(const SignedStatement& signed_statement);
-// The digest is recomputed; a body that is no canonical list of commands is `malformed`.
-// `refuses`, if given, is asked before the body costs anything.
+// Recomputes the digest. A body that is not a canonical list of commands is `malformed`.
+// `refuses`, if given, can reject the request before any work is spent on its body.
 using Refuses = std::function<std::optional<RejectReason>(const RequestHead&)>;
 std::expected<RequestPtr, RejectReason> from_wire(const Request& request, const Refuses& refuses = nullptr);
 

@@ -12,7 +12,7 @@ constexpr std::size_t kAlignment = 8;
 
 constexpr std::size_t padded(std::size_t size) { return (size + kAlignment - 1) / kAlignment * kAlignment; }
 
-// Little-endian, as everything on the wire.
+// Little-endian, like everything on the wire.
 std::uint32_t read_u32(ByteView bytes) {
   return static_cast<std::uint32_t>(bytes[0]) | static_cast<std::uint32_t>(bytes[1]) << 8 |
          static_cast<std::uint32_t>(bytes[2]) << 16 | static_cast<std::uint32_t>(bytes[3]) << 24;

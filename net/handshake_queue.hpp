@@ -8,8 +8,9 @@
 
 namespace breakwater {
 
-// A step costs a key exchange or two, and anybody can ask for one. So steps have a pace, and lanes take turns. Within a
-// lane the newest goes first: in a flood the oldest is displaced before its second step. No sockets; one thread.
+// A step costs one or two key exchanges, and anybody can trigger one. So steps are rate-limited, and lanes take turns.
+// Within a lane the newest connection goes first, because in a flood the oldest is displaced before its second step. No
+// sockets; one thread.
 class HandshakeQueue {
  public:
   using Clock = std::chrono::steady_clock;
@@ -21,7 +22,7 @@ class HandshakeQueue {
     if (found != lanes_.end() && found->second.erase(id) > 0 && found->second.empty()) lanes_.erase(found);
   }
 
-  // When the next step may be taken; never, while nobody waits.
+  // The earliest time for the next step, or the maximum time if no connection waits.
   Clock::time_point due() const { return lanes_.empty() ? Clock::time_point::max() : due_; }
   std::optional<Connections::Id> take(Clock::time_point now) {
     if (now < due()) return std::nullopt;

@@ -29,7 +29,7 @@ void ReadPace::wasted(std::uint32_t client) {
   wasted = std::min(wasted + 1, 2 * kWastedAhead);
 }
 
-// Equal shares of what may be read of all; who needs less than his leaves the rest to those with more.
+// Clients get equal shares of the total rate. The unused part of a share goes to the clients that need more.
 void ReadPace::empty(double seconds) {
   const auto in_time = [&](std::uint64_t per_s) {
     return static_cast<std::uint64_t>(std::min(seconds, 60.0) * static_cast<double>(per_s));

@@ -1,4 +1,4 @@
-// How fast clients are read. Internal to net/.
+// Limits how fast a replica reads from its clients. Internal to net/.
 #pragma once
 
 #include <chrono>
@@ -9,16 +9,16 @@
 
 namespace breakwater {
 
-// A bucket for each client: what it sends fills it, and time empties it, as fast as the shares allow. All buckets stand
-// in one room, and whose bucket has more in it than is left free there has to wait. So a client alone may send a lot at
-// once, and many that flood cannot do it together. No sockets; one thread.
+// Each client has a leaky bucket. Its bytes fill the bucket, which drains at the client's share of the rate. All
+// buckets share one capacity. A client must wait when its bucket holds more than the capacity that is still free. So a
+// single client may send a large burst, but many flooding clients cannot all do so. No sockets; one thread.
 class ReadPace {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // `bytes` by client, of those who sent anything since the last call. Returns how many have to wait from now on.
+  // `bytes` is what each active client has sent since the last call. Returns how many clients start waiting now.
   std::size_t arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now);
-  // This client sent a frame that serves nobody. These are counted for each client by itself, whatever the others do.
+  // Counts a useless frame from this client. Each client has its own limit for these, independent of other clients.
   void wasted(std::uint32_t client);
   bool has_to_wait(std::uint32_t client) const;
 
@@ -26,11 +26,11 @@ class ReadPace {
   struct Bucket {
     std::uint64_t bytes = 0;
     std::uint64_t wasted = 0;  // frames
-    bool waits = false;        // until it is half as full as it would have to be
+    bool waits = false;        // until the bucket drains to half of its limit
   };
   void empty(double seconds);
 
-  std::map<std::uint32_t, Bucket> buckets_;  // those with something in them
+  std::map<std::uint32_t, Bucket> buckets_;  // only the buckets that are not empty
   Clock::time_point last_;
 };
 

@@ -10,7 +10,7 @@ namespace breakwater {
 std::optional<std::string> host_name_in(const std::string& endpoint) {
   constexpr std::string_view kScheme = "tcp://";
   const std::size_t colon = endpoint.rfind(':');
-  if (!endpoint.starts_with(kScheme) || colon < kScheme.size()) return std::nullopt;  // ZeroMQ names what is wrong
+  if (!endpoint.starts_with(kScheme) || colon < kScheme.size()) return std::nullopt;  // ZeroMQ reports the error
   std::string host = endpoint.substr(kScheme.size(), colon - kScheme.size());
   in_addr address{};
   if (host == "*" || host.starts_with('[') || ::inet_pton(AF_INET, host.c_str(), &address) == 1) return std::nullopt;
@@ -43,7 +43,7 @@ std::optional<std::string> Resolver::resolve(const std::string& endpoint, Clock:
     try {
       std::thread(std::move(lookup), *name).detach();
     } catch (const std::system_error&) {
-      host.lookup = {};  // no thread is to be had now: like a lookup that failed
+      host.lookup = {};  // no thread is available; treat this as a failed lookup
     }
   }
   if (!host.address) return std::nullopt;

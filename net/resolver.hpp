@@ -12,7 +12,7 @@ namespace breakwater {
 
 // The host of "tcp://host:port", unless that is an address.
 std::optional<std::string> host_name_in(const std::string& endpoint);
-// An IPv4 address, from the system. It may block for a long time.
+// Asks the system for an IPv4 address. This may block for a long time.
 std::optional<std::string> look_up_host(const std::string& name);
 
 // ZeroMQ looks names up on its I/O thread, so one dead name server would stop all connections. Here each name has one
@@ -23,14 +23,14 @@ class Resolver {
   using LookUp = std::function<std::optional<std::string>(const std::string& name)>;
   explicit Resolver(LookUp look_up = look_up_host) : look_up_(std::move(look_up)) {}
 
-  // `endpoint` with the latest known address of its host; nothing while none is known. It starts another lookup, once a
-  // second at most.
+  // Returns `endpoint` with the latest known address of its host, or nothing if no address is known yet. It starts a
+  // new lookup at most once a second.
   std::optional<std::string> resolve(const std::string& endpoint, Clock::time_point now);
 
  private:
   struct Host {
     std::optional<std::string> address;
-    std::future<std::optional<std::string>> lookup;  // under way
+    std::future<std::optional<std::string>> lookup;  // in progress
     Clock::time_point next_lookup;
   };
   const LookUp look_up_;

@@ -14,14 +14,15 @@ namespace breakwater {
 
 namespace {
 
-// Unique as long as the kernel runs; 0 when there is no such socket.
+// Returns a socket id that is unique until the next reboot, or 0 if there is no such socket.
 std::uint64_t cookie_of(int descriptor) {
   std::uint64_t cookie = 0;
   socklen_t size = sizeof cookie;
   return ::getsockopt(descriptor, SOL_SOCKET, SO_COOKIE, &cookie, &size) == 0 ? cookie : 0;
 }
 
-// A duplicate stays what it is. Without a free descriptor it has to do without one: only ending connections frees any.
+// Acts on a duplicate of the descriptor, because a duplicate keeps referring to the same socket. If no descriptor is
+// free, it uses the original, because only closing connections can free one.
 template <class Action>
 void to_socket(int descriptor, std::uint64_t cookie, const Action& action) {
   if (cookie == 0 || cookie_of(descriptor) != cookie) return;
@@ -49,7 +50,7 @@ End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
 
 constexpr sock_filter kPass = BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), kDrop = BPF_STMT(BPF_RET | BPF_K, 0);
 
-// Compares the sender's address in the IP header, byte by byte. At the first difference it jumps behind these steps.
+// Compares the sender's address in the IP header, byte by byte. At the first difference it jumps past these steps.
 void drop_from(const std::string& address, std::vector<sock_filter>& steps) {
   const std::uint32_t first = static_cast<std::uint32_t>(SKF_NET_OFF) + (address.size() == 4 ? 12 : 8);
   for (std::uint32_t i = 0; i < address.size(); ++i) {
@@ -81,7 +82,7 @@ void TcpConnection::keep_waiting(bool waits) const {
 }
 
 std::string address_of(std::string_view host) {
-  const std::string text(host.substr(0, host.find('%')));  // %: an interface
+  const std::string text(host.substr(0, host.find('%')));  // an interface name follows %
   in6_addr address{};
   const auto* const bytes = reinterpret_cast<const char*>(&address);
   if (::inet_pton(AF_INET, text.c_str(), &address) == 1) return {bytes, 4};
@@ -89,7 +90,7 @@ std::string address_of(std::string_view host) {
   return IN6_IS_ADDR_V4MAPPED(&address) ? std::string(bytes + 12, 4) : std::string(bytes, 8);
 }
 
-// Only packets with SYN: connections inherit the filter.
+// Drops only SYN packets, because accepted connections inherit the filter.
 void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses) {
   constexpr std::uint32_t kPlaceOfFlags = 13, kSyn = 2;  // in TCP's header
   std::vector<sock_filter> steps = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kPlaceOfFlags),

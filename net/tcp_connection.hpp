@@ -1,4 +1,4 @@
-// The TCP connection behind one of ZeroMQ's, for what ZeroMQ has no call for. Internal to net/.
+// Direct access to the TCP socket of a ZeroMQ connection, for operations that ZeroMQ lacks. Internal to net/.
 #pragma once
 
 #include <cstdint>
@@ -7,18 +7,17 @@
 
 namespace breakwater {
 
-// ZeroMQ's I/O thread may close the descriptor at any moment, and another connection may get its number. The kernel's
-// own name of the socket tells whether it is still the one that the constructor saw.
+// ZeroMQ's I/O thread may close the descriptor at any moment, and another connection may reuse its number. The kernel's
+// socket cookie shows whether it is still the socket that the constructor saw.
 class TcpConnection {
  public:
-  // The number may be a later connection's already. Unless that one has the same ends, nothing is ever done to it.
+  // The descriptor may already belong to a later connection. We never touch that one, unless its endpoints match.
   TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port);
 
-  // ZeroMQ cleans up once its last pieces are received. Its own call to close waits until the peer has read everything,
-  // and leaks the descriptor if the peer resets a connection whose queue is full.
+  // ZeroMQ cleans up after we receive the connection's last pieces. We avoid ZeroMQ's close call: it waits until the
+  // peer has read everything, and leaks the descriptor if the peer resets a connection whose queue is full.
   void shut_down() const;
-  // The kernel drops what comes, as a bad link would. The sender's kernel keeps it and sends it again, at longer and
-  // longer intervals.
+  // Makes the kernel drop incoming packets, as a bad link would. The sender's kernel resends them at growing intervals.
   void keep_waiting(bool waits) const;
 
  private:
@@ -26,12 +25,12 @@ class TcpConnection {
   std::uint64_t cookie_;
 };
 
-// What tells strangers apart: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address, since a host has
-// millions of addresses there. Empty when `host` is neither.
+// Returns the bytes that identify an unknown peer: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address (a
+// host has millions of IPv6 addresses). The result is empty if `host` is neither.
 std::string address_of(std::string_view host);
 
-// Until the next call, the kernel drops each attempt of these addresses to connect to this listener. The empty address
-// stands for all. The sender's kernel tries again a second later.
+// Until the next call, the kernel drops connection attempts from these addresses to this listener. The empty address
+// stands for all addresses. The sender's kernel tries again a second later.
 void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses);
 
 }  // namespace breakwater

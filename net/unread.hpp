@@ -1,5 +1,5 @@
-// Bytes that were sent and that their receivers have not read: ZeroMQ bounds messages, and a message may have 16 MiB.
-// Internal to net/.
+// Counts the bytes that were sent but not yet read. ZeroMQ limits only the number of messages, and one message may have
+// 16 MiB. Internal to net/.
 #pragma once
 
 #include <atomic>
@@ -9,14 +9,14 @@
 
 namespace breakwater {
 
-// Of all receivers of one kind. Any thread, as everything here: sent on one, written by the I/O thread.
+// The total for all receivers of one kind. Everything here is thread-safe: one thread sends, and the I/O thread writes.
 struct Unread {
   explicit Unread(std::size_t most) : room(most) {}
   const std::size_t room;
   std::atomic<std::size_t> bytes = 0;
 };
 
-// Of one receiver, over all of its connections.
+// The unread bytes of one receiver, over all of its connections.
 class Receiver {
  public:
   explicit Receiver(std::shared_ptr<Unread> all) : all_(std::move(all)) {}

@@ -17,21 +17,21 @@ class ClientIo {
  public:
   ClientIo() : epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)) {
     BW_ASSERT(epoll_fd_ >= 0);
-    // Each connection takes three, and a process may have hundreds of desks. ZeroMQ's own limit is 1,023.
+    // Each connection takes three sockets, and a process may have hundreds of desks. ZeroMQ's default limit is 1,023.
     context.set(zmq::ctxopt::max_sockets, context.get(zmq::ctxopt::socket_limit));
   }
   ~ClientIo() { ::close(epoll_fd_); }
   ClientIo(const ClientIo&) = delete;
   ClientIo& operator=(const ClientIo&) = delete;
 
-  // `socket` stays where it is until remove().
+  // `socket` must not move until remove().
   void add(StreamSocket& socket) {
-    // Edge-triggered: a client that nobody polls just now must not wake the others for ever.
+    // Edge-triggered, so that a client that is not being polled does not keep waking the others.
     epoll_event event{EPOLLIN | EPOLLET, {.ptr = &socket}};
     BW_ASSERT(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, socket.descriptor(), &event) == 0);
   }
   void remove(StreamSocket& socket) { ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, socket.descriptor(), nullptr); }
-  // Marks the sockets that may have input, waiting for one at most `timeout`.
+  // Marks the sockets that may have input. Waits at most `timeout` for the first one.
   void wait(std::chrono::milliseconds timeout) {
     std::array<epoll_event, 256> events;
     const int wait_ms = static_cast<int>(std::clamp(timeout, {}, kBetweenLooks).count());
@@ -54,9 +54,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using FrameHandler = std::function<void(ReplicaId, ByteView frame)>;
 
-// Packs that wait for one replica.
+// How many packs may be queued for one replica.
 constexpr int kPacksPerReplica = 512;
-// Of one replica in one poll, so that a flooding one does not hide the others' answers.
+// Limits per replica and poll, so that a flooding replica cannot hide the answers of the others.
 constexpr std::size_t kFramesPerPoll = 256;
 constexpr std::size_t kClientPiecesPerPoll = 256;
 
@@ -78,7 +78,7 @@ class ZmqClientTransport final : public ClientTransport {
   std::optional<TransportError> start();
   void send(ReplicaId to, ByteView frame) override;
   std::size_t poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) override;
-  // Shakes hands, and sends what waits.
+  // Advances the handshakes, and sends the queued packs.
   void tend(Clock::time_point now);
   bool may_have_input() const {
     return std::ranges::any_of(servers_, [](const Server& server) {
@@ -94,7 +94,7 @@ class ZmqClientTransport final : public ClientTransport {
   ClientTransportConfig config_;
   std::shared_ptr<ClientIo> io_;  // outlives every socket below
   std::vector<Server> servers_;
-  Bytes room_;  // for the message that is looked at
+  Bytes room_;  // the buffer for the current message
 };
 
 std::optional<TransportError> ZmqClientTransport::start() {
@@ -143,7 +143,7 @@ std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on
     const std::optional<ByteView> pack = server.link->receive(room_, pieces);
     if (!pack) break;
     const auto frames = unpack_frames(*pack);
-    if (!frames) continue;  // a replica that talks nonsense has no voice
+    if (!frames) continue;  // ignore a malformed pack
     handed_over += frames->size();
     for (const ByteView frame : *frames) on_frame(server.id, frame);
   }
@@ -169,7 +169,7 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
 
 }  // namespace
 
-// The descriptors are asked each time: one replica that floods must not keep the others' answers from being read.
+// Poll the descriptors every time, so that a flooding replica cannot block the answers of the others.
 std::vector<ClientTransport*> ClientTransport::wait_any(const std::vector<ClientTransport*>& transports,
                                                         std::chrono::milliseconds timeout) {
   if (transports.empty()) return {};

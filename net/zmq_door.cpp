@@ -5,9 +5,9 @@
 namespace breakwater {
 
 namespace {
-constexpr int kStepsAtOnce = 16;                        // of handshakes: votes wait for them
-constexpr auto kLongestEnd = std::chrono::seconds(10);  // after it ZeroMQ will not tell of that end any more
-// ZeroMQ numbers connections in 32 bits, and ends the process when a number comes again that is still in use.
+constexpr int kStepsAtOnce = 16;                        // handshake steps; they delay votes
+constexpr auto kLongestEnd = std::chrono::seconds(10);  // ZeroMQ reports a close within this time, or never
+// ZeroMQ numbers connections in 32 bits. It aborts the process if the counter wraps to a number that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
 }  // namespace
 
@@ -27,7 +27,7 @@ bool Door::change_key(std::uint32_t owner, const CurvePublicKey& key) {
   return true;
 }
 
-// --- what arrives
+// --- receiving
 
 std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
   for (;;) {
@@ -75,7 +75,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   }
 }
 
-// --- who is let in
+// --- admitting connections
 
 void Door::accept(StreamSocket::Route route) {
   const Id id = ++last_id_;
@@ -109,7 +109,7 @@ void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   displace(connections_.belongs_to(id, owner));
 }
 
-// --- who has to wait, or to go
+// --- slowing and closing connections
 
 Door::Clock::time_point Door::due() const {
   return reading_ || socket_.may_have_input() ? Clock::time_point() : std::min(next_look_, handshakes_.due());
@@ -150,7 +150,7 @@ void Door::keep_pace(Connection& connection) {
   if (std::exchange(connection.waits, waits) != waits) connection.tcp.keep_waiting(waits);
 }
 
-// The owner that holds most loses its largest connection, until the rest fits.
+// Closes the largest connection of the owner that uses the most memory, and repeats until the rest fits.
 void Door::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
@@ -197,7 +197,7 @@ void Door::shut_down_ended(Clock::time_point now) {
   }
 }
 
-// --- what leaves
+// --- sending
 
 const Receiver* Door::receiver_at(Id id) const {
   const auto found = by_id_.find(id);

@@ -1,4 +1,4 @@
-// A port that others connect to: who is let in, what they say, and which of them have to go. Internal to net/.
+// A listening port. It admits connections, reads their messages, and decides which to close. Internal to net/.
 #pragma once
 
 #include "net/channel.hpp"
@@ -19,7 +19,7 @@ class Door {
   struct Rules {
     Admitted admitted;
     ConnectionRoom room;
-    std::size_t most_bytes;  // of one message
+    std::size_t most_bytes;  // per message
     bool has_pace;           // an owner that sends too fast has to wait
     StreamSocket::Options socket;
   };
@@ -27,7 +27,7 @@ class Door {
        TransportCounters& counters);
 
   StreamSocket& socket() { return socket_; }
-  // For new connections. False when the key is another owner's.
+  // Applies to new connections. Returns false if the key belongs to another owner.
   bool change_key(std::uint32_t owner, const CurvePublicKey& key);
 
   struct Arrival {
@@ -35,18 +35,18 @@ class Door {
     std::uint32_t owner;
     ByteView message;  // valid until the next receive()
   };
-  // The next message. It reads `pieces` at most, and counts them down.
+  // Returns the next message. It reads at most `pieces` pieces, and subtracts the number that it read.
   std::optional<Arrival> receive(std::size_t& pieces);
-  // Takes a few steps of handshakes, and ends the connections that take too long or too much.
+  // Runs a few handshake steps, and closes the connections that take too much time or memory.
   void tend(Clock::time_point now);
-  // When one of the two has work to do, if nothing more arrives.
+  // The time at which receive() or tend() next has work, if nothing more arrives.
   Clock::time_point due() const;
-  // What `owner` sent served nobody.
+  // Reports that `owner` sent a useless frame.
   void wasted(std::uint32_t owner) { pace_.wasted(owner); }
 
   // Null when the connection is gone.
   const Receiver* receiver_at(Id id) const;
-  // False when the connection is gone, or at its mark.
+  // Returns false if the connection is gone or at its high-water mark.
   bool send(Id id, ByteView message);
 
  private:
@@ -57,7 +57,7 @@ class Door {
     Channel channel;
     Clock::time_point handshake_until;
     std::optional<std::uint32_t> owner = {};
-    bool waits = false;  // nothing of it is read
+    bool waits = false;  // reading from it is paused
 
     HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
   };
@@ -79,20 +79,20 @@ class Door {
   StreamSocket socket_;
   std::map<Id, Connection> by_id_;
   std::map<StreamSocket::Route, Id> ids_;
-  // Ended here, until ZeroMQ tells of the end too. They are shut down after the round's input is read: a connection
-  // that was gone already has said so by then, and the one that got its descriptor is left alone.
+  // Connections that we have ended, until ZeroMQ reports their end too. We shut them down after reading the round's
+  // input. By then we know which were already gone, so we leave a new connection with a reused descriptor alone.
   std::map<StreamSocket::Route, TcpConnection> to_shut_down_;
-  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // and when
+  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // with the time of the shutdown
   Id last_id_ = 0;
-  std::size_t other_pieces_ = 0;  // than those of owners
+  std::size_t other_pieces_ = 0;  // pieces that did not come from an admitted owner
   DoorBacklog backlog_;
   std::set<std::string> kept_waiting_;  // addresses
   std::optional<Id> reading_;           // its channel may hold whole messages
-  Bytes room_;                          // for the message that is looked at
+  Bytes room_;                          // the buffer for the current message
   Connections connections_;
   HandshakeQueue handshakes_;
   ReadPace pace_;
-  std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last look, by owner
+  std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner
   Clock::time_point next_look_;
   std::shared_ptr<Unread> unread_ = std::make_shared<Unread>(kMaxUnreadByClients);  // only clients are answered
   std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;                    // by owner

@@ -16,9 +16,9 @@ Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys
            const TransportLimits& limits, StreamSocket::Options options)
     : resolver_(resolver), keys_(keys), peer_(std::move(peer)), limits_(limits), socket_(context, limits, options) {
   zmq::socket_t& socket = socket_.handle();
-  // Each connection gets a route and queues of its own, so that no byte of one reaches the next.
+  // Each connection gets its own route and queues, so that no bytes leak into the next connection.
   socket.set(zmq::sockopt::immediate, true);
-  // ZeroMQ would connect again and again while nobody tends this link, and keep what each connection brings.
+  // Otherwise ZeroMQ would keep reconnecting while nobody tends this link, and buffer the input of every connection.
   socket.set(zmq::sockopt::reconnect_ivl, -1);
   socket_.watch(ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED);
 }
@@ -43,12 +43,12 @@ void Link::tend(Clock::time_point now) {
   }
   if (looks && !is_open() && now >= handshake_until_) hang_up();
   if (!connect_at_ || now < *connect_at_) return;
-  socket_.has_ended();  // the connection before
+  socket_.has_ended();  // discard the events of the previous connection
   connect_at_.reset();
   if (start()) hang_up();
 }
 
-// Nobody else reads such a link. With its queue full, ZeroMQ would not even notice its end.
+// No other code reads a send-only link. If its queue filled up, ZeroMQ would not even notice when it closes.
 bool Link::talks_back() {
   if (peer_.most_bytes != 0 || !is_open()) return false;
   socket_.wake();
@@ -67,7 +67,7 @@ void Link::hang_up() {
   connect_at_ = Clock::now() + milliseconds(pause_ms);
 }
 
-// False when there is none.
+// Returns false if there is no piece to read.
 bool Link::read_piece() {
   const std::optional<StreamSocket::Piece> piece = socket_.receive();
   if (!piece) return false;

@@ -14,19 +14,19 @@ class Link {
   struct Peer {
     std::string endpoint;
     CurvePublicKey key;
-    std::size_t most_bytes;  // of one message from it; 0: it has nothing to say after the handshake
+    std::size_t most_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
   };
   Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
        StreamSocket::Options options);
 
   std::optional<TransportError> start();
-  // Shakes hands, and connects again. Call it when socket() may have input, and after kBetweenLooks at the latest.
+  // Advances the handshake, and reconnects. Call it when socket() may have input, and at least every kBetweenLooks.
   void tend(Clock::time_point now);
   bool is_open() const { return channel_ && channel_->is_open(); }
 
-  // False when it is not open, or at its mark.
+  // Returns false if the link is not open or is at its high-water mark.
   bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
-  // The next message, in `room`. It reads `pieces` at most, and counts them down.
+  // Returns the next message, in `room`. It reads at most `pieces` pieces, and subtracts the number that it read.
   std::optional<ByteView> receive(Bytes& room, std::size_t& pieces);
   bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
   StreamSocket& socket() { return socket_; }
@@ -44,9 +44,9 @@ class Link {
   StreamSocket socket_;
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
-  bool has_unread_ = false;  // in the channel, perhaps
+  bool has_unread_ = false;  // the channel may hold unread messages
   Clock::time_point handshake_until_, next_look_;
-  std::optional<Clock::time_point> connect_at_;  // after it hung up, and while no address is known
+  std::optional<Clock::time_point> connect_at_;  // set after a hang-up, and while no address is known
   int failures_ = 0;                             // since it was last open
 };
 

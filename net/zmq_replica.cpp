@@ -14,11 +14,11 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// ZeroMQ's I/O threads: clients and their connections keep the second one busy, never the votes on the first.
+// ZeroMQ gets two I/O threads. Clients use the second, so they never delay the votes on the first.
 constexpr int kIoThreads = 2;
 constexpr std::uint64_t kThreadOfReplicas = 1, kThreadOfClients = 2;  // as masks
 
-// Less where this process may not have so many descriptors.
+// The room is smaller if this process may not open enough descriptors.
 ConnectionRoom room_for_clients() {
   ConnectionRoom room = kRoomForClients;
   rlimit descriptors{};
@@ -29,7 +29,7 @@ ConnectionRoom room_for_clients() {
   return room;
 }
 
-// Read from one door in one call, beside the caller's bound on frames: 2 MiB at most.
+// One call reads at most this many pieces (2 MiB) from a door. The caller's limit on frames applies too.
 constexpr std::size_t kPiecesPerPoll = 256;
 
 Door::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
@@ -109,7 +109,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   Door client_door_;
   std::shared_ptr<Unread> unread_by_peers_ = std::make_shared<Unread>(kMaxUnreadByPeers);
   std::map<ReplicaId, Peer> peers_;
-  std::map<Door::Id, FramePack> answers_;  // waiting; those of the last flush are kept for their memory
+  std::map<Door::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
   int wake_fd_ = -1;
   std::set<ReplicaId> under_other_rules_;
 };
@@ -141,11 +141,11 @@ void ZmqReplicaTransport::change_key(ReplicaId id, const CurvePublicKey& key) {
   if (peer == config_.peers.end() || peer->second.key == key || !replica_door_.change_key(id.value, key)) return;
   peer->second.key = key;
   peers_.erase(id);
-  // Its address did not change: it was good before.
+  // The address has not changed, and it was valid before.
   static_cast<void>(connect(id, peer->second));
 }
 
-// --- what leaves
+// --- sending
 
 template <class Send>
 void ZmqReplicaTransport::send_pack(FramePack& pack, const Send& send) {
@@ -172,10 +172,10 @@ void ZmqReplicaTransport::add(ByteView frame, FramePack& pack, const Receiver& r
   if (pack.bytes().size() >= kMaxPackedBytes) send_pack(pack, send);  // and is counted at once
 }
 
-// Nothing waits for a peer that is not connected: the protocol sends again what that peer needs then.
+// Nothing is queued for a disconnected peer. The protocol later resends what that peer needs.
 void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
   const auto peer = peers_.find(to);
-  // A frame above the limit would only make the peer cut the connection, and lose what else is queued on it.
+  // An oversized frame would make the peer close the connection, and the other queued frames would be lost.
   if (peer == peers_.end() || static_cast<std::int64_t>(frame.size()) > config_.limits.replica_message_bytes) {
     ++counters_.dropped_sends;
     return;
@@ -205,12 +205,12 @@ void ZmqReplicaTransport::flush() {
   for (auto& [id, peer] : peers_) {
     if (!peer.waiting.empty()) send_pack(peer.waiting, to_peer(peer));
   }
-  // A connection that got nothing since the last flush is forgotten: there may be many over the years.
+  // Forget connections that got nothing since the last flush. Otherwise they would pile up over the years.
   std::erase_if(answers_, [](const auto& entry) { return entry.second.empty(); });
   for (auto& [connection, pack] : answers_) send_pack(pack, to_client(connection));
 }
 
-// --- what arrives
+// --- receiving
 
 bool ZmqReplicaTransport::goes_by_other_rules(ReplicaId peer, ByteView pack) {
   const std::uint32_t mark = mark_of_pack(pack);
@@ -229,7 +229,7 @@ std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, c
     if (!arrival) break;
     const auto frames = unpack_frames(arrival->message, of_replicas ? config_.rules : 0);
     if (!frames) {
-      ++handed_over;  // so that a flood of them is no endless round
+      ++handed_over;  // so that a flood of bad packs cannot make the round endless
       if (of_replicas && goes_by_other_rules(ReplicaId(arrival->owner), arrival->message)) continue;
       ++counters_.malformed_frames;
       door.wasted(arrival->owner);
@@ -245,8 +245,8 @@ std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, c
   return handed_over;
 }
 
-// The descriptors are asked each time: clients can see to it that their door always has input, and that must not keep
-// the other one from being read. True when the caller's descriptor, or a signal, ended the wait.
+// Polls the descriptors every time. Clients can keep their door busy forever, and the replicas' door must still be
+// read. Returns true if the caller's descriptor or a signal ended the wait.
 bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   std::vector<StreamSocket*> sockets = {&replica_door_.socket(), &client_door_.socket()};
   for (auto& [id, peer] : peers_) {

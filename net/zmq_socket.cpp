@@ -13,10 +13,10 @@ namespace breakwater {
 namespace {
 
 constexpr int kBacklog = 512;
-// A connection whose bytes go nowhere is given up, so that a healed partition does not wait for TCP's own back-off.
+// Close a connection whose bytes are not acknowledged, so that a healed partition does not wait for TCP's back-off.
 constexpr int kUnacknowledgedMs = 10000;
 constexpr int kLeastMark = 4;  // a handshake must fit
-// A route is a zero and its number.
+// A route is a zero byte followed by its number.
 constexpr std::size_t kRouteBytes = 1 + sizeof(StreamSocket::Route);
 
 template <class Call>
@@ -39,10 +39,10 @@ bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
 struct Parcel {
   Bytes bytes;
   std::shared_ptr<Receiver> receiver;
-  std::size_t cost() const { return bytes.size() + 256; }  // with what ZeroMQ and the allocator keep for it
+  std::size_t cost() const { return bytes.size() + 256; }  // includes the overhead of ZeroMQ and the allocator
 };
 
-// On ZeroMQ's I/O thread when it has written the bytes; on any thread when it gives them up.
+// Runs on the I/O thread when ZeroMQ has written the bytes, or on any thread when ZeroMQ discards them.
 void let_go(void*, void* hint) {
   const std::unique_ptr<Parcel> parcel(static_cast<Parcel*>(hint));
   if (parcel->receiver != nullptr) parcel->receiver->remove(parcel->cost());
@@ -56,7 +56,7 @@ std::string mend_of(int error) {
   }
 }
 
-// ZeroMQ binds to addresses, not names. For a host given by name, every IPv4 interface.
+// ZeroMQ binds to addresses, not names. If the host is a name, bind to every IPv4 interface.
 std::string bind_address(const std::string& endpoint) {
   const std::optional<std::string> name = host_name_in(endpoint);
   if (!name) return endpoint;
@@ -66,14 +66,13 @@ std::string bind_address(const std::string& endpoint) {
 }  // namespace
 
 std::optional<TransportError> limits_error(const TransportLimits& limits) {
-  // ZeroMQ takes zero for "no limit", which is the one thing that a limit must not mean.
+  // ZeroMQ reads zero as "no limit", and we always want a limit.
   if (limits.high_water_mark < 1) return TransportError{"the limit high_water_mark must be 1 or more in cluster.toml"};
   if (limits.replica_message_bytes < 1 || limits.client_message_bytes < 1) {
     return TransportError{"the limits of message bytes must be 1 or more in cluster.toml"};
   }
   if (limits.handshake_ms < 1 || limits.linger_ms < 0) {
-    return TransportError{
-        "the limits handshake_ms and linger_ms must not be negative, nor handshake_ms zero, in cluster.toml"};
+    return TransportError{"the limit handshake_ms must be 1 or more, and linger_ms 0 or more, in cluster.toml"};
   }
   return std::nullopt;
 }
@@ -84,7 +83,7 @@ bool is_host(const std::string& host) {
   const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
   const std::string address = is_bracketed ? host.substr(1, host.size() - 2) : host;
   in6_addr parsed;
-  return ::inet_pton(AF_INET6, address.substr(0, address.find('%')).c_str(), &parsed) == 1;  // %: an interface
+  return ::inet_pton(AF_INET6, address.substr(0, address.find('%')).c_str(), &parsed) == 1;  // % starts an interface
 }
 
 std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
@@ -113,7 +112,7 @@ StreamSocket::~StreamSocket() { zmq_socket_monitor(socket_.handle(), nullptr, 0)
 void StreamSocket::watch(int events) {
   const std::string endpoint = "inproc://events-" + to_hex(random_bytes(16));
   events_.set(zmq::sockopt::linger, 0);
-  events_.set(zmq::sockopt::rcvhwm, 0);  // with a mark the I/O thread would wait for this one
+  events_.set(zmq::sockopt::rcvhwm, 0);  // with a limit, the I/O thread would wait for this thread
   if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), events) != 0) throw zmq::error_t();
   events_.connect(endpoint);
 }
@@ -171,7 +170,7 @@ TcpConnection StreamSocket::connection_of_last_piece() {
   return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), host_of_last_piece(), port_};
 }
 
-// Once ZeroMQ takes the route it also takes the next part: it finds room before it says yes.
+// If ZeroMQ accepts the route, it also accepts the next part, because it checks for room first.
 bool StreamSocket::address_to(Route route) {
   wake();
   std::array<std::uint8_t, kRouteBytes> bytes{};

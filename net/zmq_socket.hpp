@@ -1,4 +1,4 @@
-// A STREAM socket of ZeroMQ: it carries the bytes of TCP connections, and reads no meaning into them. Internal to net/.
+// A ZeroMQ STREAM socket. It carries the bytes of TCP connections without interpreting them. Internal to net/.
 #pragma once
 
 #include <zmq.hpp>
@@ -9,10 +9,10 @@
 
 namespace breakwater {
 
-// How often time-outs and paces are looked at.
+// How often timeouts and rate limits are checked.
 inline constexpr std::chrono::milliseconds kBetweenLooks{100};
 
-// What is wrong with `limits`, if anything. Ask before a socket is made with them.
+// Returns an error if `limits` is invalid. Call it before you create a socket with these limits.
 std::optional<TransportError> limits_error(const TransportLimits& limits);
 
 // Never blocks. One thread. The constructor throws zmq::error_t; `context` must outlive it.
@@ -20,7 +20,7 @@ class StreamSocket {
  public:
   using Route = std::uint32_t;  // ZeroMQ's number of a connection
   struct Options {
-    int pieces_ahead;         // of one connection; beyond them ZeroMQ stops reading, and nothing is lost
+    int pieces_ahead;         // per connection; beyond this ZeroMQ stops reading, and nothing is lost
     std::uint64_t io_thread;  // as a mask; 0: any
   };
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
@@ -29,26 +29,28 @@ class StreamSocket {
   std::optional<TransportError> listen(const std::string& endpoint);
   std::optional<TransportError> connect(const std::string& endpoint);
 
-  // Which of ZeroMQ's events has_ended() tells of. Once, before connect().
+  // Selects the ZeroMQ events that has_ended() reports. Call it once, before connect().
   void watch(int events);
-  // Since the last call: the connection that connect() made has ended, or could not be made.
+  // True if the connection from connect() has ended or failed since the last call.
   bool has_ended();
 
-  // Up to 8 KiB, valid until the next call. No bytes: the connection begins, or ends. Not every end is told.
+  // Up to 8 KiB, valid until the next call. An empty piece marks the start or the end of a connection. ZeroMQ does not
+  // report every end.
   struct Piece {
     Route route;
     ByteView bytes;
   };
   std::optional<Piece> receive();
-  // Of a socket that listens.
+  // Only for a listening socket.
   std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();
   int listener() const { return listener_; }
-  // False when the connection is gone, or at its mark. `receiver`, if any, is charged until the bytes are written.
+  // Returns false if the connection is gone or at its high-water mark. `receiver`, if given, is charged until the bytes
+  // are written.
   bool send(Route route, Bytes bytes, std::shared_ptr<Receiver> receiver = nullptr);
 
-  // Readable when there is news, but once only, and a send may swallow that. So the caller calls wake() when it is
-  // readable, and waits for it only while there cannot be input. Asking an empty socket would cost two system calls.
+  // The descriptor signals new events only once, and a send may consume the signal. So the caller calls wake() when it
+  // is readable, and waits on it only when there can be no input. Polling an empty socket would cost two system calls.
   int descriptor() const { return descriptor_; }
   void wake() { may_have_input_ = true; }
   bool may_have_input() const { return may_have_input_; }

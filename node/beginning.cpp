@@ -29,7 +29,7 @@ std::expected<bool, StoreError> Beginning::tick() {
     if (!joined || !*joined) return joined;
     mark_.has_joined = true;
     probe_.joined();
-    ask();  // the others wait for it
+    ask();  // the others wait to hear that this replica has joined
   }
   if (probe_.verdict() != HistoryProbe::Verdict::may_begin) return false;
   return is_noted(note_begun(parts_.store));

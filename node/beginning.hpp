@@ -1,4 +1,4 @@
-// How a replica begins that has promised nothing from its store: it asks, joins its group, and goes to work.
+// Starts a replica whose store holds no promises yet: it asks its peers, joins the group, and begins to work.
 #pragma once
 
 #include "node/engine_kit.hpp"
@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// One thread. What it refers to must outlive it.
+// One thread. The parts must outlive this object.
 class Beginning {
  public:
   struct Parts {
@@ -17,31 +17,31 @@ class Beginning {
     Store& store;
     const EngineKit& kit;
     Outlet& outlet;
-    std::string mend_of_a_lost_store = {};  // what an operator does about one
+    std::string mend_of_a_lost_store = {};  // tells the operator how to fix a lost store
   };
   Beginning(Parts parts, const NotBegun& mark);
 
-  // What a peer says. The caller guarantees that the channel vouches for it.
+  // Handles a peer's message. The caller guarantees that the channel authenticated the sender.
   void heard(const Message& message);
-  // One tick. True when the replica may go to work, which its store knows then. An error as of Store::commit(), but for
-  // lack of room: it waits for that.
+  // Advances one tick. Returns true once the replica may begin to work and its store has recorded that. Fails like
+  // Store::commit(), except that it waits if the disk is full.
   std::expected<bool, StoreError> tick();
 
-  // The checkpoint that its store was filled with; 0: none.
+  // The checkpoint that was imported into the store, or 0.
   SequenceNumber given() const { return mark_.given.sequence; }
-  // One line, with what to do about it.
+  // Returns one line that says why the replica may not join, and how to fix that.
   std::optional<std::string> why_refused() const;
   std::string waiting_for() const;
 
  private:
   void ask() { parts_.outlet.send(std::nullopt, parts_.kit.question(mark_)); }
-  // False: there is no room.
+  // Returns false if the disk is full.
   std::expected<bool, StoreError> is_noted(std::expected<void, StoreError> done);
 
   Parts parts_;
   NotBegun mark_;
   HistoryProbe probe_;
-  std::optional<StoreError> shortage_;  // of room on the disk
+  std::optional<StoreError> shortage_;  // set while the disk is full
 };
 
 }  // namespace breakwater

@@ -8,23 +8,24 @@
 
 namespace breakwater {
 
-// A client may have several connections: its processes share one key, and each reconnects at will. Bounded per client;
-// how many clients there are is bounded by the roster, since the transport admits nobody else. One thread.
+// A client may have several connections: its processes share one key, and each may reconnect at any time. Memory is
+// bounded per client, and the transport admits only the clients in the roster. One thread.
 class ClientRoutes {
  public:
-  static constexpr std::size_t kRecentRoutes = 4;   // per client; a new one displaces the longest unheard
-  static constexpr std::size_t kNumbersKept = 256;  // per client: the numbers whose asker is known; the lowest go first
+  static constexpr std::size_t kRecentRoutes = 4;   // per client; a new route replaces the least recently heard
+  static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per client; drops the lowest first
 
-  // A frame of `client` came over `route`: answers that nobody here asked for may go there, unless it wants silence.
+  // Records a frame from `client` on `route`. Unrequested answers may go there, unless the route asked for silence.
   void heard(ClientId client, const ClientRoute& route);
   void wants_silence(ClientId client, const ClientRoute& route, bool silence);
-  // ... and it asked for `number`. The last asker of a number gets its answer.
+  // Records that `route` sent request `number`. The answer goes to the last route that sent it.
   void asked(ClientId client, RequestNumber number, const ClientRoute& route);
 
-  // The route that asked for `number`, else all recent routes of the client that do not want silence (a replica that
-  // the client did not ask executes the request too, and answers), oldest first. Empty for a client never heard.
+  // Returns the route that sent request `number`. A replica also answers requests that the client did not send to it.
+  // For those, returns the client's recent routes that did not ask for silence, oldest first. Returns no route for a
+  // client that was never heard.
   std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number) const;
-  // Whether there is one.
+  // Whether routes_of() would return a route.
   bool knows_way(ClientId client, RequestNumber number) const;
 
  private:
@@ -33,7 +34,7 @@ class ClientRoutes {
     bool wants_silence = false;
   };
   struct Client {
-    std::vector<Recent> recent;  // last heard last
+    std::vector<Recent> recent;  // the most recently heard comes last
     std::map<RequestNumber, ClientRoute> askers;
   };
   std::map<ClientId, Client> clients_;

@@ -21,8 +21,8 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
-constexpr std::size_t kMaxLineBytes = 16 * 1024;  // a dotted key is as deep as it is long, and the parser goes there
-constexpr std::uint64_t kMostSlots = INT64_MAX;   // as TOML writes numbers
+constexpr std::size_t kMaxLineBytes = 16 * 1024;             // limits how deeply the parser recurses into a dotted key
+constexpr std::uint64_t kMostSlots = INT64_MAX;              // TOML's largest integer
 
 // Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
 class Section {
@@ -52,7 +52,7 @@ class Section {
     const toml::node* node = find(key, true);
     if (node == nullptr) return {};
     const std::optional<std::string> value = node->is_string() ? node->value<std::string>() : std::nullopt;
-    if (!value || value->empty()) complain(key, "must be a text in quotes");
+    if (!value || value->empty()) complain(key, "must be a string in quotes");
     return value.value_or("");
   }
   bool flag(const std::string& key, bool otherwise) {
@@ -92,7 +92,7 @@ void read_u32(Section& s, const char* key, std::uint32_t& value, std::uint64_t l
   value = static_cast<std::uint32_t>(s.number(key, low, high, value));
 }
 
-// What PBFT alone needs to know.
+// Reads the settings that only PBFT has.
 void read_pbft_protocol(Section& s, ProtocolSettings& p) {
   read_u32(s, "view_change_timeout_ms", p.view_change_timeout_ms, 50, 600000);
   read_u32(s, "view_change_timeout_cap_ms", p.view_change_timeout_cap_ms, 50, 3600000);
@@ -103,7 +103,7 @@ void read_pbft_protocol(Section& s, ProtocolSettings& p) {
   }
 }
 
-// ... and Raft alone.
+// Reads the settings that only Raft has.
 void read_raft_protocol(Section& s, ProtocolSettings& p) {
   read_u32(s, "election_timeout_ms", p.election_timeout_ms, 10, 600000);
   read_u32(s, "heartbeat_ms", p.heartbeat_ms, 1, 60000);
@@ -111,7 +111,7 @@ void read_raft_protocol(Section& s, ProtocolSettings& p) {
     s.complain("election_timeout_ms", "must be longer than two heartbeats, each heartbeat_ms rounded up to ticks");
   }
   if (p.max_clock_skew_ms < p.election_timeout_ms) {
-    s.complain("max_clock_skew_ms", "must not be below election_timeout_ms: so old may a follower's last word be");
+    s.complain("max_clock_skew_ms", "must not be below election_timeout_ms: a follower's last message may be that old");
   }
 }
 
@@ -123,7 +123,7 @@ void write_pbft_protocol(std::ostream& out, const ProtocolSettings& p) {
 }
 
 void write_raft_protocol(std::ostream& out, const ProtocolSettings& p) {
-  out << "# A follower that hears no leader for one to two of these stands for election.\nelection_timeout_ms = "
+  out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms = "
       << p.election_timeout_ms << "\nheartbeat_ms = " << p.heartbeat_ms << "\n";
 }
 
@@ -138,10 +138,10 @@ std::string pbft_misfit(const ClusterConfig& config) {
   const pbft::BodyLimits largest = pbft::body_limits(config.quorums().quorum, config.protocol.log_window);
   if (largest.new_view <= static_cast<std::uint64_t>(config.limits.replica_message_bytes)) return "";
   return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
-         "replica_message_bytes; lower the one or raise the other";
+         "replica_message_bytes; lower the first or raise the second";
 }
 
-// A snapshot travels by whole leaves; the largest has what one request listed.
+// A snapshot is sent in whole leaves. The largest leaf holds what one request listed.
 std::string raft_misfit(const ClusterConfig& config) {
   constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
   static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerClient} + (1 << 20));
@@ -150,19 +150,19 @@ std::string raft_misfit(const ClusterConfig& config) {
          ": a part of a snapshot might not fit";
 }
 
-// What the file says of one engine and of no other.
+// The settings in the file that belong to one engine.
 struct EngineRules {
   std::string_view engine;
   void (*read)(Section& section, ProtocolSettings& settings);
   void (*write)(std::ostream& out, const ProtocolSettings& settings);
   void (*read_bench)(Section& section, BenchSettings& settings);
-  std::string (*misfit)(const ClusterConfig& config);  // of settings that are sound each by itself; empty: none
+  std::string (*misfit)(const ClusterConfig& config);  // a conflict between valid settings; empty if none
 };
 constexpr EngineRules kEngineRules[] = {
     {"pbft", read_pbft_protocol, write_pbft_protocol, read_pbft_bench, pbft_misfit},
     {"raft", read_raft_protocol, write_raft_protocol, read_raft_bench, raft_misfit}};
 
-// The first for an unknown engine, which is a fault of its own.
+// Returns the first row for an unknown engine, which is reported separately.
 const EngineRules& rules_of(const std::string& engine) {
   const auto* found = std::ranges::find(kEngineRules, engine, &EngineRules::engine);
   return found == std::end(kEngineRules) ? kEngineRules[0] : *found;
@@ -349,7 +349,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   for (std::size_t at = 0, line = 1; at < toml_text.size(); ++line) {
     const std::size_t end = std::min(toml_text.find('\n', at), toml_text.size());
     if (end - at > kMaxLineBytes) {
-      return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(line) + ": is too long a line")});
+      return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(line) + ": the line is too long")});
     }
     at = end + 1;
   }
@@ -358,7 +358,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     root = toml::parse(toml_text);
   } catch (const toml::parse_error& error) {
     return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(error.source().begin.line) + ": " +
-                                                 std::string(error.description()) + "; mend that line")});
+                                                 std::string(error.description()) + "; fix that line")});
   }
   ClusterConfig config;
   std::string fault;
@@ -387,7 +387,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   read_limits(table("limits"), config.limits, fault);
   read_list(root, "replica", fault, [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, fault); });
   read_list(root, "client", fault, [&](const toml::table& t, std::size_t i) { read_client(t, i, config, fault); });
-  // Fewer would be another group to whoever checks a proof: with other quorums and other primaries.
+  // With replicas missing, a proof would be checked against the wrong quorums and primaries.
   if (fault.empty() && size != 0 && config.replicas.size() != size) {
     fault = "lists " + std::to_string(config.replicas.size()) + " of the group's " + std::to_string(size) +
             " replicas; take the group's whole cluster.toml";
@@ -416,7 +416,7 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
     in.read(block, sizeof block);
     text.append(block, static_cast<std::size_t>(in.gcount()));
   }
-  if (in.bad()) return std::unexpected(in_file(file, "cannot be read to its end; copy it from another host"));
+  if (in.bad()) return std::unexpected(in_file(file, "cannot be read completely; copy it from another host"));
   if (text.size() > kMaxFileBytes) return std::unexpected(in_file(file, "is too large for a cluster.toml"));
   return parse_cluster_config(text, file.string());
 }
@@ -455,9 +455,9 @@ std::string to_toml(const ClusterConfig& config) {
       << "checkpoint_interval = " << p.checkpoint_interval << "  # slots\n"
       << "log_window = " << p.log_window << "  # slots, a multiple of checkpoint_interval\n"
       << "max_batch_requests = " << p.max_batch_requests << "\npipeline = " << p.pipeline
-      << "  # outstanding slots of whoever orders requests\ntick_ms = " << p.tick_ms
+      << "  # outstanding slots of the primary or leader\ntick_ms = " << p.tick_ms
       << "\narchive_retention = " << p.archive_retention << "  # decided slots kept on disk\n"
-      << "archive_mib = " << p.archive_mib << "  # and the most that they take there; the oldest go first\n"
+      << "archive_mib = " << p.archive_mib << "  # size limit for those slots; the oldest are dropped first\n"
       << "max_clock_skew_ms = " << p.max_clock_skew_ms << "\n"
       << "# How long a hold may last, and how many one client may have at a time.\nmax_hold_seconds = "
       << p.service.max_hold_seconds << "\nmax_holds_per_client = " << p.service.max_holds_per_client << "\n";
@@ -483,7 +483,7 @@ std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path
   const std::string text = to_toml(config);
   const std::filesystem::path fresh = file.string() + ".new";
   const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
-  // It is public, whatever the umask of who writes it.
+  // The file is public, whatever the writer's umask is.
   const bool written = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                        ::fchmod(fd, 0644) == 0 && ::fsync(fd) == 0;
   if (fd >= 0) ::close(fd);

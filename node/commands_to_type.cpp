@@ -16,7 +16,7 @@ std::string command_for(const std::filesystem::path& dir, const std::string& com
   return "breakwater " + command + " --dir " + shell_word(dir.string());
 }
 
-// It lies in the harbor, in the replica's directory.
+// The store is in the replica's directory, which is in the harbor.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
   return command_for(store_directory.parent_path().parent_path(), "rejoin --id " + std::to_string(id.value));
 }

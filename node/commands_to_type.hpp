@@ -1,4 +1,4 @@
-// What a user is told to type next.
+// Builds the commands that messages suggest to the user.
 #pragma once
 
 #include <filesystem>
@@ -8,11 +8,11 @@
 
 namespace breakwater {
 
-// `text` as one word of a command line that a user may paste.
+// Quotes `text` as one shell word, so that a user can paste it.
 std::string shell_word(const std::string& text);
 // "breakwater COMMAND --dir D", for the harbor at `dir`.
 std::string command_for(const std::filesystem::path& dir, const std::string& command);
-// For a replica that must not go on with the store at `store_directory`, or without one.
+// Returns the command for a replica whose store at `store_directory` is lost or must not be used.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id);
 
 }  // namespace breakwater

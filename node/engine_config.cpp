@@ -18,7 +18,7 @@ pbft::Config pbft_config(const ClusterConfig& cluster, const Roster& roster, Rep
   config.max_batch_requests = p.max_batch_requests;
   config.pipeline = p.pipeline;
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
-  config.recollection_ticks = p.ticks(1200);  // idle peers tell of themselves every second
+  config.recollection_ticks = p.ticks(1200);  // idle peers send their status every second
   config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.view_change_timeout_ticks = p.ticks(p.view_change_timeout_ms);
   config.view_change_timeout_cap_ticks = p.ticks(p.view_change_timeout_cap_ms);

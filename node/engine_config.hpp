@@ -1,4 +1,4 @@
-// What an engine is told, from the cluster's configuration. Milliseconds become ticks here, rounded up.
+// Derives an engine's configuration from the cluster's. Milliseconds become ticks here, rounded up.
 #pragma once
 
 #include "node/cluster_config.hpp"
@@ -8,14 +8,14 @@
 
 namespace breakwater {
 
-// It goes by the roster's incarnations, those that are added later included.
+// The result follows the roster's incarnations, including those added later.
 pbft::Config pbft_config(const ClusterConfig& cluster, const Roster& roster, ReplicaId self);
-// The caller guarantees that the configuration is one of a Raft group, as parsed.
+// The caller guarantees that `cluster` is the parsed configuration of a Raft group.
 raft::Config raft_config(const ClusterConfig& cluster, ReplicaId self);
 
-// With the rules that its slots are judged and executed by.
+// The identity includes the rules for checking and executing the store's slots.
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);
-// By which replicas with other rules know each other.
+// Returns a fingerprint of the rules. Replicas compare it to detect that their rules differ.
 std::uint32_t mark_of(const Rules& rules);
 
 }  // namespace breakwater

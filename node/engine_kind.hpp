@@ -13,14 +13,15 @@ struct EngineKind {
   std::string_view name;  // as cluster.toml writes it
   std::uint32_t least_replicas;
   std::uint32_t default_replicas;
-  std::string_view sizes;  // how many replicas survive how much, in words
+  std::string_view sizes;  // says in words how many replicas survive how many faults
   Quorums (*quorums)(std::uint32_t n);
   // What f replicas may do, as in "1 of 4 may ...".
   std::string_view may;
-  // Roles of replicas that work: of one that orders requests, and of the others.
+  // The role names of working replicas: the one that orders requests, and the others.
   std::string_view leading_role;
   std::string_view following_role;
-  // Nothing is decided until somebody leads; otherwise a quorum replaces a leader that is gone as soon as it is asked.
+  // If true, nothing is decided until a leader is elected. If false, a quorum replaces a missing primary as soon as a
+  // request arrives.
   bool needs_a_leader;
   // Replicas that lost their store come back as new incarnations, and keys change, by a readmission.
   bool readmits;

@@ -25,21 +25,22 @@ class EngineKit {
 
   virtual EngineFactory& factory() = 0;
   virtual const GateAuthenticator& authenticator() const = 0;
-  // Signs what clients are told; null where answers are not signed.
+  // Returns the signer for replies to clients, or null if replies are not signed.
   virtual Signer* reply_signer() = 0;
 
   // Frames between replicas. The caller guarantees that `message` is one of this engine's, or of state transfer.
   Bytes encode(const Message& message) const;
   std::expected<MessagePtr, RejectReason> decode(ByteView frame) const;
 
-  // What a replica that has not begun sends to its peers, who take it for evidence that it has no more history than
-  // that, and answer; and what a peer's message says of the group, if anything: whether it knows of more.
+  // question() returns the message that a replica sends to its peers before it has begun. The peers take it as evidence
+  // that the sender has no more history than `own`, and answer. report_of() reads from a peer's message, if
+  // possible, whether the peer knows of more history.
   virtual MessagePtr question(const NotBegun& own) const = 0;
   virtual std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const = 0;
-  // How long a replica with an empty store waits for the last of its peers; for ever, when it is not said.
+  // How long a replica with an empty store waits for its last peer. No value means forever.
   virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
 
-  // Fault injection: the engine that lies. The caller guarantees that parse_strategy() accepted the strategy.
+  // Fault injection: wraps the engine so that it lies. The caller guarantees that parse_strategy() accepted `strategy`.
   virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) = 0;
 
   struct SignatureCounts {
@@ -52,11 +53,11 @@ class EngineKit {
   virtual std::expected<MessagePtr, RejectReason> decode_own(ByteView frame) const = 0;
 };
 
-// For the engine that `cluster` names. `cluster` and `roster` must outlive it.
+// Makes the kit for the engine that `cluster` names. `cluster` and `roster` must outlive the kit.
 std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys,
                                            const Roster& roster);
 
-// A strategy that the cluster's engine can play. The error is one line.
+// Parses a strategy that the cluster's engine supports. The error is one line.
 std::expected<adversary::Strategy, std::string> parse_strategy(const ClusterConfig& cluster, const std::string& text);
 
 }  // namespace breakwater

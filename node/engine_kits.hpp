@@ -1,16 +1,16 @@
-// The kits there are, one per engine. For node/engine_kit.cpp, which chooses.
+// One kit per engine. node/engine_kit.cpp chooses between them.
 #pragma once
 
 #include "node/engine_kit.hpp"
 
 namespace breakwater {
 
-// Signed messages, requests and replies, but for what the cluster's BenchSettings leave out.
+// Messages, requests and replies are signed, unless the cluster's BenchSettings switch that off.
 std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys,
                                          const Roster& roster);
 
-// Nothing is signed (requests are, where the BenchSettings say so): the CURVE connection says who sent what, and
-// whoever is a member is believed.
+// Nothing is signed, except requests if the BenchSettings ask for that. The CURVE connection identifies the sender, and
+// every member is trusted.
 std::unique_ptr<EngineKit> make_raft_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys,
                                          const Roster& roster);
 

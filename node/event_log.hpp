@@ -1,4 +1,4 @@
-// What of a replica's life is worth a line in its log.
+// Decides which events a replica writes to its log.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -14,12 +14,12 @@ namespace breakwater {
 class EventLog {
  public:
   using Clock = std::chrono::steady_clock;
-  // Rejections come at the rate of whoever sends them: one line an interval says how many.
+  // A sender controls the rate of rejections, so log only one line with their counts per interval.
   static constexpr std::chrono::seconds kSummaryInterval{10};
 
   explicit EventLog(spdlog::logger& log) : log_(log) {}
 
-  // To be called now and then, for instance once a tick.
+  // Call this regularly, for example once a tick.
   void observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now);
   void evidence(const EvidenceFound& found);
 

@@ -25,7 +25,7 @@ std::filesystem::path mark_in(const std::filesystem::path& store_directory) {
   return store_directory / "stopped-by-rejoin";
 }
 
-// Which file this is, and when it was written last: another one in its place differs.
+// Describes the file's identity and last write time, so that a replaced file can be detected.
 std::string description_of(const std::filesystem::path& file) {
   struct stat info{};
   if (::stat(file.c_str(), &info) != 0) return "";
@@ -85,7 +85,7 @@ std::expected<void, std::string> begin_incarnation(const std::filesystem::path& 
     if (!store.was_empty() || decided == SequenceNumber(0)) return {};
     return std::unexpected(
         store.where() + " is empty, but cluster.toml knows of slot " + std::to_string(decided.value) +
-        ": the group is not new. Where it begins anew from a checkpoint, import that here, too; else " + mend);
+        ": the group is not new. If it is being restored from a checkpoint, import that here too; otherwise " + mend);
   }
   const std::filesystem::path permit = permit_to_begin(store_directory, incarnation);
   if (store.was_empty()) {
@@ -96,7 +96,7 @@ std::expected<void, std::string> begin_incarnation(const std::filesystem::path& 
     }
     if (const auto claimed = store.claim(); !claimed) return std::unexpected(claimed.error().message);
   }
-  std::filesystem::remove(permit, error);  // a process that died before this leaves it to the next one
+  std::filesystem::remove(permit, error);  // if the process dies before this, the next one removes it
   return {};
 }
 

@@ -40,9 +40,9 @@ FormerStores former_stores(const fs::path& replica_directory) {
     stores.incomplete = replica_directory.string() + " cannot be read: " + error.message() + "; run this as its owner";
   }
   if (found.size() > FormerStores::kMost) {
-    stores.incomplete = replica_directory.string() + " has " + std::to_string(found.size()) +
-                        " stores of before, and " + std::to_string(FormerStores::kMost) +
-                        " of them were read; move away those that are none";
+    stores.incomplete = replica_directory.string() + " has " + std::to_string(found.size()) + " former stores, and " +
+                        std::to_string(FormerStores::kMost) +
+                        " of them were read; move away those that are not real stores";
     const auto number = [](const FormerDirectory& d) { return std::pair(d.path.string().size(), d.path.string()); };
     std::ranges::sort(found, std::greater(), number);
     found.resize(FormerStores::kMost);
@@ -62,7 +62,7 @@ void give_up_former_stores(const fs::path& replica_directory, SequenceNumber che
   std::error_code unread;
   for (const FormerDirectory& former : all_former_stores(replica_directory, unread)) {
     if (former.given_up_at > SequenceNumber(0)) continue;
-    std::error_code error;  // then an audit goes on comparing it with the others
+    std::error_code error;  // if the rename fails, audits keep comparing this store with the others
     fs::rename(former.path, place_for_given_up_store(replica_directory, checkpoint), error);
   }
 }

@@ -1,5 +1,5 @@
-// Stores that a replica had before. They lie beside the present one, and an audit reads them: what the replica decided
-// then may contradict the others, and lie there alone.
+// A replica's former stores. They stay next to the current store, and an audit reads them: they may hold the only
+// record of a decision that contradicts the other replicas.
 #pragma once
 
 #include <filesystem>
@@ -11,12 +11,12 @@ namespace breakwater {
 
 struct FormerDirectory {
   std::filesystem::path path;
-  // The history that it belongs to: the checkpoint from which the group began anew later. 0: the present one.
+  // Identifies the store's history by the checkpoint from which the group was later restored. 0 is the current history.
   SequenceNumber given_up_at;
 };
 struct FormerStores {
   std::vector<FormerDirectory> found;  // the latest kMost by name
-  std::string incomplete;              // why there may be more; empty when there are none
+  std::string incomplete;              // why the list may be incomplete; empty if it is complete
   static constexpr std::size_t kMost = 64;
 };
 FormerStores former_stores(const std::filesystem::path& replica_directory);
@@ -24,15 +24,15 @@ FormerStores former_stores(const std::filesystem::path& replica_directory);
 // `path`, or the first of path-1, path-2, ... that is free.
 std::filesystem::path unused(const std::filesystem::path& path);
 
-// Where the store of this incarnation is put aside; free.
+// Returns an unused path for putting aside the store of this incarnation.
 std::filesystem::path place_for_former_store(const std::filesystem::path& replica_directory, Incarnation incarnation);
 
-// The same for one of the history that ends when the group begins anew from this checkpoint.
+// The same for a store whose history ends because the group is restored from this checkpoint.
 std::filesystem::path place_for_given_up_store(const std::filesystem::path& replica_directory,
                                                SequenceNumber checkpoint);
 
-// For when the group has begun anew from this checkpoint. It decides the next slots again, in another way, which looks
-// like a lie beside the old stores. So an audit compares the old stores with each other only.
+// Call this when the group is restored from this checkpoint. The group then decides the next slots again, differently,
+// which would look like a lie next to the old stores. So an audit compares the old stores only with each other.
 void give_up_former_stores(const std::filesystem::path& replica_directory, SequenceNumber checkpoint);
 
 }  // namespace breakwater

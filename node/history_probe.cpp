@@ -15,7 +15,7 @@ HistoryProbe::HistoryProbe(ReplicaId self, Quorums quorums, std::optional<std::u
 
 void HistoryProbe::heard(const PeerReport& report) {
   if (report.peer == self_ || report.peer.value >= quorums_.n) return;
-  // Who was fresh once while this store was empty stays so: it may have gone to work since, without this replica.
+  // A peer seen fresh while this store was empty still counts as fresh: it may since have begun without this replica.
   const auto known = known_.find(report.peer);
   const bool was_fresh = known != known_.end() && !known->second.has_history;
   known_.insert_or_assign(report.peer,

@@ -13,46 +13,46 @@ namespace breakwater {
 struct PeerReport {
   ReplicaId peer;
   bool has_history;             // any proposal, entry, term or checkpoint beyond zero, or beyond what was imported
-  bool has_joined;              // it needs no one to vouch for it any more
-  bool begins_earlier = false;  // than this store was imported at
+  bool has_joined;              // the peer no longer needs others to vouch for it
+  bool begins_earlier = false;  // the peer begins before the checkpoint imported into our store
 };
 
-// A replica that lost its store has lost the memory of what it promised, so it must not vote again; but a new group
-// begins with empty stores everywhere. The peers tell the two apart: while it probes, a replica sends nothing but its
-// question, which is its own empty status, and judges by the latest status of each peer.
+// A replica that lost its store has forgotten its promises, so it must not vote again. But in a new group all stores
+// are empty too. The replica asks its peers to tell the two cases apart. While it probes, it sends only its own empty
+// status as a question, and it judges by the latest status of each peer.
 //
-// As soon as they have vouched for it, it joins: it claims its store. That is the durable record that it has promised
-// nothing until then; whatever it promises later is in the same store before it is said. So who joined may die at any
-// time, and starts like any other replica. It begins to work when a quorum has joined, itself included. Were it to
-// begin earlier, a request would make a history, and whoever had asked and not joined yet would be refused: one crash,
-// and too few would be left.
+// Once the peers have vouched for the replica, it joins by claiming its store. The claim records durably that it has
+// promised nothing so far. Each later promise is written to the same store before it is sent. So a replica that has
+// joined may crash at any time and restart like any other. It begins to work when a quorum, including itself, has
+// joined. If it began earlier, a request would create a history, and peers that were still asking would be refused. One
+// crash would then leave too few replicas.
 //
-// Who has an empty store although the group has a history is refused. Was it never there? Under Raft that cannot be: no
-// term begins before all have joined (raft/election.cpp). A PBFT group must begin without f of its members, and
-// none of the others can vouch for who comes later: f of them may lie about what it signed. It is readmitted under
-// new keys, as one that lost its store is.
+// A replica with an empty store is refused if the group has a history, even if that replica never ran. In Raft this
+// case cannot occur, because no term begins before all have joined (raft/election.cpp). A PBFT group must be able to
+// begin without f of its members. The others cannot vouch for a latecomer, because f of them may lie about what it
+// signed. So a latecomer is readmitted under new keys, like a replica that lost its store.
 //
-// f faulty replicas alone can neither keep a fresh replica out nor let a forgetful one in while the correct peers are
-// heard; which peers are heard is up to the network, so this is a guard against an operator's mistake, not a proof. One
-// thread.
+// While the correct peers are heard, f faulty replicas can neither keep a fresh replica out nor let in one that lost
+// its store. But the network decides which peers are heard. So this guards against an operator's mistake; it is not a
+// proof. One thread.
 class HistoryProbe {
  public:
   enum class Verdict {
     undecided,
     may_join,      // enough peers have no history
-    may_begin,     // after joined(): enough others have, too
+    may_begin,     // after joined(): enough others have joined too
     has_history,   // a weak quorum has history: this replica lost its own, if it did not join before
     begins_later,  // a weak quorum begins from an earlier checkpoint than this replica
   };
 
-  // `grace_ticks`: how long to wait for all peers before a quorum, this replica included, may begin; without one all of
-  // them must be heard even to join. A replica of a new group that starts a little later than the others still finds
-  // them fresh that way. `interval_ticks`: between two questions.
+  // `grace_ticks` is how long to wait for all peers before a quorum, including this replica, may begin. The wait lets a
+  // replica that starts a little late still find a new group fresh. Without `grace_ticks`, all peers must be heard even
+  // to join. `interval_ticks` is the time between two questions.
   HistoryProbe(ReplicaId self, Quorums quorums, std::optional<std::uint64_t> grace_ticks, std::uint64_t interval_ticks);
 
-  // The caller guarantees that the channel vouches for the peer. Reports of strangers and of itself count nothing.
+  // The caller guarantees that the channel authenticated the peer. Ignores reports from non-members and from `self`.
   void heard(const PeerReport& report);
-  // Its store is claimed. From here on nobody refuses it.
+  // Records that the replica has claimed its store. It can no longer be refused.
   void joined() { has_joined_ = true; }
   bool has_joined() const { return has_joined_; }
   // One tick. True when it is time to ask all peers.

@@ -7,9 +7,9 @@
 
 namespace breakwater {
 
-// False when it cannot be made durable.
+// Returns false if the number cannot be made durable.
 bool keep_lowest_request(const std::filesystem::path& home, std::uint64_t number);
-// The highest one; 0 when there is none.
+// Returns the highest number kept, or 0 if there is none.
 std::uint64_t kept_lowest_request(const std::filesystem::path& home);
 
 }  // namespace breakwater

@@ -10,23 +10,23 @@ namespace breakwater {
 
 namespace {
 
-// A tick that is this late follows a pause of the process (suspended, a slow disk): what queued up meanwhile comes
-// first, or the timers would count a silence that nobody kept. Bounded, so that a flood cannot stop time.
+// A tick this late means that the process was paused (suspended, or a slow disk). Handle the queued input first, or the
+// timers would wrongly conclude that the peers were silent. This work is bounded, so that a flood cannot stop time.
 constexpr int kPauseTicks = 20;
 constexpr std::uint32_t kMaxDrainRounds = 64;
 
-// What a unit of execution's work takes (replication/state_machine.hpp). A client pays for what its requests cost here
-// too, whichever replica they were sent to.
+// The time for one unit of execution work (replication/state_machine.hpp). Each replica charges a client for executing
+// its requests, whichever replica they were sent to.
 constexpr std::uint64_t kNanosecondsPerWork = 500;
 
 // Replicas of a PBFT group say something every second.
 constexpr auto kSilence = std::chrono::seconds(3);
 
-constexpr std::uint64_t kWaitingReportMs = 10'000;  // until it begins
+constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
 
 std::string mend_of_a_lost_store(const NodeParts& parts) {
   if (!parts.readmits) {
-    return "the group goes on without it and survives one crash less, until it is made anew from a checkpoint "
+    return "the group goes on without it and survives one crash less, until it is restored from a checkpoint "
            "(docs/operations.md, A lost disk)";
   }
   return "run: " + rejoin_command(parts.store.where(), parts.self);
@@ -83,7 +83,7 @@ std::expected<int, ConfigError> Node::run() {
                     given > 0 ? "was imported at slot " + std::to_string(given) : "is new", given > 0 ? "more" : "a");
   }
   next_tick_ = parts_.clocks.steady();
-  if (auto done = tick(); !done) return stop_after(done.error());  // an engine without the time of day proposes nothing
+  if (auto done = tick(); !done) return stop_after(done.error());  // an engine needs the time before it can propose
   for (;;) {
     if (const std::optional<int> signal = parts_.signals.take()) {
       parts_.log.info("stopping on signal {} at slot {}", *signal, parts_.replica.executed().value);
@@ -101,7 +101,7 @@ std::expected<int, ConfigError> Node::run() {
 
 // --- one round
 
-// True when nothing that arrived is left for another round.
+// Returns true if no input is left for another round.
 bool Node::take_input() {
   peer_was_heard_ = false;
   serving_time_.begin_round(std::exchange(effects_time_, {}));
@@ -117,7 +117,7 @@ bool Node::take_input() {
   return taken < kMaxFramesAtOnce && intake_.empty() && pool_.pending() == 0;
 }
 
-// Waits for input when nothing else is to be done before the next tick.
+// Waits for input if there is nothing else to do before the next tick.
 std::size_t Node::read_sockets() {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick_ - parts_.clocks.steady());
   const std::chrono::milliseconds none(0);
@@ -140,9 +140,9 @@ void Node::serve() {
   serving_time_.served_for(charged_to_ - begun);
 }
 
-// What an input costs is charged to who sent it: to take it in, and later what it comes to once it is checked. On a
-// busy host that includes time in which others had the processor: it meets everybody alike, and to ask for the
-// processor's own time takes longer than to take in a vote.
+// Charges the sender for the time that its input takes: first to receive it, and later to handle it once it is checked.
+// On a busy host this includes time used by other processes. That affects all senders alike, and reading the CPU clock
+// would take longer than receiving a vote.
 void Node::charge(const Payer& payer) {
   const Clock::time_point now = parts_.clocks.steady();
   intake_.charge(payer, nanoseconds(now - charged_to_));
@@ -216,8 +216,8 @@ std::optional<ConfigError> Node::judge_memory() const {
                      "): a replica that forgot what it promised must not vote again; " + mend_of_a_lost_store(parts_)};
 }
 
-// Where the rules differ, the same slots would come out differently, and the same suite be sold twice. Replicas that go
-// by others hear nothing of each other; so many of them are no liar's doing.
+// With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
+// different rules do not hear each other. This replica stops if more peers differ than liars alone could explain.
 std::optional<ConfigError> Node::judge_rules() {
   const std::set<ReplicaId>& others = parts_.transport.under_other_rules();
   const bool is_told = std::ranges::includes(under_other_rules_, others);
@@ -227,14 +227,15 @@ std::optional<ConfigError> Node::judge_rules() {
   std::string names;
   for (const ReplicaId id : others) names += (names.empty() ? "" : ", ") + std::to_string(id.value);
   if (is_alone) {
-    return ConfigError{"cluster.toml has other rules than that of replicas " + names + "; copy theirs: what is under " +
+    return ConfigError{"cluster.toml has other rules than that of replicas " + names +
+                       "; copy theirs: the values under " +
                        "'Settings that stay' in docs/operations.md must be the same everywhere"};
   }
-  parts_.log.warn("replica {} goes by other rules: its cluster.toml differs from this one", names);
+  parts_.log.warn("replica {} uses other rules: its cluster.toml differs from this one", names);
   return std::nullopt;
 }
 
-// Once a quorum is heard, which goes by the same.
+// Saves the rules in the store once a quorum with the same rules has been heard.
 std::expected<void, StoreError> Node::keep_rules() {
   if (are_rules_kept_ || last_heard_.size() + 1 < parts_.quorums.quorum) return {};
   auto kept = parts_.store.keep_rules(parts_.rules);
@@ -243,8 +244,9 @@ std::expected<void, StoreError> Node::keep_rules() {
   return {};
 }
 
-// Its own: the new one is for the process that is started with it. A replica that catches up learns of readmissions
-// that cluster.toml, or later ones, have overtaken: with those keys it could talk to nobody.
+// Does not change this replica's own key, which only a newly started process uses. Also skips readmissions that
+// cluster.toml or later readmissions have replaced. A replica sees those while it catches up, and could talk to nobody
+// with their keys.
 void Node::change_key(const Readmission& readmission) {
   parts_.log.info("replica {} is readmitted as incarnation {} by slot {}, and speaks from checkpoint {} on",
                   readmission.replica.value, readmission.era.incarnation.value, readmission.era.readmitted.value,
@@ -276,7 +278,7 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   last_heard_[from] = parts_.clocks.steady();
   const std::expected<MessagePtr, RejectReason> message = parts_.kit.decode(frame);
   if (!message) return replica.count_rejected(message.error());
-  // Its own lies come back to a liar: its store does not know them, which is no sign that it is an old copy.
+  // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
   const bool is_own = (*message)->sender() == parts_.self;
   if (is_own && !parts_.report.byzantine.empty()) return replica.count_rejected(RejectReason::from_self);
   if (beginning_) {
@@ -305,7 +307,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
 
 std::optional<RejectReason> Node::refusal_of(const FromClient& from, const RequestHead& request) {
   if (request.client != from.client) return RejectReason::sender_mismatch;
-  // Also of a request that is pending already: its client may have reconnected since.
+  // Record the route even if the request is already pending, because the client may have reconnected.
   parts_.routes.asked(from.client, request.number, from.route);
   if (beginning_) return RejectReason::overloaded;  // the client asks again
   return parts_.replica.admit(request);
@@ -339,7 +341,7 @@ void Node::on_fault(const Payer& payer) {
   for (std::size_t i = 0; i < dropped; ++i) parts_.replica.count_rejected(RejectReason::throttled);
 }
 
-// The status report that answers it says whom the replica is cut off from.
+// Answers with a status report that lists the peers from which this replica is cut off.
 void Node::on_partition_order(const FromClient& from, PartitionOrder order) {
   if (parts_.partition == nullptr || !is_operator(parts_.roster, from.client)) {
     return parts_.replica.count_rejected(RejectReason::not_permitted);
@@ -364,7 +366,7 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   parts_.transport.reply(from.route, encode_frame(report));
 }
 
-// A digest hashes all leaves that have changed. Desks may keep a replica busy with that for a twentieth of its time.
+// A digest hashes all changed leaves. Desks may use at most a twentieth of a replica's time for that.
 StatusReport& Node::recent_report_with_digest() {
   const Clock::time_point begun = parts_.clocks.steady();
   if (begun < next_digest_) return digest_report_;

@@ -19,20 +19,20 @@
 
 namespace breakwater {
 
-// All of them must outlive the node.
+// All parts must outlive the node.
 struct NodeParts {
   ReplicaId self;
   Quorums quorums;
-  bool readmits;  // the engine's groups take replicas back that lost their store
+  bool readmits;  // the engine can take back a replica that lost its store
   ProtocolSettings protocol;
   Store& store;
   Rules rules;  // of cluster.toml
   ReplicaTransport& transport;
   ClientRoutes& routes;
-  NetOutlet& outlet;     // the honest way out, before it begins
+  NetOutlet& outlet;     // the honest outlet, used before the replica begins
   Partition* partition;  // null without fault injection
   const Roster& roster;
-  std::map<ReplicaId, Incarnation> channels;  // whose keys the transport has
+  std::map<ReplicaId, Incarnation> channels;  // the incarnations whose keys the transport has
   EngineKit& kit;
   Replica& replica;
   ReportSources report;
@@ -41,33 +41,34 @@ struct NodeParts {
   spdlog::logger& log;
 };
 
-// One round: read what the sockets hold (bounded) into the intake; take from there, who was served least first, check
-// it cheaply, authenticate it, step it; perform the effects of the whole round at once, so that a burst of requests
-// forms one batch and one transaction; tick when a tick is due. A round ends soon after a peer was heard, since others
-// wait for what this replica says to it; while only clients are, it goes on for longer. One thread, apart from the
-// verification pool's.
+// Each round reads a bounded amount from the sockets into the intake. It takes inputs from there, starting with the
+// sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica. Then it
+// performs all effects of the round at once, so that a burst of requests forms one batch and one transaction. Last, it
+// ticks if a tick is due. A round ends soon after a peer's message, because others wait for this replica's response. A
+// round with only client input runs longer. One thread, apart from the verification pool's threads.
 class Node {
  public:
   static constexpr std::size_t kMaxFramesAtOnce = 128;           // read from each socket before any is served
-  static constexpr std::chrono::milliseconds kLongestRound{10};  // after it the sockets are not read again
+  static constexpr std::chrono::milliseconds kLongestRound{10};  // after this time, a round stops reading the sockets
 
   explicit Node(NodeParts parts);
 
-  // Until SIGTERM or SIGINT: 0. After a durability failure, which is logged: 2, and nothing that depended on it was
-  // sent. An empty store is claimed once the group turns out to be fresh; in a group with history it is an error, and
-  // stays empty, unless this replica was readmitted. A store that turns out to be an old copy is an error too.
+  // Runs until SIGTERM or SIGINT, then returns 0. Logs a durability failure and returns 2; nothing that depended on the
+  // failed write was sent. Claims an empty store once the group turns out to be fresh. In a group with history, an
+  // empty store is an error and stays empty, unless this replica was readmitted. A store that turns out to be an old
+  // copy is also an error.
   std::expected<int, ConfigError> run();
 
  private:
   using Clock = std::chrono::steady_clock;
 
-  // What waits for its turn, as it arrived.
+  // A raw input that waits for its turn.
   struct Input {
     Bytes frame;
     ClientRoute route;  // of a client
   };
 
-  // The gate. Frames are hostile; what a frame came with (the channel's identity) is not.
+  // The gate. A frame may be hostile, but the identity of its channel can be trusted.
   void on_arrival(const Payer& payer, ByteView frame, ClientRoute route);
   void on_replica_frame(ReplicaId from, ByteView frame);
   void on_client_frame(const FromClient& from, ByteView frame);
@@ -100,19 +101,19 @@ class Node {
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
   std::optional<Beginning> beginning_;  // while the replica may not vote yet
-  std::uint64_t ticks_waited_ = 0;      // for that
+  std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
   EventLog events_;
-  std::optional<StatusReport> report_;  // of this tick: to make one costs more than to send it to all who ask
+  std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // for desks
   Clock::time_point next_digest_;
   Intake<Input> intake_;
-  std::map<ReplicaId, Clock::time_point> last_heard_;  // of those that ever were
-  std::set<ReplicaId> under_other_rules_;              // of whom it was told
+  std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
+  std::set<ReplicaId> under_other_rules_;              // peers already reported in the log
   bool are_rules_kept_ = false;
-  Clock::time_point charged_to_;    // time up to then has been charged to somebody, or is nobody's
-  Clock::duration effects_time_{};  // what they took since inputs were served
+  Clock::time_point charged_to_;    // the time before this is already charged, or is free
+  Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
-  bool peer_was_heard_ = false;  // in this round, with something that may have effects
+  bool peer_was_heard_ = false;  // in this round, a peer sent something that may have effects
   VerificationPool pool_;
 };
 

@@ -24,7 +24,7 @@ void NetOutlet::send_frame(ReplicaId to, ByteView frame) {
   transport_.send(to, frame);
 }
 
-// A large reply takes milliseconds to make: not for a client that leaves its replies unread.
+// A large reply takes milliseconds to build, so skip it for a client that does not read its replies.
 bool NetOutlet::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
   if (bytes < kLargeReply) return routes_.knows_way(client, number);
   return std::ranges::any_of(routes_.routes_of(client, number),

@@ -1,4 +1,4 @@
-// A replica's way out: messages and replies, encoded and handed to the transport.
+// Encodes a replica's messages and replies, and hands them to the transport.
 #pragma once
 
 #include <vector>
@@ -11,8 +11,8 @@
 
 namespace breakwater {
 
-// Encodes each message once, however many peers it goes to; peers beyond the partition get none. All but `peers` must
-// outlive it. One thread.
+// Encodes each message once, however many peers it goes to. Sends nothing across a partition. All constructor arguments
+// except `peers` must outlive the outlet. One thread.
 class NetOutlet final : public Outlet {
  public:
   // `peers`: every other replica of the group.
@@ -20,7 +20,7 @@ class NetOutlet final : public Outlet {
             std::vector<ReplicaId> peers)
       : transport_(transport), routes_(routes), kit_(kit), partition_(partition), peers_(std::move(peers)) {}
 
-  // The caller guarantees that `message` is one of the kit's engine.
+  // The caller guarantees that `message` belongs to the kit's engine.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
   // A reply to a client that this replica never heard is dropped: the client asks again.
   void reply(const Reply& reply) override;

@@ -1,4 +1,4 @@
-// Fault injection: a replica that is told to hear and reach some of its peers no more.
+// Fault injection: cuts a replica off from some of its peers.
 #pragma once
 
 #include <set>

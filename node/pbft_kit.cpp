@@ -55,7 +55,7 @@ class PbftKit final : public EngineKit {
   std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const override {
     const auto* status = dynamic_cast<const pbft::Status*>(&message);
     if (status == nullptr) return std::nullopt;
-    // Votes without a proposal are none, nor is a change of view: a single liar can bring both about.
+    // Votes without a proposal do not count as history, nor does a view change: a single liar can cause both.
     const bool has_proposals = std::ranges::any_of(status->slots, [](const auto& slot) { return slot.has != 0; });
     const bool has_history =
         status->decided > given.sequence || status->stable_checkpoint > given.sequence || has_proposals;

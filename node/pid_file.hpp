@@ -5,8 +5,8 @@
 
 namespace breakwater {
 
-// Written atomically at construction, removed at destruction if it is still this process's. A replica does not need it:
-// where it cannot be written (a disk without inodes), there is none, nor that of an earlier process.
+// The constructor writes the file atomically. The destructor removes it if it still names this process. A replica works
+// without it: if it cannot be written (a disk without inodes), no file is left, not even an earlier one.
 class PidFile {
  public:
   explicit PidFile(std::filesystem::path file);

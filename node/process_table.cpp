@@ -35,19 +35,19 @@ std::optional<std::string> option(const std::vector<std::string>& words, const s
   return found;
 }
 
-// The harbor that a `breakwater replica` with these words works in; the rule of the command line's --dir.
+// Returns the harbor of a `breakwater replica` process with these arguments, by the same rule as --dir.
 fs::path harbor_of(const fs::path& process, const std::vector<std::string>& words) {
   std::optional<std::string> dir = option(words, "--dir");
   for (const std::string& variable : words_in(process / "environ")) {
     if (!dir && variable.starts_with("BREAKWATER_DIR=") && variable.size() > 15) dir = variable.substr(15);
   }
-  std::error_code unreadable;  // another user's, or gone meanwhile
+  std::error_code unreadable;  // the process belongs to another user, or has exited
   const fs::path home = fs::read_symlink(process / "cwd", unreadable);
   return fs::weakly_canonical(home / dir.value_or("harbor"), unreadable);
 }
 
-// Whatever the program's file is called: its first word that is neither an option nor an option's value. A debugger or
-// tracer that was given the command has the program itself there.
+// Checks the first argument that is neither an option nor an option's value; the program's name does not matter. A
+// debugger or tracer does not match, because its first such argument is the program itself.
 bool is_replica_command(const std::vector<std::string>& words) {
   constexpr std::string_view kWithValue[] = {"--dir", "--timeout", "--id", "--byzantine"};
   for (std::size_t i = 1; i < words.size(); ++i) {
@@ -66,11 +66,11 @@ bool runs(const fs::path& process, const fs::path& harbor, std::uint32_t id) {
   return harbor_of(process, words) == harbor;
 }
 
-// A process that was killed is there until the kernel is done with it, and longer if nobody reaps it.
+// A killed process stays listed until the kernel has cleaned it up, and longer if nobody reaps it.
 bool is_ending(pid_t pid) {
   std::ifstream stat_file("/proc/" + std::to_string(pid) + "/stat");
   std::string stat;
-  std::getline(stat_file, stat, '\0');  // gone since it was opened: read as empty, where a stream's iterator throws
+  std::getline(stat_file, stat, '\0');           // reads nothing if the process just exited; an iterator would throw
   const std::size_t name_end = stat.rfind(')');  // the name may hold anything
   if (name_end == std::string::npos) return true;
   std::istringstream fields(stat.substr(name_end + 1));
@@ -80,7 +80,7 @@ bool is_ending(pid_t pid) {
   fields >> state >> ppid >> group >> session >> tty >> tty_group >> flags;
   constexpr std::uint64_t kExiting = 0x4;  // PF_EXITING
   if (state == 'Z' || state == 'X' || (flags & kExiting) != 0) return true;
-  // A SIGKILL that it has not come to yet.
+  // Look for a pending SIGKILL.
   std::ifstream status("/proc/" + std::to_string(pid) + "/status");
   for (std::string line; std::getline(status, line);) {
     const bool pending = line.starts_with("SigPnd:") || line.starts_with("ShdPnd:");

@@ -8,24 +8,23 @@
 
 namespace breakwater {
 
-// What the short-lived child of a replica that checks its store is called (node/store_guard.hpp): its command line is
-// the replica's, but it is none.
+// The name of the short-lived child that checks a replica's store (node/store_guard.hpp). The child has the replica's
+// command line, but it is not a replica.
 inline constexpr const char* kStoreCheckName = "bw-store-check";
 
-// The process that runs replica `id` of `harbor`, if one does and was not killed. Found by its command line and
-// directory, from the moment it is started: a pid file comes later, may outlive its process, and its number may be
-// another's by then.
+// Returns the process that runs replica `id` of `harbor`, unless it was killed. Finds it by its command line and
+// directory, which works from the moment it starts. A pid file would not do: it appears later, may outlive its process,
+// and may then name another process.
 std::optional<pid_t> running_replica(const std::filesystem::path& harbor, std::uint32_t id);
 
-// Whether the process has this very file open, and not another one that was put in its place. True when that cannot be
-// looked up.
+// Whether the process has this exact file open, not a different file of the same name. True if that is unknown.
 bool has_open(pid_t pid, const std::filesystem::path& file);
 
-// Whether a signal or a debugger holds the process: it is there, and does nothing.
+// Whether a signal or a debugger has stopped the process.
 bool is_suspended(pid_t pid);
 
-// Waits, at most ten seconds, for killed processes of this replica that the kernel is not done with: they still hold
-// the store and the ports.
+// Waits up to ten seconds for the kernel to clean up killed processes of this replica. Until then, they hold the store
+// and the ports.
 void wait_for_predecessor(const std::filesystem::path& harbor, std::uint32_t id);
 
 }  // namespace breakwater

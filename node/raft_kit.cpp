@@ -51,7 +51,7 @@ class RaftKit final : public EngineKit {
   raft::Config config_;
   raft::RaftFactory factory_;
   ChannelAuthenticator channel_;
-  Ed25519Checker checker_;  // of requests, where they are signed
+  Ed25519Checker checker_;  // checks requests, if they are signed
   SignedRequestAuthenticator signed_requests_;
   const GateAuthenticator& authenticator_;
 };

@@ -26,7 +26,7 @@ namespace {
 
 std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(ConfigError{std::move(line)}); }
 
-// What the files of the harbor say of one replica.
+// One replica's settings and keys, read from the harbor's files.
 struct Inputs {
   ClusterConfig cluster;
   ReplicaEntry entry;
@@ -85,9 +85,8 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   const std::string rejoin = rejoin_command(home / "store", options.id);
   if (!std::filesystem::exists(home / "key")) {
     return fault((home / "key").string() + ": the key is missing; restore it, or " +
-                 (cluster->kind().readmits
-                      ? "run: " + rejoin
-                      : "make the group anew from a checkpoint (docs/operations.md, A lost disk)"));
+                 (cluster->kind().readmits ? "run: " + rejoin
+                                           : "restore the group from a checkpoint (docs/operations.md, A lost disk)"));
   }
   const auto keys = load_secret_keys(home / "key");
   if (!keys) return std::unexpected(keys.error());
@@ -142,7 +141,7 @@ void announce(spdlog::logger& log, const Inputs& in, const Replica& replica) {
   if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
 }
 
-// Owns the parts and runs them, in the order in which they need each other.
+// Creates the parts in dependency order, owns them and runs them.
 std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, ReplicaTransport& transport,
                                          StopSignals& signals, spdlog::logger& log) {
   const Roster roster = in.cluster.roster();
@@ -170,7 +169,7 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
   const auto replica = Replica::recover(parts);
   if (!replica) return fault(replica.error().message);
   if (const auto error = transport.listen()) return fault(error->message);
-  // Only now: the store's lock and the ports say that no other process runs this replica.
+  // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.
   const PidFile pid_file(in.home / "pid");
   if (!pid_file.is_written()) {
     log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
@@ -223,7 +222,7 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
   return run_with(in, store, **transport, signals, log);
 }
 
-// From what lies on the disk, once it is sound.
+// Runs from the store on disk, after checking it.
 std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
                                             spdlog::logger& log) {
   bool stopped = false;
@@ -236,7 +235,7 @@ std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptio
   return run_over(in, opened->store, signals, log);
 }
 
-// The same store over memory: every record is sealed and kept, nothing is written or synced.
+// Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
 std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
                                               spdlog::logger& log) {
   MemoryDisk disk;
@@ -249,8 +248,8 @@ std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOpt
 
 std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   StopSignals signals;         // before any thread starts
-  prefer_throughput();         // likewise
-  ::signal(SIGPIPE, SIG_IGN);  // a replica outlives whoever reads its log
+  prefer_throughput();         // also before any thread starts
+  ::signal(SIGPIPE, SIG_IGN);  // keep running if the reader of the log exits
   if (const auto failure = crypto_start()) return fault("this machine's cryptography does not work: " + *failure);
   const auto in = read_inputs(options);
   if (!in) return std::unexpected(in.error());

@@ -3,17 +3,17 @@
 
 namespace breakwater {
 
-// A process that handles many small messages serves more of them when each wake-up does not preempt whoever runs: fewer
-// context switches, fuller batches. Call before any thread is started, since threads inherit it. Where the system does
-// not allow it, nothing changes.
+// Stops this process from preempting the running process on each wake-up. With fewer context switches and fuller
+// batches, it handles more small messages. Call this before starting any thread, because threads inherit the setting.
+// Does nothing if the system does not allow it.
 void prefer_throughput();
 
-// As many descriptors as this process may have: each connection takes one. The usual limit, 1,024, is for programs that
-// call select(), which this one does not.
+// Raises the open-file limit as far as allowed, because each connection takes a descriptor. The usual limit of 1,024 is
+// for programs that call select(), which this one does not.
 void allow_many_connections();
 
-// The usual class again: a wake-up does not wait until others have used up their time. For this thread and those that
-// it starts from now on.
+// Returns to the usual scheduling class, in which a wake-up does not wait for others to use up their time. Applies to
+// this thread and to the threads that it starts from now on.
 void prefer_response();
 
 }  // namespace breakwater

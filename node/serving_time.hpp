@@ -24,7 +24,7 @@ class ServingTime {
 
  private:
   static constexpr Duration kLongestUsual = std::chrono::milliseconds(10), kMostEarned = std::chrono::milliseconds(30);
-  static constexpr Duration kPerRequest = std::chrono::microseconds(200);  // to check it, on a busy host
+  static constexpr Duration kPerRequest = std::chrono::microseconds(200);  // the time to check a request on a busy host
 
   Duration usual_ = kShortest, earned_{};
 };

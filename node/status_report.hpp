@@ -13,7 +13,7 @@
 
 namespace breakwater {
 
-// Where the figures come from; all must outlive it.
+// The sources of a report's figures. They must outlive this struct.
 struct ReportSources {
   ReplicaId self;
   Incarnation incarnation;
@@ -27,11 +27,11 @@ struct ReportSources {
   Clocks clocks;
 };
 
-// Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ...; a rejection that never happened
-// is left out. The state digest costs a Merkle update, and is zero when it is not wanted. The replica's thread.
+// Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ... A rejection that never happened
+// is left out. The state digest costs a Merkle update, and is zero unless requested. Call this on the replica's thread.
 StatusReport make_status_report(const ReportSources& sources, bool with_state_digest);
 
-// Memory of this process that is in RAM; 0 where the system does not tell.
+// Returns this process's resident memory, or 0 if the system does not report it.
 std::uint64_t resident_bytes();
 
 }  // namespace breakwater

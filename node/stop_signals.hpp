@@ -1,4 +1,4 @@
-// SIGTERM and SIGINT as something the event loop asks for.
+// Lets the event loop poll for SIGTERM and SIGINT.
 #pragma once
 
 #include <signal.h>
@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-// While one exists, SIGTERM and SIGINT no longer end the process: they wait to be taken. Made before any other thread
-// of the process, which inherits that; the signals' former treatment returns with its destruction.
+// While this object exists, SIGTERM and SIGINT do not end the process; they wait for take(). Create it before starting
+// other threads, so that they inherit the setting. The destructor restores the previous handling.
 class StopSignals {
  public:
   StopSignals();

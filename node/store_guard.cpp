@@ -42,7 +42,7 @@ class Descriptor {
   int fd_;
 };
 
-// A file's bytes, read where they are used.
+// Maps a file, so that its bytes are read on demand.
 class Mapped {
  public:
   Mapped(int fd, std::size_t size) : size_(size) {
@@ -71,7 +71,7 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   GuardVerdict verdict;
   struct stat status{};
   const bool seen = ::stat(path.c_str(), &status) == 0;
-  // A process that dies as it makes its store leaves an empty file: LMDB starts afresh on that.
+  // A process that dies while creating its store leaves an empty file. LMDB treats that as a new store.
   if (seen ? status.st_size == 0 : errno == ENOENT) return verdict;
   verdict.exists = true;
   const auto cannot = [&](const char* what) {
@@ -111,12 +111,12 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   return verdict;
 }
 
-// In the child. No exception may carry it back into its parent's code.
+// Runs in the child. An exception must not unwind into the parent's code.
 [[noreturn]] void check_and_tell(Check check, const std::filesystem::path& directory, int to, pid_t parent) noexcept {
   ::prctl(PR_SET_NAME, kStoreCheckName);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
-  // Handlers that this process was given are of its parent's world.
+  // The inherited signal handlers are meant for the parent.
   for (const int fatal : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::signal(fatal, SIG_DFL);
   const rlimit no_core{0, 0};
   ::setrlimit(RLIMIT_CORE, &no_core);
@@ -134,7 +134,7 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   ::_exit(0);
 }
 
-// All that the child says until it ends. False when the caller gave up.
+// Reads the child's output until the child exits. Returns false if the caller gave up.
 bool listen(int from, const std::function<bool()>& give_up, Bytes& said) {
   std::array<std::uint8_t, 4096> chunk;
   for (;;) {
@@ -185,7 +185,7 @@ std::expected<GuardVerdict, StoreError> run_apart(Check check, const std::filesy
   return verdict;
 }
 
-// Only whether it can be read matters: what is wrong with it, the caller finds.
+// Tests only whether the store can be read. The caller finds any other problems.
 std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::path& directory) {
   if (const auto disk = LmdbDisk::open(directory, OpenMode::read_only)) {
     for (std::size_t t = 0; t < kTableCount; ++t) {
@@ -206,7 +206,7 @@ std::string damage_report(const std::filesystem::path& directory, const FileChec
   return line;
 }
 
-// Only what the replica need not remember is given up. What was, as a line for the log.
+// Drops only data that the replica need not remember. Returns a log line that says what was dropped.
 std::expected<std::string, StoreError> mend(Store& store, const FileCheck& check) {
   const std::string damage = damage_report(store.where(), check);
   const auto checkpoint = checkpoint_of(store);

@@ -1,4 +1,4 @@
-// How a replica opens its store: nothing in it is trusted before a process apart has looked at every byte that counts.
+// Opens a replica's store. Nothing in it is trusted until a child process has checked every byte that matters.
 #pragma once
 
 #include <filesystem>
@@ -13,34 +13,34 @@ namespace breakwater {
 
 struct GuardVerdict {
   FileCheck check;
-  bool exists = false;  // there is a store's file at all
+  bool exists = false;  // the store's file exists
 };
 
-// Checks the file of the store in `directory` (store/lmdb_check.hpp) in a child process: whatever that meets, an
-// unreadable sector included, ends it and not the caller, and counts as damage. Refuses a store that a process has
-// open, and keeps others out while it reads. `give_up` is asked now and then; true kills the child. No LMDB environment
-// of this process may be open. One thread: it forks.
+// Checks the store's file in `directory` (store/lmdb_check.hpp) in a child process. A crash, even from an unreadable
+// sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks others out while
+// it reads. Polls `give_up` and kills the child if it returns true. This process must have no LMDB environment open,
+// and only one thread, because the function forks.
 std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path& directory,
                                                     const std::function<bool()>& give_up);
 
-// For a store whose replica runs: it checked the file when it started, and the disk may have changed it since. Reads
-// all of it in a child process, as the caller is about to: LMDB trusts what it maps, so damage may end whoever reads
-// it.
+// Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
+// file at its start, but the disk may have damaged it since. LMDB trusts the file that it maps, so damage may crash the
+// reader.
 std::expected<void, StoreError> try_reading(const std::filesystem::path& directory);
 
-// As check_apart(), for a process that is alone anyway.
+// Like check_apart(), but without a child, for a process that is already isolated.
 std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& directory);
 
-// A store that its replica may start from. Not to be copied: `store` refers to `disk`.
+// A store that its replica may start from. Do not copy it: `store` refers to `disk`.
 struct TrustedStore {
   std::unique_ptr<LmdbDisk> disk;
   Store store;
-  std::vector<std::string> mended;  // for the log, a line each
+  std::vector<std::string> mended;  // one log line per repair
 };
 
-// All that comes before a replica reads its store, in this order: where a write had failed, what the disk really holds
-// is copied; the file is checked as by check_apart(); it is opened as the store of `identity` (see Store::open for
-// `earliest`); damage that the replica need not remember is dropped (store/repair.hpp). Other damage is an error.
+// Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
+// the file like check_apart() and opens it as the store of `identity` (see Store::open for `earliest`). Last, it drops
+// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
                                                      const StoreIdentity& identity, std::optional<Incarnation> earliest,
                                                      const std::function<bool()>& give_up);

@@ -45,7 +45,7 @@ std::size_t VerificationPool::drop(const Payer& payer) {
 
 std::vector<VerificationPool::Done> VerificationPool::collect() {
   if (threads_.empty()) return {};
-  // Cleared before the results are taken: one that comes in between sets it again.
+  // Clear the wake-up before taking the results, so that a result that arrives in between sets it again.
   std::uint64_t ignored = 0;
   [[maybe_unused]] const ssize_t got = read(wake_fd_, &ignored, sizeof ignored);
   std::vector<Done> done;

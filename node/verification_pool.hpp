@@ -1,4 +1,4 @@
-// Signature checks, beside the event loop or inline.
+// Checks signatures, on worker threads or on the event loop.
 #pragma once
 
 #include <condition_variable>
@@ -15,12 +15,12 @@
 
 namespace breakwater {
 
-// Authenticates what passed the cheap checks. With threads, inputs wait for one in a queue of their own, since threads
-// are a processor of their own: shared as the event loop's is, and charged for checks. Results come back through
-// collect(), in no particular order. Without threads, the owner calls check().
+// Authenticates inputs that passed the cheap checks. With threads, inputs wait in a separate queue, because the
+// threads' time is a separate resource. Senders share it as they share the event loop's time, and are charged for their
+// checks. collect() returns the results in any order. Without threads, the owner calls check().
 //
-// One owner thread calls every function; the threads touch nothing but the queue and the authenticator, which must
-// outlive the pool and whose checker must allow any thread.
+// One owner thread calls every function. The workers touch only the queue and the authenticator. The authenticator must
+// outlive the pool, and its checker must be thread-safe.
 class VerificationPool {
  public:
   using Input = std::variant<MessagePtr, RequestPtr>;
@@ -32,7 +32,7 @@ class VerificationPool {
   };
 
   VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Clocks clocks);
-  // Waits for the checks that are under way; what was not collected is lost.
+  // Waits for the running checks. Uncollected results are lost.
   ~VerificationPool();
   VerificationPool(const VerificationPool&) = delete;
   VerificationPool& operator=(const VerificationPool&) = delete;
@@ -40,10 +40,10 @@ class VerificationPool {
   bool has_threads() const { return !threads_.empty(); }
   // Checks at once, on the calling thread.
   Result check(const Payer& payer, Input input) const;
-  // Needs threads. `bytes`: the frame's size. `overloaded` when an input was dropped for it, as FairQueue says, or
-  // nothing.
+  // Needs threads. `bytes` is the frame's size. Returns `overloaded` if FairQueue dropped an input because of this one,
+  // otherwise nothing.
   std::optional<RejectReason> submit(const Payer& payer, Input input, std::size_t bytes);
-  // Drops what waits of `payer`; returns how many inputs that was.
+  // Drops the waiting inputs of `payer` and returns their number.
   std::size_t drop(const Payer& payer);
 
   // Takes the finished results.

@@ -1,4 +1,4 @@
-# What is installed where, and the Debian package that CPack makes of it: scripts/package.
+# Defines the installed files and the Debian package that CPack builds from them (scripts/package).
 install(TARGETS breakwater RUNTIME DESTINATION bin)
 install(FILES packaging/breakwater-replica@.service DESTINATION lib/systemd/system)
 install(FILES packaging/sysusers.conf DESTINATION lib/sysusers.d RENAME breakwater.conf)
@@ -10,7 +10,7 @@ set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "Breakwater <root@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Byzantine-fault-tolerant booking authority")
 string(CONCAT CPACK_DEBIAN_PACKAGE_DESCRIPTION
-       "One replica per host of a group that agrees who got which suite, while some of it lie. Installs the program, "
+       "Replicas, one per host, agree on who got which suite, even if some of them lie. Installs the program, "
        "the unit breakwater-replica@.service and its user, and starts nothing.")
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)

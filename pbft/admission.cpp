@@ -51,7 +51,7 @@ std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const 
   return current_view_only(view);
 }
 
-// A statement on one slot counts from the incarnation that votes there.
+// A statement on a slot counts only if it comes from the incarnation that votes on that slot.
 std::optional<RejectReason> PbftEngine::voting_incarnation_only(const StatementMessage& m) const {
   if (config_.votes_on(m.header.statement.signer, m.sequence())) return std::nullopt;
   return RejectReason::wrong_incarnation;
@@ -95,7 +95,7 @@ std::optional<RejectReason> PbftEngine::admit_vote(const StatementMessage& m, co
 std::optional<RejectReason> PbftEngine::admit_prepare(const Prepare& m) const {
   if (!names_kind(m, StatementKind::prepare)) return RejectReason::wrong_kind;
   if (const auto reason = admit_vote(m, &Slot::prepares)) return reason;
-  // Prepared here already: one more agreeing vote proves nothing new, and is not worth a signature check.
+  // The slot is already prepared here. One more matching vote proves nothing new and is not worth a signature check.
   const Slot* slot = find_slot(m.sequence());
   if (slot != nullptr && slot->prepared_in(m.view()) && slot->prepared->digest() == m.digest()) {
     return RejectReason::already_prepared;
@@ -130,9 +130,9 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
   return std::nullopt;
 }
 
-// A liar may send one for each view there is, with thousands of genuine old certificates inside. That somebody asks for
-// a view takes one signature to know. What the body says matters to a replica that is in that view, or on its way
-// there: once per signer and view, and f+1 others or its own timer brought it there.
+// A liar may send a view-change for every view, each with thousands of genuine old certificates. One signature check is
+// enough to learn that a replica asks for a view. The body matters only if this replica is in that view or is changing
+// to it. So it checks one body per signer and view, and only after f+1 others or its own timer brought it to that view.
 MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
   if (m == nullptr || mutant(Mutant::bodies_unasked)) return message;
@@ -140,7 +140,7 @@ MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
   return std::make_shared<ViewChangeHeader>(m->header);
 }
 
-// With its body or without.
+// Handles a view-change with or without its body.
 std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage& m) const {
   if (!names_kind(m, StatementKind::view_change)) return RejectReason::wrong_kind;
   if (m.view() == ViewNumber(0)) return RejectReason::bad_structure;
@@ -170,7 +170,7 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
   if (m.view() == ViewNumber(0)) return RejectReason::bad_structure;
   if (m.sender() != config_.primary_of(m.view())) return RejectReason::not_primary;
   if (m.view() < view_) return RejectReason::stale_view;
-  // Even a liar's may be good: others have followed it then.
+  // Even a known liar's new-view may be valid. If it is, other replicas have entered its view.
   if (evidence_.has_enough(m.header, m.encoded_body) && !have_others_entered(m.view()))
     return RejectReason::known_evidence;
   if (!knows_signers_in(m, config_)) return RejectReason::unknown_incarnation;

@@ -46,7 +46,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   count_own_vote(vote);
 }
 
-// Where this replica does not speak, it keeps the root without a signature: to compare it with the certified one.
+// If this replica does not vote on `n`, it keeps the root unsigned, to compare it with the certified root.
 SignedStatement PbftEngine::own_vote_on(SequenceNumber n, const Digest& root) {
   if (!speaks_on(n)) return {unsigned_checkpoint(n, root), Signature{}};
   return sign(StatementKind::checkpoint, ViewNumber(0), n, root);
@@ -64,8 +64,8 @@ void PbftEngine::count_own_vote(const SignedStatement& vote) {
   compare_with_certified(sequence);
 }
 
-// A replica that catches up passes many checkpoints before it sees one certified. Of its own votes the latest are kept:
-// where older ones were needed, the group's window would not have moved this far.
+// A replica that catches up passes many checkpoints before it sees one certified. It keeps only its latest votes. If
+// the group had needed the older votes, its window would not have moved this far.
 void PbftEngine::forget_old_checkpoints() {
   while (own_checkpoints_.size() > config_.log_window / config_.checkpoint_interval + 1) {
     const SequenceNumber oldest = own_checkpoints_.begin()->first;
@@ -81,7 +81,7 @@ void PbftEngine::forget_old_checkpoints() {
 void PbftEngine::on_checkpoint(const Checkpoint& m) {
   const SequenceNumber n = m.sequence();
   if (n != stable_ && !in_window(n)) {
-    // This replica may be far behind: one bounded place per signer is enough to see a quorum ahead.
+    // This replica may be far behind. Keeping one vote per signer is enough to see a quorum ahead.
     const auto far = far_checkpoints_.find(m.sender());
     if (far != far_checkpoints_.end()) look_for_contradiction(far->second, m.header);
     far_checkpoints_[m.sender()] = m.header;
@@ -130,7 +130,7 @@ void PbftEngine::make_stable(const Certificate& certificate) {
   journal_stable();
   forget_journal(stable_);
   log_.erase(log_.begin(), log_.upper_bound(stable_));
-  // The votes on the stable one stay: a late vote that contradicts an early one still convicts.
+  // Keep the votes on the stable checkpoint: a late vote that contradicts an earlier one still convicts its signer.
   checkpoint_votes_.erase(checkpoint_votes_.begin(), checkpoint_votes_.lower_bound(stable_));
   std::erase_if(far_checkpoints_, [&](const auto& far) { return far.second.statement.sequence < stable_; });
   // Votes that were too far ahead may lie within the window now.
@@ -163,7 +163,8 @@ void PbftEngine::compare_with_certified(SequenceNumber n) {
   }
 }
 
-// `wrong_at`: the checkpoint whose certified state, or a later one's, mends it; absent: nothing does.
+// The certified state of checkpoint `wrong_at`, or of a later one, ends the quarantine. Without `wrong_at`, nothing
+// ends it.
 void PbftEngine::quarantine(std::string why, std::optional<SequenceNumber> wrong_at) {
   quarantined_ = true;
   wrong_at_ = wrong_at;

@@ -1,4 +1,4 @@
-// What one PBFT replica is told once, at start.
+// The settings of one PBFT replica, fixed at start.
 #pragma once
 
 #include <memory>
@@ -14,11 +14,11 @@ struct Config {
   Quorums quorums = Quorums::byzantine(4);
   ReplicaId self;
   Digest cluster;
-  std::shared_ptr<const Incarnations> incarnations;  // of as many replicas as quorums.n; grows as readmissions execute
-  // The earliest incarnation of `self` whose promises its store holds: for earlier ones it must not speak.
+  std::shared_ptr<const Incarnations> incarnations;  // for quorums.n replicas; grows as readmissions execute
+  // The earliest incarnation of `self` whose promises the store holds. The replica must not sign for earlier ones.
   Incarnation remembered{0};
-  // False for who judges evidence: a replica that is behind does not know yet whose word counts no more, and must not
-  // be convicted of that.
+  // False when judging evidence. A replica that is behind does not know yet which incarnations no longer count, and
+  // must not be convicted for that.
   bool judges_incarnations = true;
   // A restored group has forgotten which of the requests below this number it executed, so it orders none of them.
   RequestNumber lowest_request{0};
@@ -30,16 +30,17 @@ struct Config {
   std::uint32_t pipeline = 8;  // outstanding sequence numbers of a primary
   std::uint64_t tick_us = 10'000;
   std::uint64_t max_clock_skew_us = 5'000'000;
-  // After a restart: how long to listen, at most, for what peers hold of its own that the store does not know. 0: not.
+  // After a restart, the longest wait for peers to return statements of this replica that its store lacks. 0 turns the
+  // check off.
   std::uint64_t recollection_ticks = 0;
   std::uint64_t view_change_timeout_ticks = 200;
   std::uint64_t view_change_timeout_cap_ticks = 3000;
   std::uint64_t status_interval_ticks = 10;  // while something is outstanding
   std::uint64_t idle_status_interval_ticks = 100;
-  bool checks_all_invariants = kIsDebugBuild;  // else only the cheap ones
+  bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   ReplicaId primary_of(ViewNumber view) const { return ReplicaId(static_cast<std::uint32_t>(view.value % quorums.n)); }
-  // In its latest incarnation, and in the one that votes on slot `n`.
+  // The replica in its latest incarnation, or in the incarnation that votes on slot `n`.
   Signatory signatory(ReplicaId id) const { return {SignerRole::replica, id.value, incarnations->latest(id)}; }
   Signatory signatory(ReplicaId id, SequenceNumber n) const {
     return {SignerRole::replica, id.value, incarnations->at(id, n)};

@@ -16,14 +16,14 @@ void PbftEngine::look_for_contradiction(const SignedStatement& a, const SignedSt
   if (speaks_now(evidence->signer())) leave_view_of(evidence->accused(), evidence->view(), is_new);
 }
 
-// What a key that was replaced still signs is held against its incarnation, and not against the one that followed it:
-// whoever found an old key must not depose an honest primary with it.
+// A lie signed with a replaced key counts against that key's incarnation, not against the next one. An attacker who
+// finds an old key must not be able to depose an honest primary.
 bool PbftEngine::speaks_now(const Signatory& signer) const {
   return config_.votes_on(signer, executed_.next()) || mutant(Mutant::old_key_evicts);
 }
 
-// Commits of `m`'s sender whose prepared certificate it should carry and does not. Its certificates are compared here
-// first: the full check reads the body again, once per piece of evidence instead of once per slot.
+// Looks for commits by `m`'s sender whose prepared certificate is missing from `m`. The certificates are compared here
+// first, so that the full check, which decodes the body again, runs once per piece of evidence and not once per slot.
 void PbftEngine::look_for_hidden_prepared(const ViewChange& m) {
   for (const auto& [n, slot] : log_) {
     const auto commit = slot.commits.find(m.sender());
@@ -35,7 +35,7 @@ void PbftEngine::look_for_hidden_prepared(const ViewChange& m) {
   }
 }
 
-// True when it was new, and there was room for it.
+// Returns true if the evidence was new and there was room for it.
 bool PbftEngine::keep_evidence(const Evidence& evidence) {
   if (evidence.accused() == config_.self) return false;  // a correct replica has nothing to convict itself of
   if (!evidence_.add(evidence)) return false;
@@ -47,8 +47,8 @@ bool PbftEngine::keep_evidence(const Evidence& evidence) {
   return true;
 }
 
-// Proof that the current primary lies ends its view at once, no timer needed: all are told. What proves nothing to
-// others is a doubt like any other.
+// Proof that the current primary lies ends its view at once, without a timer, because all replicas get the proof. A lie
+// that cannot be proved to others counts as an ordinary doubt.
 void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool others_are_told) {
   if (view != view_ || view_changing_ || config_.primary_of(view_) != accused || accused == config_.self) return;
   if (others_are_told) return leave_view_unless_silent(view_.next(), "its primary lies");
@@ -57,8 +57,8 @@ void PbftEngine::leave_view_of(ReplicaId accused, ViewNumber view, bool others_a
   leave_if_others_doubt();
 }
 
-// The channel vouches that the primary said it, to this replica at least. No correct primary does. Evidence it is none.
-// Of a new-view somebody else may have got a good one, and passes it on.
+// The channel shows that the primary sent this message, at least to this replica. No correct primary does that, but the
+// message is not evidence. If it is a new-view, another replica may have received a valid one and will pass it on.
 void PbftEngine::distrust(Verified<UnsignedLie> unsigned_lie) {
   const auto* m = dynamic_cast<const StatementMessage*>(unsigned_lie->message.get());
   if (m != nullptr) leave_view_of(m->sender(), m->view(), false);
@@ -66,8 +66,8 @@ void PbftEngine::distrust(Verified<UnsignedLie> unsigned_lie) {
 
 void PbftEngine::on_proof(const Proof& m) { look_for_contradiction(m.first, m.second, m.body); }
 
-// A message whose outer signature holds although one inside the signed body does not: its sender signed a lie.
-// It is passed on as it is, so that every correct replica convicts from the same bytes.
+// The outer signature is valid, but a signature inside the signed body is not: the sender signed a lie. The message is
+// passed on unchanged, so that every correct replica convicts from the same bytes.
 void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   const MessagePtr& message = signed_lie->message;
   const auto m = std::dynamic_pointer_cast<const StatementMessage>(message);
@@ -102,7 +102,7 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   if (is_new) skip_view_of(*m);
 }
 
-// A new-view that nobody correct can follow: on to the next primary at once.
+// No correct replica can follow this new-view, so move on to the next primary at once.
 void PbftEngine::skip_view_of(const StatementMessage& bad_new_view) {
   if (bad_new_view.view() != view_ || bad_new_view.sender() == config_.self) return;
   leave_view_unless_silent(view_.next(), "nobody can follow its new-view");

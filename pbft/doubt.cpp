@@ -25,7 +25,7 @@ void PbftEngine::tick_view(std::uint64_t passed_ticks) {
   } else if (!is_primary() && may_ask_for_views()) {
     const bool doubted = judge_.doubts();
     judge_.tick(look_at_primary(passed_ticks), requests_, judged_time());
-    if (judge_.doubts() && !doubted) next_status_tick_ = ticks_;  // the others wait to hear of it
+    if (judge_.doubts() && !doubted) next_status_tick_ = ticks_;  // the others are waiting to hear of this doubt
     leave_if_others_doubt();
   }
   if (active()) back_off_.tick_in_view(requests_, request_clock_.now());
@@ -38,7 +38,7 @@ bool PbftEngine::is_next_in_flight() const {
   return next != nullptr && (next->claimed || next->pre_prepare || next->decided);
 }
 
-// Slot after slot, whatever the order in which they came: what seems to be left out may be in one that is to come.
+// Judges slots in sequence, not in order of arrival: a request that seems left out may be in a slot still on its way.
 void PbftEngine::judge_turns() {
   for (judged_ = std::max(judged_, stable_);; judged_ = judged_.next()) {
     const Slot* const slot = find_slot(judged_.next());
@@ -49,9 +49,9 @@ void PbftEngine::judge_turns() {
   }
 }
 
-// The next slot lacks nothing but the primary's own word: its proposal, though another backup has answered it or later
-// ones are here; or its commit. A proposal whose time is refused here is none: else a lying primary could make it look
-// busy to one backup, and tell the others late.
+// Whether the next slot lacks only a message from the primary. That is either its commit, or its proposal when another
+// backup has already voted on it or later proposals are here. A proposal whose time this replica refused counts as
+// missing. Otherwise a lying primary could look busy to one backup and send to the others late.
 bool PbftEngine::owes_word_of_primary() const {
   const Slot* const next = find_slot(delivered_.next());
   if (next != nullptr && next->decided) return false;
@@ -66,14 +66,15 @@ bool PbftEngine::owes_word_of_primary() const {
   return !has_committed && votes.size() + 1 >= config_.quorums.quorum;
 }
 
-// After it stood still, or was cut off, a replica hears what is long past. f+1 others tell of it, so a correct one
-// does. A lying primary cannot keep a backup in that state: it gets from the others what they have decided.
+// After a pause or a partition, a replica receives outdated messages. It knows that it is behind when f+1 others report
+// being far ahead, because one of them is correct. A lying primary cannot keep a backup in this state: the backup gets
+// the decided slots from the others.
 bool PbftEngine::is_far_behind() const {
   const auto is_ahead = [&](const auto& peer) { return peer.second.decided > delivered_.plus(kFarBehindSlots); };
   return std::ranges::count_if(peers_, is_ahead) >= config_.quorums.weak && !mutant(Mutant::blames_from_memory);
 }
 
-// They wait in a later view.
+// Returns the replicas that wait in a later view.
 std::vector<Signatory> PbftEngine::others_ahead() const {
   std::vector<Signatory> others;
   for (const auto& [id, asked] : asked_) {
@@ -82,7 +83,7 @@ std::vector<Signatory> PbftEngine::others_ahead() const {
   return others;
 }
 
-// Ticks in which this replica catches up, or has much to execute, say nothing.
+// Ticks in which this replica catches up, or has much to execute, do not count against the primary.
 PrimaryJudge::Sight PbftEngine::look_at_primary(std::uint64_t passed_ticks) const {
   const bool follows = !request_clock_.is_catching_up() && !is_far_behind();
   const bool is_one_ahead =
@@ -97,8 +98,8 @@ PrimaryJudge::Sight PbftEngine::look_at_primary(std::uint64_t passed_ticks) cons
           .has_lost_one = has_decided_ && is_one_ahead};
 }
 
-// f others do as well, or have left it; the primary does not count. One backup alone is misled now and then, by clients
-// or by its own machine; and if it left alone, it would stay away until enough others had been misled in their turn.
+// Whether f others doubt the primary too, or have left the view. The primary does not count. Clients or its own machine
+// sometimes mislead a single backup. If that backup left alone, it would stay away until enough others were misled too.
 bool PbftEngine::is_doubt_shared() const {
   std::set<ReplicaId> others;
   for (const Signatory& other : others_ahead()) others.insert(ReplicaId(other.id));
@@ -109,7 +110,7 @@ bool PbftEngine::is_doubt_shared() const {
   return others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone);
 }
 
-// Not one whose primary has said nothing for long: its clients would wait for a timeout each time that it has its turn.
+// Skips views whose primary has long been silent. Otherwise clients would wait for a timeout on each of its turns.
 ViewNumber PbftEngine::next_led_view() const {
   const std::uint64_t long_time = std::max(config_.view_change_timeout_ticks, config_.idle_status_interval_ticks);
   const std::uint64_t since = ticks_ - std::min(ticks_, 5 * long_time);

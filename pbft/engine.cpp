@@ -35,7 +35,7 @@ void PbftEngine::step(Verified<MessagePtr> message) {
 
 void PbftEngine::dispatch(const MessagePtr& verified) {
   const Message& message = *verified;
-  // The state may have moved since the gate admitted it: ask again.
+  // The state may have changed since the gate admitted the message, so check again.
   if (const std::optional<RejectReason> reason = admit(message)) {
     return reject(*reason, message.name(), message.sender());
   }
@@ -70,15 +70,15 @@ void PbftEngine::tick(AgreedTime wall_clock) {
   tick_view(std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks));
   tick_transfer();
   tick_status();
-  // What was decided goes to the archive with the next transaction, or in one of its own if none came since the last
-  // tick.
+  // Decided slots go to the archive with the next transaction. If there was none since the last tick, they get their
+  // own.
   if (archive_is_due_) persist_deferred();
   archive_is_due_ = !deferred_.empty();
 }
 
-// Up to the next checkpoint: its slot enters the archive together with this replica's vote on it, since what is
-// archived is not executed again after a restart, and a vote that is lost then may be one that the group cannot do
-// without.
+// Stops before the next checkpoint, whose slot must enter the archive together with this replica's checkpoint vote.
+// Archived slots are not executed again after a restart, so the vote could otherwise be lost, and the group may need
+// it.
 void PbftEngine::persist_deferred() {
   const SequenceNumber next_checkpoint((executed_.value / config_.checkpoint_interval + 1) *
                                        config_.checkpoint_interval);
@@ -89,7 +89,7 @@ void PbftEngine::persist_deferred() {
   archive_is_due_ = false;
 }
 
-// Effects that wait are held back by the loop, which names the token; the engine itself waits for nothing.
+// The loop holds back the effects that wait for a token. The engine itself waits for nothing.
 void PbftEngine::persisted(PersistToken) {}
 
 Ready PbftEngine::finish_round() {
@@ -103,7 +103,7 @@ Ready PbftEngine::finish_round() {
 }
 
 void PbftEngine::check_invariants() {
-  if (is_any_mutant_active()) return;  // a test must catch it by the harm that it does
+  if (is_any_mutant_active()) return;  // a test must catch a mutant by the harm that it does
   const Invariants::State state{.view = view_,
                                 .is_changing_view = view_changing_,
                                 .is_quarantined = quarantined_,
@@ -133,7 +133,7 @@ EngineStatus PbftEngine::status() const {
   if (quarantined_) {
     status.waiting_for = quarantine_reason_;
   } else if (recollects_) {
-    status.waiting_for = "the other replicas to say what they hold of it";
+    status.waiting_for = "the other replicas to confirm that this store is not an old copy";
   } else if (is_silent()) {
     status.waiting_for = "stable checkpoint " + std::to_string(silent_until().value) + ", from where incarnation " +
                          std::to_string(config_.remembered.value) + " counts";
@@ -160,7 +160,8 @@ std::vector<Held> PbftEngine::held() const {
       {"views asked for", asked_.size(), n},
       {"view-changes", view_changes_.size(), n},
       {"decided slots ahead", decided_.size(), kMaxCatchUpSlots},
-      // The stable one, those of the window, and the own ones, which may all lie beyond it while it catches up.
+      // The stable checkpoint, those in the window, and this replica's own, which may all lie beyond the window while
+      // it catches up.
       {"checkpoints voted on", checkpoint_votes_.size(), 2 * (config_.log_window / config_.checkpoint_interval + 1)},
       {"checkpoints far ahead", far_checkpoints_.size(), n},
       {"own checkpoints", own_checkpoints_.size(), config_.log_window / config_.checkpoint_interval + 1},
@@ -181,9 +182,9 @@ void PbftEngine::send_after_persist(MessagePtr message, std::optional<ReplicaId>
   outbox_.send_after_persist(std::move(message), to);
 }
 
-// What promises nothing, or was promised before. A statement of this replica's own waits all the same for the last
-// transaction: the one that holds it may still be under way when a retransmission is asked for. So does the stable
-// certificate, which may hold such a statement.
+// Sends a message that makes no new promise. This replica's own statements still wait for the last transaction: the
+// transaction that holds the statement may not be durable yet when a peer asks for a retransmission. The stable
+// certificate waits too, because it may contain such a statement.
 void PbftEngine::send_now(MessagePtr message, std::optional<ReplicaId> to) {
   const auto* statement = dynamic_cast<const StatementMessage*>(message.get());
   const bool own = statement != nullptr ? statement->sender() == config_.self
@@ -197,14 +198,14 @@ SignedStatement PbftEngine::sign(StatementKind kind, ViewNumber view, SequenceNu
   std::optional<Incarnation> incarnation =
       for_views ? own_incarnation_asking_from(sequence) : config_.incarnations->at(config_.self, sequence);
   if (!waits_until_new_key_counts()) incarnation = signer_.identity().incarnation;
-  BW_ASSERT(incarnation && *incarnation >= config_.remembered);  // never for one whose promises it does not know
+  BW_ASSERT(incarnation && *incarnation >= config_.remembered);  // the store must hold this incarnation's promises
   const Signatory self{SignerRole::replica, config_.self.value, *incarnation};
   const Statement statement{kind, config_.cluster, self, view, sequence, digest};
   return {statement, signer_.sign(statement)};
 }
 
-// Not further than a log window beyond what was executed here either: so whoever votes on a slot has executed every
-// readmission that takes effect before it.
+// The window also ends one log window after the last slot executed here. So a replica that votes on a slot has executed
+// every readmission that takes effect before that slot.
 bool PbftEngine::in_window(SequenceNumber n) const {
   if (mutant(Mutant::no_high_watermark)) return n > stable_;
   return n > stable_ && n <= std::min(high_watermark(), executed_.plus(config_.log_window));

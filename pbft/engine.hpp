@@ -29,7 +29,7 @@ namespace breakwater::pbft {
 // One replica's engine. One thread; `signer` must outlive it. Each part of the protocol has its own file, named below.
 class PbftEngine final : public Engine {
  public:
-  // The error names what in the journal does not decode: then the store is not to be trusted.
+  // The error names the journal record that does not decode. After an error, do not trust the store.
   static std::expected<std::unique_ptr<PbftEngine>, std::string> create(Config config, Signer& signer,
                                                                         const Recovered& recovered);
 
@@ -223,7 +223,7 @@ class PbftEngine final : public Engine {
   SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber sequence, const Digest& digest);
   bool is_primary() const { return config_.primary_of(view_) == config_.self; }
   bool active() const { return !view_changing_ && !quarantined_; }
-  // A primary's. Less than the whole window: backups may stabilise later than it does.
+  // A primary does not use the whole window, because a checkpoint may become stable later at its backups.
   SequenceNumber last_to_propose() const { return stable_.plus(config_.log_window - config_.checkpoint_interval); }
   SequenceNumber high_watermark() const { return stable_.plus(config_.log_window); }
   bool in_window(SequenceNumber n) const;
@@ -235,8 +235,8 @@ class PbftEngine final : public Engine {
   Signer& signer_;
   Outbox outbox_;
   Invariants invariants_;
-  // Archive records. Nothing waits for them, since the journal holds what decided their slots: they are written many at
-  // a time, with a transaction that is made anyway; at once when the journal is to forget those slots.
+  // Archive records. Nothing waits for them, because the journal holds what decided their slots. They are written in
+  // groups, with a transaction that happens anyway. They are written at once when the journal drops those slots.
   struct Deferred {
     SequenceNumber slot;
     Record record;
@@ -251,7 +251,7 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, SignedStatement> asked_;  // per signer, the view-change to its highest view, without the body
   std::map<ReplicaId, ViewChangePtr> view_changes_;  // those whose body was checked as well
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
-  bool has_decided_ = false;                         // something, in this view
+  bool has_decided_ = false;                         // a slot was decided in this view
   // The last view that began without the body of a batch which this peer had prepared. Progress clears it.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
 
@@ -260,7 +260,7 @@ class PbftEngine final : public Engine {
   SequenceNumber next_sequence_{1};  // a primary's next proposal
   SequenceNumber proposed_;          // every slot up to here is proposed in this view, or decided
   Proposer proposer_;
-  std::map<SequenceNumber, std::shared_ptr<const PrePrepare>> early_;  // before their turn: bytes are bounded
+  std::map<SequenceNumber, std::shared_ptr<const PrePrepare>> early_;  // proposals that came early; bounded in bytes
 
   // Decisions and execution.
   struct Decision {
@@ -270,7 +270,7 @@ class PbftEngine final : public Engine {
   std::map<SequenceNumber, Decision> decided_;  // not yet delivered; at most kMaxCatchUpSlots above delivered_
   SequenceNumber delivered_;
   SequenceNumber executed_;
-  SequenceNumber archived_from_;    // the first slot that this replica can still give
+  SequenceNumber archived_from_;    // the first slot that this replica can still serve
   SequenceNumber oldest_archived_;  // no older slot is on the disk
 
   // Checkpoints.
@@ -281,7 +281,7 @@ class PbftEngine final : public Engine {
   std::map<SequenceNumber, SignedStatement> own_checkpoints_;
   bool quarantined_ = false;
   std::string quarantine_reason_;
-  std::optional<SequenceNumber> wrong_at_;  // while quarantined: the first checkpoint whose state mends it
+  std::optional<SequenceNumber> wrong_at_;  // while quarantined: the first checkpoint that can fix the state
 
   // State transfer.
   std::optional<Statement> fetching_;  // the checkpoint
@@ -294,21 +294,21 @@ class PbftEngine final : public Engine {
   std::uint64_t next_fetch_tick_ = 0;
   std::uint64_t stuck_ticks_ = 0;  // behind the stable checkpoint, and no peer sends the next slot
   bool old_copy_ = false;
-  bool recollects_ = false;          // after a restart, until the peers had their chance to say what they hold of it
-  std::set<ReplicaId> recollected_;  // whose status came meanwhile
+  bool recollects_ = false;          // after a restart: waits for peers to return this replica's statements
+  std::set<ReplicaId> recollected_;  // the peers whose status arrived during that wait
   bool was_silent_ = false;
 
   // Requests and time.
   RequestQueue requests_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
-  std::string_view why_left_ = "before this replica restarted";  // the last view
+  std::string_view why_left_ = "before this replica restarted";  // why it left the last view
   PrimaryJudge judge_;
-  SequenceNumber judged_;  // the last slot that it saw
+  SequenceNumber judged_;  // the last slot that judge_ saw
   BackOff back_off_{config_};
   RequestClock request_clock_;
   Recess recess_;
-  // In this tick, for small requests and for great ones; below 0 when the last one sent too much.
+  // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
   std::array<std::int64_t, 2> room_for_relays_{};
 
   // Retransmission.
@@ -317,7 +317,7 @@ class PbftEngine final : public Engine {
     SequenceNumber stable;
     std::optional<ViewNumber> doubted;
     std::uint64_t heard = 0;            // when its last status came
-    std::optional<ViewNumber> entered;  // where it works; nothing while it changes its view
+    std::optional<ViewNumber> entered;  // the view that it works in; absent during its view change
   };
   std::map<ReplicaId, Peer> peers_;
   std::uint64_t next_status_tick_ = 0;

@@ -60,7 +60,8 @@ bool hides_prepared(const Statement& commit, const Statement& view_change, ByteV
 std::optional<EvidenceKind> conflict_kind(const Statement& a, const Statement& b, ByteView body) {
   if (a.signer != b.signer || a.cluster != b.cluster || a.signer.role != SignerRole::replica) return std::nullopt;
   if (a.kind == b.kind) {
-    // A view-change or new-view speaks for its view whatever its low watermark is; the others for (view, sequence).
+    // A replica signs one view-change or new-view per view, whatever the low watermark. It signs the other kinds once
+    // per (view, sequence).
     const bool per_view = a.kind == StatementKind::view_change || a.kind == StatementKind::new_view;
     const bool same_place = a.view == b.view && (per_view || a.sequence == b.sequence);
     const bool differs = a.digest != b.digest || a.sequence != b.sequence;
@@ -153,7 +154,7 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
   return knows_signers_in(new_view, config) && (!is_sound(new_view, config) || !all_hold(carried, checker));
 }
 
-// Nothing when `signer` is a member of the group, in an incarnation that is known here.
+// Returns nothing if `signer` is a member of the group, in an incarnation that is known here.
 std::optional<std::string> why_no_member(const Signatory& signer, const Config& config) {
   if (mutant(Mutant::anybody_convicts) || config.knows(signer)) return std::nullopt;
   const std::string id = std::to_string(signer.id);
@@ -175,7 +176,7 @@ bool is_free_to_propose(const NewView& new_view, const Statement& proposal) {
 }
 
 std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body) {
-  // One order for one contradiction: by kind, then by bytes.
+  // Sort by kind, then by bytes, so that each contradiction has one encoding.
   const bool in_order = a <= b;
   const SignedStatement& first = in_order ? a : b;
   const SignedStatement& second = in_order ? b : a;

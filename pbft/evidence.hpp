@@ -1,5 +1,5 @@
-// Evidence: what no correct replica of one incarnation can sign (design: a closed list). Transferable: it convicts
-// with the roster alone, and only the member that signed it.
+// Evidence is what no correct replica can sign within one incarnation. The list of kinds is closed by design. Anyone
+// with the roster can check evidence, and it convicts only the member that signed it.
 #pragma once
 
 #include <expected>
@@ -17,25 +17,26 @@ enum class EvidenceKind : std::uint8_t {
   conflicting_commits = 3,
   conflicting_prepare_commit = 4,  // a prepare and a commit of one (view, sequence) whose digests differ
   conflicting_checkpoints = 5,     // one sequence, two roots
-  // 6 was for replies. They bind nobody: a replica that dies before its slot's record is written forgets its reply, and
-  // with more than f liars another batch may be decided there.
+  // 6 was for replies, but a reply is not a promise. A replica that crashes before it writes the slot's record forgets
+  // its reply, and with more than f liars another batch may be decided for that slot.
   conflicting_view_changes = 7,  // one view, two bodies
   conflicting_new_views = 8,
-  hidden_prepared = 9,  // a commit (v, n), and a view-change to a later view from below n without that certificate
-  forged_request = 10,  // a proposal of its own: a pre-prepare whose batch holds a request that its client never signed
-  bad_view_change = 11,                 // a view-change whose certificates do not hold
-  bad_new_view = 12,                    // a new-view that does not follow from its view-changes
+  hidden_prepared = 9,   // a commit (v, n), and a view-change to a later view from below n without that certificate
+  forged_request = 10,   // a primary's own proposal, with a request that the client never signed
+  bad_view_change = 11,  // a view-change with invalid certificates
+  bad_new_view = 12,     // a new-view that does not follow from its view-changes
   conflicting_pre_prepare_commit = 13,  // a primary's proposal and its commit of one (view, sequence) that differ
 };
 std::string_view name_of(EvidenceKind kind);
 
-// The signer of `new_view` repeats nothing in that slot of its view: what it proposes there is its own.
+// Whether `proposal` is the own choice of the signer of `new_view`, in a slot that the new-view does not repeat.
 bool is_free_to_propose(const NewView& new_view, const Statement& proposal);
 
-// `second` is absent for the kinds that convict themselves by `body` (10 to 12). `body` is the canonical body that a
-// digest names: the batch, the view-change body (also of hidden_prepared's second), the new-view body; else empty.
-// `new_view`: of a forged_request after view 0, the transcript of its signer's new-view. A new primary repeats by their
-// digests, without having seen them, what a quorum says that it prepared: a quorum of liars may say anything.
+// `second` is absent for the kinds that `body` alone proves (10 to 12). `body` is the canonical body that a digest
+// names: a batch, a view-change body (also for `second` in hidden_prepared) or a new-view body. Otherwise it is empty.
+// `new_view` is set for a forged_request after view 0, and holds the transcript of the signer's new-view. It is needed
+// because a new primary repeats prepared batches by digest without seeing them, and a quorum of liars may claim to have
+// prepared anything.
 struct Evidence {
   EvidenceKind kind;
   SignedStatement first;
@@ -49,27 +50,27 @@ struct Evidence {
   SequenceNumber sequence() const { return first.statement.sequence; }
 };
 
-// The contradiction between two authentic statements, if the list has it. Order does not matter: the result is
-// normalised, so that one contradiction has one encoding. `second_body` is the body of the second when it is a
-// view-change.
+// Returns the contradiction between two authentic statements, if it is of a listed kind. Their order does not matter:
+// the result is normalised, so that one contradiction has one encoding. If one statement is a view-change,
+// `view_change_body` is its body.
 std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body);
 
 // Canonical file layout: "breakwater-evidence/1\n", kind u8, first, u8 has-second, second, body blob.
 Bytes encode(const Evidence& evidence);
 std::optional<Evidence> decode_evidence(ByteView bytes);
-// Where a store keeps it: accused, kind, view, sequence. One of a kind per slot is enough.
+// The key in the store: accused, incarnation, kind, view, sequence. One piece of each kind per slot is enough.
 Bytes evidence_key(const Evidence& evidence);
 
 struct Conviction {
   ReplicaId accused;
-  Incarnation incarnation;  // whose key signed: a later one of that replica has nothing to answer for
+  Incarnation incarnation;  // whose key signed; later incarnations of the replica are not to blame
   std::string kind;
   std::string why;  // one line in words
 };
-// Judges from signatures and contents alone. The error says why it convicts nobody. Only a member's statement convicts
-// a member: clients are numbered like replicas, and sign with keys of their own. `config` supplies the group (cluster,
-// n, K, L, incarnations). Which incarnation counts at which slot is not part of it: a correct replica that is behind
-// may not know yet; and what names an incarnation that is unknown here convicts nobody.
+// Judges from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's statement
+// convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the group
+// (cluster, n, K, L, incarnations). The check ignores which incarnation counts at which slot, because a correct replica
+// that is behind may not know that yet. Evidence that names an unknown incarnation convicts nobody.
 std::expected<Conviction, std::string> judge(const Evidence& evidence, const SignatureChecker& checker,
                                              const Config& config);
 

@@ -23,7 +23,7 @@ class Invariants {
   const char* check(const Config& config, const State& now, const Log& log);
 
  private:
-  // What this replica has bound itself to in one slot.
+  // What this replica has promised in one slot.
   struct Promises {
     std::optional<std::pair<ViewNumber, Digest>> accepted;
     std::optional<ViewNumber> prepared;

@@ -96,8 +96,8 @@ Digest view_change_body_digest(ByteView encoded_body) { return hash("view-change
 
 void NewView::list_carried(std::vector<Carried>& out, const Digest&) const {
   out.push_back({Carriage::outer, header});
-  // What a liar cannot have comes first: view-changes of others for this view. The certificates inside may be genuine
-  // and old, and thousands.
+  // List first what a liar cannot have: other replicas' view-changes for this view. The certificates inside come last,
+  // because a liar may have thousands of genuine old ones.
   for (const ViewChangePtr& view_change : body.view_changes) out.push_back({Carriage::covered, view_change->header});
   for (const SignedStatement& pre_prepare : body.pre_prepares) out.push_back({Carriage::covered, pre_prepare});
   for (const ViewChangePtr& view_change : body.view_changes) list_view_change_body(out, view_change->body);

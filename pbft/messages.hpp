@@ -119,8 +119,8 @@ class ViewChange final : public StatementMessage {
 };
 using ViewChangePtr = std::shared_ptr<const ViewChange>;
 
-// A view-change without its body: that its sender asks for the view, and no more. What is inside the body costs up to
-// thousands of signature checks, so it is looked at only by a replica that is changing to that view itself.
+// A view-change without its body. It says only that its sender asks for the view. The body can cost thousands of
+// signature checks, so a replica checks it only when it is changing to that view itself.
 class ViewChangeHeader final : public StatementMessage {
  public:
   using StatementMessage::StatementMessage;
@@ -149,8 +149,8 @@ class NewView final : public StatementMessage {
 Bytes encode_body(const NewView::Body& body);
 std::optional<NewView::Body> decode_new_view_body(ByteView bytes);
 Digest new_view_body_digest(ByteView encoded_body);
-// A kept new-view (Table::transcripts): its statement, then the body as a blob. Null when the bytes are no such thing,
-// or the body is not the one that the statement names.
+// A stored new-view (Table::transcripts): its statement, then the body as a blob. Decoding returns null if the bytes
+// are malformed, or if the body is not the one that the statement names.
 Bytes encode_transcript(const NewView& new_view);
 std::shared_ptr<const NewView> decode_transcript(ByteView bytes);
 
@@ -164,7 +164,7 @@ class ChannelMessage : public PbftMessage {
   bool digests_match() const override { return true; }
 };
 
-// What the sender has and lacks. Whoever receives it sends what is missing (state-driven retransmission).
+// What the sender has and lacks. The receiver sends what is missing (state-driven retransmission).
 class Status final : public ChannelMessage {
  public:
   static constexpr std::uint8_t kHasPrePrepare = 1, kPrepared = 2, kDecided = 4;
@@ -176,9 +176,9 @@ class Status final : public ChannelMessage {
   using ChannelMessage::ChannelMessage;
   ViewNumber view;
   bool view_changing = false;
-  bool fetching = false;  // the state of a checkpoint: decided slots are of no use meanwhile
-  bool joining = false;   // it may have to begin anew: its store is not claimed
-  bool doubts = false;    // that the primary of `view` should go on leading it
+  bool fetching = false;  // the sender is fetching a checkpoint's state and cannot use decided slots
+  bool joining = false;   // the sender's store is not claimed, so it may have to start again
+  bool doubts = false;    // the sender wants the primary of `view` replaced
   SequenceNumber stable_checkpoint;
   SequenceNumber decided;               // every slot up to here is decided and kept
   std::vector<Slot> slots;              // slots above `decided` that are neither empty nor decided
@@ -235,8 +235,8 @@ class StableCheckpoint final : public ChannelMessage {
   void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // beside
 };
 
-// Two signed statements that no correct replica signs both, passed on to whoever has not seen them.
-// `body` is the second one's body where the contradiction needs it (a view-change).
+// Two signed statements that no correct replica signs together, passed on to replicas that have not seen them. `body`
+// is the body of the second statement, if the contradiction needs it (a view-change).
 class Proof final : public ChannelMessage {
  public:
   Proof(ReplicaId f, SignedStatement a, SignedStatement b, Bytes view_change_body)

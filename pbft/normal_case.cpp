@@ -22,8 +22,8 @@ void PbftEngine::propose_batches() {
     const SequenceNumber n = next_sequence_;
     std::vector<RequestPtr> requests = proposer_.next_requests(n, requests_, look_at_log());
     if (requests.empty()) return;
-    // What the clock reads, even below an earlier proposal: agreed time takes the larger one when it is applied, and a
-    // clock that was ahead once must not spoil every later proposal.
+    // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
+    // slot is applied, and a clock that was once ahead must not spoil every later proposal.
     const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
     next_sequence_ = n.next();
     const SignedStatement header = sign(StatementKind::pre_prepare, view_, n, batch->digest);
@@ -32,7 +32,8 @@ void PbftEngine::propose_batches() {
   }
 }
 
-// What is wrong with a proposal's content, whoever proposed it. Client signatures were checked by the authenticator.
+// Returns what is wrong with a proposal's content, regardless of its sender. The authenticator has already checked the
+// client signatures.
 std::optional<RejectReason> PbftEngine::proposal_fault(const Batch& batch) const {
   if (batch.requests.empty()) return RejectReason::empty_batch;
   if (batch.requests.size() > config_.max_batch_requests) return RejectReason::oversized;
@@ -45,21 +46,21 @@ std::optional<RejectReason> PbftEngine::proposal_fault(const Batch& batch) const
   return std::nullopt;
 }
 
-// A backup's clock gates its own prepare, and nothing else: with a clock astray it still counts others' votes.
+// A backup's clock decides only whether it sends a prepare. With a wrong clock it still counts the others' votes.
 bool PbftEngine::time_is_acceptable(AgreedTime proposed) const {
   const std::uint64_t now = wall_clock_.value;
   const std::uint64_t gap = proposed.value > now ? proposed.value - now : now - proposed.value;
   return now != 0 && gap <= config_.max_clock_skew_us;
 }
 
-// A correct primary goes `pipeline` slots ahead of what it has delivered, and seldom further ahead of a backup. A lying
-// one could leave out a slot and have all others in the window prepared, each with as much to execute as one can hold.
-// Its successor would have to have them executed, and the group would stand still for minutes.
+// A correct primary runs `pipeline` slots ahead of what it has delivered, and is seldom further ahead of a backup. A
+// lying primary could skip one slot and get all other slots in the window prepared, each with as much work as it can
+// hold. The next primary would have to get them all executed, and the group would stall for minutes.
 bool PbftEngine::may_vote_on(SequenceNumber n) const {
   return in_window(n) && (n <= delivered_.plus(config_.pipeline) || mutant(Mutant::votes_far_ahead));
 }
 
-// Nor may it fill the memory of all. What finds no room is asked for again.
+// A lying primary must not fill the backups' memory either. A backup asks again for a proposal that it had no room for.
 bool PbftEngine::has_room_ahead(const PrePrepare& m) const {
   if (may_vote_on(m.sequence())) return true;
   std::size_t bytes = m.batch->encoded.size();
@@ -79,7 +80,7 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   }
   Slot& slot = log_[n];
   if (slot.claimed) look_for_contradiction(*slot.claimed, m.header);
-  if (view_changing_) return;  // it was a contradiction: this view is left
+  if (view_changing_) return;  // the contradiction made this replica leave the view
   if (slot.pre_prepare) return reject(RejectReason::equivocation, m.name(), m.sender());
   slot.claimed = m.header;
   if (const auto fault = proposal_fault(*m.batch)) return reject(*fault, m.name(), m.sender());
@@ -93,7 +94,7 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   judge_turns();
 }
 
-// What came before its turn.
+// Handles proposals that arrived too early to vote on.
 void PbftEngine::take_up_early() {
   while (!early_.empty() && may_vote_on(early_.begin()->first)) {
     const auto m = early_.extract(early_.begin()).mapped();
@@ -101,8 +102,8 @@ void PbftEngine::take_up_early() {
   }
 }
 
-// Logs a proposal of the current view: a primary's own, a backup's accepted one, or one of a new-view's O set whose
-// body is at hand.
+// Logs a proposal of the current view: a primary's own, one that a backup accepted, or one from a new-view's O set. The
+// body of the last kind may still be missing.
 void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool is_timely) {
   BW_ASSERT(!slot.pre_prepare && pre_prepare.statement.view == view_);
   slot.pre_prepare = pre_prepare;
@@ -124,7 +125,8 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
   check_prepared(slot);
 }
 
-// A request waits until its slot is proposed and all before it are: a lying primary could have it wait behind a gap.
+// A request counts as proposed only when its slot and all earlier slots are proposed. Otherwise a lying primary could
+// make it wait behind a gap.
 void PbftEngine::note_proposals() {
   for (proposed_ = std::max(proposed_, delivered_);; proposed_ = proposed_.next()) {
     const Slot* const next = find_slot(proposed_.next());
@@ -151,7 +153,7 @@ void PbftEngine::on_prepare(const Prepare& m) {
   if (held != slot.prepares.end()) look_for_contradiction(held->second, m.header);
   const auto commit = slot.commits.find(m.sender());
   if (commit != slot.commits.end()) look_for_contradiction(m.header, commit->second);
-  // The carried pre-prepare: two backups with different proposals hold the primary's two signatures between them.
+  // Check the carried pre-prepare: if two backups got different proposals, the two signatures convict the primary.
   const SignedStatement answered = m.answered();
   if (slot.claimed) look_for_contradiction(*slot.claimed, answered);
   if (has_stopped_voting()) return;
@@ -203,8 +205,8 @@ void PbftEngine::on_commit(const Commit& m) {
   check_decided(slot);
 }
 
-// committed-local: a quorum of matching commits, and the body. Deviation: prepared here is not asked for, since the
-// quorum's certificate alone proves the decision (it is what the archive keeps and what is relayed).
+// committed-local: a quorum of matching commits, and the body. Deviation: the slot need not be prepared here, because
+// the commit certificate alone proves the decision. The archive keeps that certificate, and replicas relay it.
 void PbftEngine::check_decided(Slot& slot) {
   if (slot.decided || !slot.has_body()) return;
   const Statement& proposal = slot.pre_prepare->statement;
@@ -232,8 +234,8 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
   deliver();
 }
 
-// Execution is contiguous: slots leave in order, each once. None leaves while a state is being installed, since that
-// one decides which slot is next.
+// Delivers slots in order, each once and without gaps. Delivers nothing during an installation, because the new state
+// determines which slot is next.
 void PbftEngine::deliver() {
   if (installing_) return;
   const auto is_next = [&](SequenceNumber n) {
@@ -241,7 +243,7 @@ void PbftEngine::deliver() {
   };
   for (auto it = decided_.begin(); it != decided_.end() && is_next(it->first); it = decided_.erase(it)) {
     Decision& decision = it->second;
-    // What was buffered far ahead was judged before the readmissions that may matter to it had executed here.
+    // A slot that was buffered far ahead was checked before the readmissions that may affect it had executed here.
     if (!signers_vote_there(decision.commits, config_)) {
       reject(RejectReason::wrong_incarnation, "decided-slot", std::nullopt);
       decided_.erase(it);

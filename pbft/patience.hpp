@@ -1,4 +1,4 @@
-// How fast the clock of request timers goes.
+// Sets the speed of the clock for request timers.
 #pragma once
 
 #include <algorithm>
@@ -8,17 +8,17 @@
 
 namespace breakwater::pbft {
 
-// Great requests and long commands take the group's time, and no primary can help it: whoever waits meanwhile may wait
-// for longer. But a client could do a lying primary that favour for ever. So the clock goes slower, and never stands
-// still. Work is as of work_of(). One thread.
+// Large requests and long commands take the group's time, and no primary can prevent that. So other requests may wait
+// longer meanwhile. But a client could give a lying primary this excuse for ever, so the clock only slows down and
+// never stops. Work is in units of work_of(). One thread.
 class Patience {
  public:
-  // On one request: its bytes beyond the usual, and its commands.
+  // Records one request: its bytes beyond the usual size, and the extra work of its commands.
   void worked(std::uint64_t work, std::uint64_t extra_work) {
     constexpr std::uint64_t kUsual = 4 * kLeastRequestWork;
     work_ = std::min(work_ + std::max(work, kUsual) - kUsual + extra_work, kTicksAhead * kWorkPerTick);
   }
-  // At each tick: it does not count.
+  // Call it at each tick. Returns true if the tick does not count.
   bool excuses_tick() {
     const bool is_busy = work_ >= kWorkPerTick;
     if (is_busy) work_ -= kWorkPerTick;

@@ -8,8 +8,8 @@
 
 namespace breakwater::pbft {
 
-// A client stands in another line when its commands begin to take long, or end to. The primary learns of it a little
-// earlier or later than this backup. So who changed lines just now is missed in neither.
+// A client changes lines when its commands start or stop taking long. The primary notices that a little earlier or
+// later than this backup. So a client that has just changed lines does not count as left out in either line.
 bool PrimaryJudge::has_changed_lines(ClientId client, const RequestQueue& requests, Time time) {
   const bool takes_long = requests.takes_long(client);
   Line& line = lines_.try_emplace(client, Line{takes_long, 0}).first->second;
@@ -17,8 +17,8 @@ bool PrimaryJudge::has_changed_lines(ClientId client, const RequestQueue& reques
   return line.since > 0 && time.now - line.since < 2 * time.longest_way();
 }
 
-// Who must be in the next proposal of a correct primary, or in one soon after it, is told by the one before: it was
-// here when they had waited that long.
+// Returns the clients that a correct primary must include in its next proposal, or soon after. They had already waited
+// for longest_way() when the previous proposal arrived here.
 std::vector<ClientId> PrimaryJudge::waiting(const RequestQueue& requests, Time time, bool great) {
   std::vector<ClientId> clients = requests.waiting_since(time.now - time.longest_way(), great);
   std::erase_if(clients, [&](ClientId client) { return has_changed_lines(client, requests, time); });
@@ -34,7 +34,7 @@ void PrimaryJudge::proposed(const Batch& batch, const RequestQueue& requests, Ti
   judge_great(batch, requests, before);
 }
 
-// A correct primary takes from that line who had least.
+// From the line for large requests, a correct primary takes the client that was served least.
 void PrimaryJudge::judge_great(const Batch& batch, const RequestQueue& requests, Time before) {
   std::vector<ClientId> clients = waiting(requests, before, true);
   for (const ClientId client : clients) great_.enter(client);
@@ -49,7 +49,7 @@ void PrimaryJudge::judge_great(const Batch& batch, const RequestQueue& requests,
   const bool had_turn = std::ranges::any_of(batch.requests, is_theirs);
   if (had_turn) great_idle_ticks_ = 0;
   if (had_turn || great_waiting_.empty()) is_great_unfair_ = false;
-  constexpr std::uint64_t kUneven = kMaxBatchBytes;  // what a request will take is not known exactly
+  constexpr std::uint64_t kUneven = kMaxBatchBytes;  // a request's cost is not known exactly in advance
   for (const RequestPtr& request : batch.requests | std::views::filter(is_theirs)) {
     is_great_unfair_ |= great_.lead(request->client) > kUneven;
     great_.charge(request->client, requests.cost_of(*request));
@@ -69,18 +69,18 @@ bool PrimaryJudge::withholds(const Sight& sight, const RequestQueue& requests, T
   return somebody_waits(requests, time) || (is_long && !sight.recess);
 }
 
-// What a correct primary does not do, if this one does it now.
+// Returns what the primary is doing now that no correct primary does, or an empty string.
 std::string_view PrimaryJudge::fault(const Sight& sight, const RequestQueue& requests, Time time) {
   unsaid_ticks_ = sight.owes_word ? unsaid_ticks_ + 1 : 0;
   const bool is_idle = withholds(sight, requests, time);
   idle_ticks_ = is_idle ? idle_ticks_ + 1 : 0;
   const bool is_waited_for = unsaid_ticks_ > time.longest_way() / 2 && !sight.recess && !is_crowded(time);
   pauses_ = is_idle || is_waited_for ? pauses_ + 1 : pauses_ - std::min<std::uint64_t>(pauses_, 1);
-  // Great requests take longer, and so does all else in a crowd.
+  // Large requests take longer, and so does everything else when the queue is crowded.
   const std::uint64_t patience = time.timeout / (sight.recess || is_crowded(time) ? 4 : 8);
   if (unsaid_ticks_ > patience) return "its primary held back what others waited for";
   if (idle_ticks_ > time.longest_way()) return "its primary proposed nothing while requests waited";
-  // How long the next slot takes says little of the last one.
+  // Blame an unfair slot only briefly: the wait for the next slot says little about the last one.
   const bool is_recent = time.now - last_proposal_ < time.timeout / 8;
   great_idle_ticks_ = sight.recess || great_waiting_.empty() ? 0 : great_idle_ticks_ + 1;
   const bool is_great_left_out = is_great_unfair_ || great_idle_ticks_ > time.timeout / 4;
@@ -99,7 +99,8 @@ void PrimaryJudge::tick(const Sight& sight, const RequestQueue& requests, Time t
   }
 }
 
-// Half of a timeout of faults is too much. A moment of it may be chance, so four ticks without one make up for one.
+// Faults that add up to half a timeout are too many. A brief fault may be chance, so four good ticks cancel one bad
+// tick.
 std::string_view PrimaryJudge::find_reason(const Sight& sight, const RequestQueue& requests, Time time) {
   if (sight.counts) {
     const std::string_view seen = fault(sight, requests, time);
@@ -112,7 +113,7 @@ std::string_view PrimaryJudge::find_reason(const Sight& sight, const RequestQueu
   }
   lead_.tick(requests, time.now, sight.passed, sight.follows, sight.has_lost_one);
   if (faults_ >= kFault * time.timeout / 2) return last_fault_;
-  // However short each pause: more than half of the time is too much.
+  // Even short pauses are too much if they take more than half of the time.
   if (pauses_ >= 5 * time.timeout / 8) return "its primary kept requests waiting most of the time";
   if (requests.is_late(time.now, time.timeout)) return "a request waited too long";
   return {};

@@ -1,4 +1,4 @@
-// What a backup holds against its primary.
+// How a backup judges its primary.
 #pragma once
 
 #include <cstdint>
@@ -15,52 +15,53 @@
 
 namespace breakwater::pbft {
 
-// A primary may keep clients waiting and yet never be late. So a backup keeps one account of whatever no correct
-// primary does, and doubts it when that was too much (docs/protocol.md, "View change"). One thread.
+// A primary may keep clients waiting and yet never miss a timeout. So a backup keeps one total of all behaviour that no
+// correct primary shows, and doubts the primary when the total is too high (docs/protocol.md, "View change"). One
+// thread.
 class PrimaryJudge {
  public:
-  // By the clock of requests, in ticks.
+  // In ticks of the request clock.
   struct Time {
     std::uint64_t now, timeout;
 
-    // How long it may take, at most, until the primary has answered what it was sent, if nothing stands before it.
+    // The longest time that the primary may take to answer a message when nothing is queued before it.
     std::uint64_t longest_way() const { return timeout / 16; }
   };
-  // What a backup sees of it in one tick.
+  // What a backup sees of its primary in one tick.
   struct Sight {
-    std::uint64_t passed;  // ticks since the last one: more than one where this backup had no time for them
-    bool counts;           // the clock of requests runs
-    bool follows;          // this backup does not catch up
+    std::uint64_t passed;  // ticks since the last call; more than one if this backup was too busy to tick
+    bool counts;           // the request clock is running
+    bool follows;          // this backup is not catching up
     bool may_propose;      // the window has room
-    bool in_flight;        // the next slot is
-    bool owes_word;        // nothing but the primary's own is missing to decide the next slot
-    bool recess;           // it may be idle, and slower
-    bool has_lost_one;     // another replica waits in a later view, and votes in this one no more
+    bool in_flight;        // the next slot is in progress
+    bool owes_word;        // the next slot lacks only a message from the primary
+    bool recess;           // the primary may be idle or slower
+    bool has_lost_one;     // another replica waits in a later view and no longer votes in this one
   };
 
   explicit PrimaryJudge(const Config& config)
       : turns_(config.max_batch_requests), lead_(config.view_change_timeout_ticks) {}
 
-  // On each proposal, in the order of their slots. `can_tell`: this backup follows.
+  // Call it for each proposal, in slot order. `can_tell` means that this backup is not catching up.
   void proposed(const Batch& batch, const RequestQueue& requests, Time time, bool can_tell);
   void tick(const Sight& sight, const RequestQueue& requests, Time time);
-  // It said what no correct primary says, with nothing that would prove it to others.
+  // The primary sent something that no correct primary sends, but this backup cannot prove that to others.
   void lied() {
     lied_ = true;
     why_ = "its primary lies";
   }
-  // Nothing is wrong with it.
+  // Whether the primary has led long enough. This does not mean that it did anything wrong.
   bool is_turn_over() const;
-  // Another one should lead, if f others find so too: they need not find it in the same moment, so it holds for one
-  // timeout; a lie for the whole view.
+  // Whether another replica should lead, provided that f others agree. They may not agree at the same moment, so a
+  // doubt lasts for one timeout. After a lie, it lasts for the whole view.
   bool doubts() const { return blames() || is_turn_over(); }
   bool blames() const { return doubt_ticks_ > 0 || lied_; }
   std::string_view why() const { return blames() ? why_ : lead_.why(); }
-  // Of the view that follows nothing is known yet.
+  // Resets the judgement for the next view.
   void left_view();
 
  private:
-  static constexpr std::uint64_t kFault = 4;  // a tick with a fault, in ticks without
+  static constexpr std::uint64_t kFault = 4;  // a tick with a fault weighs as much as this many good ticks
 
   bool is_crowded(Time time) const { return time.now < crowded_until_; }
   static bool somebody_waits(const RequestQueue& requests, Time time);
@@ -73,24 +74,24 @@ class PrimaryJudge {
 
   struct Line {
     bool takes_long;
-    std::uint64_t since;  // 0: as long as this backup has seen it
+    std::uint64_t since;  // 0 if this backup never saw the client change lines
   };
 
   TurnMonitor turns_;
   TurnToLead lead_;
-  std::map<ClientId, Line> lines_;  // of those that asked in this view
-  // Of the great ones' line (RequestQueue) the primary's accounts, as they must be: of those that wait.
+  std::map<ClientId, Line> lines_;  // for the clients that sent requests in this view
+  // The accounts that a correct primary must have for the clients in the line for large requests (RequestQueue).
   FairOrder<ClientId> great_;
   std::vector<ClientId> great_waiting_;
   bool is_great_unfair_ = false;
   std::uint64_t great_idle_ticks_ = 0;  // for how long that line had no turn
   std::uint64_t faults_ = 0;
   std::string_view last_fault_;
-  std::uint64_t unsaid_ticks_ = 0, idle_ticks_ = 0;  // for how long it has owed its word, and withheld proposals
-  std::uint64_t pauses_ = 0;                         // ticks in which it did, less those in which it did not
-  std::uint64_t last_proposal_ = 0;                  // when
-  std::uint64_t crowded_until_ = 0;                  // far more waits than fits into many slots
-  std::string_view why_;                             // it doubts, for so many more ticks
+  std::uint64_t unsaid_ticks_ = 0, idle_ticks_ = 0;  // how long the primary has owed a message, or not proposed
+  std::uint64_t pauses_ = 0;                         // ticks in which it did either, minus the other ticks
+  std::uint64_t last_proposal_ = 0;                  // when it arrived
+  std::uint64_t crowded_until_ = 0;                  // crowded: far more requests wait than many slots can hold
+  std::string_view why_;                             // the reason for the doubt, which lasts doubt_ticks_ more
   std::uint64_t doubt_ticks_ = 0;
   bool lied_ = false;
 };

@@ -1,4 +1,4 @@
-// Which incarnation speaks for this replica, and whose word still counts in a view change. docs/protocol.md,
+// Which incarnation signs for this replica, and whose statements still count in a view change. See docs/protocol.md,
 // "Readmission".
 #include <algorithm>
 #include <utility>
@@ -8,25 +8,25 @@
 
 namespace breakwater::pbft {
 
-// The stable checkpoint from which on the earliest incarnation that this store remembers counts.
+// The earliest incarnation that this store remembers counts from this stable checkpoint on.
 SequenceNumber PbftEngine::silent_until() const {
   return config_.incarnations->effective_from(config_.self, config_.remembered);
 }
 
-// A replica that lost its store neither votes nor asks for views nor answers until then: what it promised before is
-// below that checkpoint, or counts no more.
+// Until that checkpoint, a replica that lost its store does not vote, ask for views or answer. By then its earlier
+// promises are below the checkpoint, or no longer count.
 bool PbftEngine::is_silent() const {
   return recollects_ || (stable_ < silent_until() && !mutant(Mutant::speaks_at_once));
 }
 
-// In an incarnation whose promises this store holds, and whose key it has.
+// Whether this replica has the promises and the key of the incarnation that votes on `n`.
 bool PbftEngine::speaks_on(SequenceNumber n) const {
   if (mutant(Mutant::speaks_at_once)) return true;
   const Incarnation own = config_.incarnations->at(config_.self, n);
   return !is_silent() && own >= config_.remembered && own <= signer_.identity().incarnation;
 }
 
-// What it heard while it was silent, it votes on now.
+// Votes on what this replica received while it was silent.
 void PbftEngine::speak_up() {
   if (is_silent()) {
     was_silent_ = true;
@@ -41,8 +41,8 @@ void PbftEngine::speak_up() {
     if (n > stable_ && in_window(n)) checkpoint_votes_[n][config_.self] = vote;
   }
   if (view_changing_) return;  // the new view brings the rest
-  // It could not judge the primary: what waited meanwhile gets a whole timeout, or a replica that the group has just
-  // taken back would doubt it.
+  // The silent replica could not judge the primary, so waiting requests get a full timeout. Otherwise a replica that
+  // has just rejoined would doubt the primary.
   requests_.disarm_all();
   requests_.arm_all(request_clock_.now());
   resume_slots();
@@ -68,14 +68,14 @@ bool PbftEngine::may_ask_for_views() const {
   return !quarantined_ && !is_silent() && own_incarnation_asking_from(stable_).has_value();
 }
 
-// Would it count here, beside this replica's own?
+// Whether the view-change would count together with this replica's own.
 bool PbftEngine::still_asks(const SignedStatement& view_change) const {
   const SequenceNumber low = view_change.statement.sequence;
   return config_.asks(view_change.statement.signer, low, std::max(low, stable_));
 }
 
-// Who prepared a slot beyond E has promised it together with the new incarnation, and knows more than a new-view that
-// rests on the old one's view-change: that one may stem from before, and nobody else in V need have seen the slot.
+// Reject a new-view that is built on an old incarnation's view-change, if this replica prepared a slot beyond E, where
+// the new incarnation votes. That view-change may be older than the slot, and nobody else in V need have seen the slot.
 bool PbftEngine::undermines_own_vote(const NewView& m) const {
   if (mutant(Mutant::any_incarnation)) return false;
   const auto prepared = std::ranges::find_if(log_.rbegin(), log_.rend(),
@@ -88,7 +88,7 @@ bool PbftEngine::undermines_own_vote(const NewView& m) const {
   });
 }
 
-// Its view-change of an earlier incarnation stopped counting while the view change lasted.
+// Asks again if this replica's view-change is from an incarnation that stopped counting during the view change.
 void PbftEngine::renew_view_change() {
   const auto own = view_changes_.find(config_.self);
   if (!view_changing_ || own == view_changes_.end() || !may_ask_for_views()) return;
@@ -96,7 +96,7 @@ void PbftEngine::renew_view_change() {
   ask_for_view();
 }
 
-// Proposals of the O set that lay too far beyond what had been executed here.
+// Adopts the proposals of the O set that were too far beyond the last slot executed here.
 void PbftEngine::adopt_late_proposals() {
   if (new_view_ == nullptr || view_changing_) return;
   for (const SignedStatement& pre_prepare : new_view_->body.pre_prepares) {

@@ -1,5 +1,6 @@
-// A store restored from an old copy: the replica has signed what its store does not know. Best effort: its peers send
-// back what they hold of its own, and the signatures prove it. docs/threat-model.md says what is not found.
+// Detects a store that was restored from an old copy, and so lacks statements that the replica has signed. Peers send
+// the replica's statements back, and the signatures are the proof. This is best effort: docs/threat-model.md lists the
+// cases that it misses.
 #include <algorithm>
 
 #include "pbft/engine.hpp"
@@ -7,11 +8,11 @@
 namespace breakwater::pbft {
 
 namespace {
-constexpr std::size_t kReturnedCommits = 4;   // per status: one that it does not know is enough
-constexpr std::uint64_t kShortestTicks = 30;  // so that this replica's own status reaches those that it heard
+constexpr std::size_t kReturnedCommits = 4;   // per status; one commit that the peer has forgotten is enough
+constexpr std::uint64_t kShortestTicks = 30;  // time for this replica's status to reach the peers that it heard
 }  // namespace
 
-// What this replica says reaches itself when a peer sends it back, and matters only if its store does not know it.
+// A replica receives its own statement when a peer sends it back. The statement matters only if the store lacks it.
 std::optional<RejectReason> PbftEngine::admit_own(const PbftMessage& m) const {
   const auto* own = dynamic_cast<const StatementMessage*>(&m);
   if (own == nullptr || config_.recollection_ticks == 0 || quarantined_) return RejectReason::from_self;
@@ -19,11 +20,11 @@ std::optional<RejectReason> PbftEngine::admit_own(const PbftMessage& m) const {
   return is_beyond_memory(*own) ? std::nullopt : std::optional(RejectReason::from_self);
 }
 
-// Everything below was durable before it was said (recovery.cpp). Votes of views that were left are not remembered one
-// by one, nor what is below the stable checkpoint.
+// Each kind of statement below was durable before it was sent (recovery.cpp). The store does not remember single votes
+// of earlier views, or anything below the stable checkpoint.
 bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
   const Statement& s = m.header.statement;
-  if (s.signer.incarnation < config_.remembered) return false;  // an earlier incarnation's, which need not be known
+  if (s.signer.incarnation < config_.remembered) return false;  // the store need not know earlier incarnations
   // A key that was replaced proves nothing: a liar may have it.
   if (s.signer.incarnation < config_.incarnations->at(config_.self, stable_.next())) return false;
   switch (s.kind) {
@@ -47,7 +48,8 @@ void PbftEngine::on_own_words(const StatementMessage& m) {
              std::to_string(m.sequence().value) + ", which its store does not know: the store is an old copy");
 }
 
-// By its status, the sender should know these. Sent whenever it tells less, not only after a restart.
+// Sends a peer those of its own statements that its status does not account for. This happens on every status, not only
+// after a restart.
 void PbftEngine::return_own_words(const Status& m) {
   if (config_.recollection_ticks == 0) return;
   const ReplicaId to = m.sender();
@@ -73,7 +75,8 @@ void PbftEngine::return_own_words(const Status& m) {
   }
 }
 
-// It votes again once all peers had their chance, or after the time that is set for it: peers may be down for good.
+// The replica votes again once it has heard all peers. It also stops waiting after recollection_ticks, because a peer
+// may be down permanently.
 void PbftEngine::recollect() {
   const bool all_heard = recollected_.size() + 1 == config_.quorums.n && ticks_ > kShortestTicks;
   if (recollects_ && (all_heard || ticks_ > config_.recollection_ticks)) recollects_ = false;

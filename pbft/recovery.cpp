@@ -2,13 +2,13 @@
 //
 // Keys of Table::journal (sequence numbers big-endian), and values:
 //   'V'                     view u64, changing u8, own view-change (statement, body blob; absent: no bytes), new-view
-//                           likewise
+//                           in the same form
 //   'S'                     the stable checkpoint's certificate
 //   'k' sequence            own checkpoint's statement
 //   's' sequence 'a'        accepted pre-prepare, then own prepare's statement if one was sent
 //   's' sequence 'b' digest a batch body (canonical)
 //   's' sequence 'c'        prepared certificate, then own commit's statement
-// What belongs to one slot lies together, so that a transaction touches few pages.
+// The records of one slot are adjacent, so that a transaction touches few pages.
 #include <algorithm>
 
 #include "pbft/engine.hpp"
@@ -29,7 +29,7 @@ Bytes body_key(SequenceNumber n, const Digest& digest) {
 
 Bytes checkpoint_key(SequenceNumber n) { return Writer().u8('k').ordered_u64(n.value).take(); }
 
-// What a record is, and of which slot; kind 0 for a key that is none of the above.
+// A record's kind and slot. The kind is 0 for an unknown key.
 struct JournalKey {
   char kind;
   SequenceNumber sequence;
@@ -82,8 +82,9 @@ void PbftEngine::journal_view() {
   outbox_.put(Table::journal, to_bytes("V"), out.take());
 }
 
-// The new-view that was entered, for audits after more than f lied: it holds what a quorum said on leaving the views
-// before. In a ring by view number, so that a bound holds without knowing what is kept.
+// Stores the new-view of the view just entered, for audits after more than f replicas lied. It holds what a quorum said
+// when it left the earlier views. The keys form a ring by view number, which bounds the table without tracking its
+// contents.
 void PbftEngine::keep_transcript() {
   outbox_.put(Table::transcripts, Writer().ordered_u64(view_.value % kTranscriptsKept).take(),
               encode_transcript(*new_view_));
@@ -129,7 +130,7 @@ void PbftEngine::journal_stable() {
   outbox_.put(Table::journal, to_bytes("S"), out.take());
 }
 
-// The slot that was just delivered. The oldest slots make way for it, also those from before a state transfer.
+// Archives the slot that was just delivered. Drops the oldest slots, including those from before a state transfer.
 void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {
   const auto key = [](SequenceNumber n) { return Writer().ordered_u64(n.value).take(); };
   deferred_.push_back({delivered_, {Table::archive, key(delivered_), encode_archived(commits, batch)}});
@@ -146,9 +147,9 @@ SequenceNumber PbftEngine::first_to_keep(SequenceNumber last) const {
   return SequenceNumber(last.value - std::min(last.value, config_.archive_retention) + 1);
 }
 
-// Garbage collection: everything of slots at or below the stable checkpoint.
+// Garbage collection: erases all records of slots at or below the stable checkpoint.
 void PbftEngine::forget_journal(SequenceNumber up_to) {
-  archive_is_due_ = true;  // in the same transaction: what is decided must not be in neither
+  archive_is_due_ = true;  // in the same transaction: a decided slot must be in the journal or the archive
   for (const auto& [n, slot] : log_) {
     if (n > up_to) break;
     outbox_.erase(Table::journal, slot_key(n, 'a'));
@@ -165,7 +166,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   delivered_ = executed_ = recovered.delivered;
   archived_from_ = recovered.archived_from;
   oldest_archived_ = recovered.oldest_archived;
-  // The view first: what a slot holds is of the current view, or not. Unknown keys last: they are damage.
+  // Read the view first, to tell which slot records belong to the current view. Unknown keys come last and mean damage.
   for (const char kind : {'V', 'S', 'a', 'b', 'c', 'k', '\0'}) {
     for (const auto& [key, value] : recovered.journal) {
       if (read_key(key).kind != kind || !survives_restart(kind)) continue;
@@ -174,7 +175,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   }
   for (const Bytes& bytes : recovered.evidence) {
     const std::optional<Evidence> evidence = decode_evidence(bytes);
-    if (!evidence || !config_.knows(evidence->signer())) {  // useless, and no reason to stay away
+    if (!evidence || !config_.knows(evidence->signer())) {  // useless, but not a reason to refuse to start
       reject(RejectReason::bad_evidence, "evidence", std::nullopt);
       continue;
     }

@@ -14,7 +14,7 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
 void PbftEngine::on_relayed_request(const RelayedRequest& m) { enqueue(m.request, true); }
 
 void PbftEngine::enqueue(RequestPtr request, bool relayed) {
-  // What another backup relays is the primary's business only; the client itself tells everybody when it retries.
+  // Only the primary takes relayed requests. When a client retries, it sends its request to every replica itself.
   if (relayed && !is_primary()) return reject(RejectReason::not_primary, "relayed-request", std::nullopt);
   const RequestQueue::Key key{request->client, request->number};
   for (std::size_t displaced = requests_.add(std::move(request)).size(); displaced > 0; --displaced) {
@@ -27,7 +27,7 @@ void PbftEngine::enqueue(RequestPtr request, bool relayed) {
   relay();
 }
 
-// In this view, in a slot that is not decided, with none missing before it.
+// Whether the request is in an undecided slot of this view, with no gap before that slot.
 bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
   const auto end = log_.upper_bound(std::max(proposed_, delivered_));
   return std::any_of(log_.upper_bound(delivered_), end, [&](const auto& entry) {
@@ -37,10 +37,10 @@ bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
   });
 }
 
-// Whole windows of great requests, from every backup, would keep the primary from proposing: so only a few in each
-// tick.
+// Relays only a few requests per tick. Whole windows of large requests from every backup would keep the primary from
+// proposing.
 void PbftEngine::relay() {
-  constexpr std::int64_t kLeastBytes = 512;  // what a small one costs in its own right
+  constexpr std::int64_t kLeastBytes = 512;  // the fixed cost of a request, however small
   for (const bool great : {false, true}) {
     std::int64_t& room = room_for_relays_[great ? 1 : 0];
     while (room > 0) {
@@ -53,7 +53,7 @@ void PbftEngine::relay() {
   }
 }
 
-// What still waits goes to the new primary, each with a fresh timer.
+// Relays the waiting requests to the new primary, each with a fresh timer.
 void PbftEngine::resume_requests() {
   if (is_primary()) return;
   requests_.relay_all();

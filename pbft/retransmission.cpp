@@ -1,5 +1,5 @@
-// State-driven retransmission: each replica tells what it has and lacks, and whoever holds the missing part sends it
-// (the transport may drop anything). Catch-up of a lagging replica from the archive of decided slots.
+// State-driven retransmission, because the transport may drop anything. Each replica reports what it has and lacks, and
+// any peer that holds a missing part sends it. A lagging replica catches up from the archive of decided slots.
 #include <algorithm>
 #include <set>
 
@@ -11,7 +11,7 @@ namespace breakwater::pbft {
 
 namespace {
 std::size_t bytes_in(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
-constexpr std::size_t kSlotVotesBytes = 4 * 1024;  // what a slot's votes cost to send, against a batch
+constexpr std::size_t kSlotVotesBytes = 4 * 1024;  // the cost of sending a slot's votes, in batch bytes
 bool resends_what_peers_lack() { return !mutant(Mutant::no_retransmission); }
 bool passes_on_words_of_others() { return !mutant(Mutant::words_kept); }
 
@@ -26,7 +26,7 @@ bool PbftEngine::busy() const {
 void PbftEngine::tick_status() {
   const Slot* const next = find_slot(delivered_.next());
   if (next != nullptr && ticks_ == next->claimed_at + kProposalTicks && is_withheld(delivered_.next(), *next)) {
-    next_status_tick_ = ticks_;  // everything waits for it
+    next_status_tick_ = ticks_;  // everything waits for this proposal
   }
   if (ticks_ >= next_status_tick_) {
     send_status(std::nullopt);
@@ -63,8 +63,9 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
   send_now(std::move(status), to);
 }
 
-// Others vote on a proposal that does not come. A lying primary may tell some backups and not the others: then neither
-// of them alone could decide anything, or be sure that it lies. So they give each other what they have.
+// Whether others vote on a proposal that has not arrived here. A lying primary may send a proposal to only some
+// backups. Then neither set of backups can decide anything alone, or be sure that the primary lies. So backups share
+// what they have.
 bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
   return active() && !is_primary() && slot.claimed && !slot.pre_prepare && !slot.decided && n > delivered_ &&
          n <= delivered_.plus(config_.pipeline) && ticks_ - slot.claimed_at >= kProposalTicks &&
@@ -85,8 +86,8 @@ void PbftEngine::on_status(const Status& m) {
     return_own_words(m);
   }
 
-  // Catch-up: slots that the peer lacks and this archive holds. Slots in flight are left to their votes unless the
-  // peer made no progress since its last status.
+  // Catch-up: serve the archived slots that the peer lacks. Slots in flight are left to normal voting, unless the peer
+  // made no progress since its last status.
   const bool stuck = peer.decided == m.decided;
   peer.decided = m.decided;
   if (!m.fetching && m.decided < executed_ && (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
@@ -120,22 +121,22 @@ void PbftEngine::retransmit_view_state(const Status& m) {
   };
   const auto own = view_changes_.find(config_.self);
   if (own != view_changes_.end() && lacks(config_.self)) send_now(own->second, m.sender());
-  // Those of others are long, and mostly on their way to the new primary already.
+  // Other replicas' view-changes are long, and are usually already on their way to the new primary.
   if (m.view != view_ || m.sender() != config_.primary_of(view_) || !is_new_view_late()) return;
   for (const auto& [asker, view_change] : view_changes_) {
     if (view_change->view() == view_ && lacks(asker)) pass_on(view_change, m.sender());
   }
 }
 
-// A quarter of its time is over.
+// Whether a quarter of the new-view timeout has passed.
 bool PbftEngine::is_new_view_late() const {
   return new_view_deadline_ && *new_view_deadline_ <= ticks_ + timeout_ticks() * 3 / 4;
 }
 
 void PbftEngine::retransmit_checkpoints(const Status& m) {
-  // Who has not come there yet gets the slots first, as long as there are any: with the votes alone it would take over
-  // the state instead. Where they are gone, or it takes over a state already, it needs the votes of a quorum, and one
-  // of those who voted may be a liar who tells it nothing.
+  // A peer that has not reached the stable checkpoint gets the slots first, if the archive has them. With only the
+  // votes, it would fetch the state instead. If the slots are gone, or the peer is already fetching a state, it needs
+  // the votes of a quorum. Send the whole certificate, because one voter may be a liar that sends the peer nothing.
   const bool needs_no_slots = m.decided >= stable_ || m.decided.next() < archived_from_ || m.fetching;
   if (stable_certificate_ && m.stable_checkpoint < stable_ && needs_no_slots) {
     send_now(std::make_shared<StableCheckpoint>(config_.self, *stable_certificate_), m.sender());
@@ -146,14 +147,14 @@ void PbftEngine::retransmit_checkpoints(const Status& m) {
   }
 }
 
-// In one view: the proposal, the prepare and the commit of each slot for which the peer says that it lacks them.
+// Sends a peer in the same view the proposals, prepares and commits that it reports as missing.
 void PbftEngine::retransmit_slots(const Status& m) {
   if (m.view != view_ || m.view_changing || !active()) return;
   const std::uint64_t horizon = m.stable_checkpoint.value + config_.log_window;
   std::size_t bytes = 0;
   for (const auto& [n, slot] : log_) {
     if (n <= m.decided || n.value > horizon) continue;
-    if (bytes >= kMaxServedBytes) return;  // the lowest first: they are what the peer waits for
+    if (bytes >= kMaxServedBytes) return;  // lowest slots first: the peer is waiting for those
     const auto entry = std::ranges::lower_bound(m.slots, n, {}, &Status::Slot::sequence);
     const std::uint8_t has = entry != m.slots.end() && entry->sequence == n ? entry->has : std::uint8_t{0};
     if (has & Status::kDecided) continue;
@@ -178,8 +179,8 @@ void PbftEngine::pass_on_prepares(const PreparedCertificate& prepared, ReplicaId
   }
 }
 
-// What a third one said. A liar may say it to all but the primary: that one could not go on, and would be blamed for
-// it.
+// Passes on a third replica's message. A liar may send a message to everyone except the primary. The primary could then
+// not continue, and would be blamed.
 void PbftEngine::pass_on(MessagePtr message, ReplicaId to) {
   const bool is_of_third = message->sender() != to && message->sender() != config_.self;
   if (is_of_third && passes_on_words_of_others()) send_now(std::move(message), to);
@@ -191,7 +192,7 @@ void PbftEngine::on_batch_body(const BatchBody& m) {
     if (lacking == nullptr || lacking->statement.digest != m.batch->digest) continue;
     const SignedStatement pre_prepare = *lacking;
     if (!slot.pre_prepare) {
-      // A primary's are its own, from before a restart: recollection.cpp.
+      // At a primary, this is its own proposal from before a restart: see recollection.cpp.
       if (!is_primary()) on_pre_prepare(PrePrepare(pre_prepare, m.batch));
       continue;
     }
@@ -202,12 +203,12 @@ void PbftEngine::on_batch_body(const BatchBody& m) {
   }
 }
 
-// A commit certificate of any view decides its slot, in mid view change too; it changes no view-change already signed.
+// A commit certificate of any view decides its slot, even during a view change. A signed view-change stays as it is.
 void PbftEngine::on_decided_slot(const DecidedSlot& m) {
   request_clock_.got_decided_slot();
   const SequenceNumber before = delivered_;
   decide(m.commits, m.batch);
-  // More is to come from where this came: ask as soon as the answer's last slot was delivered.
+  // The sender may have more slots. Ask as soon as the last slot of its answer is delivered.
   if (delivered_ > before && delivered_.value % kMaxServedSlots == 0) send_status(m.sender());
 }
 

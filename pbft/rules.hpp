@@ -11,7 +11,7 @@ namespace breakwater::pbft {
 // prepares, generalised to n != 3f+1. Signatures are the authenticator's business.
 bool is_valid(const PreparedCertificate& certificate, const Config& config);
 
-// Each in the incarnation that votes on the certificate's slot.
+// Whether each signer signed in the incarnation that votes on the certificate's slot.
 bool signers_vote_there(const Certificate& certificate, const Config& config);
 
 // A quorum of distinct commits for one (view, sequence, digest).
@@ -35,31 +35,32 @@ struct NewViewPlan {
 // The caller guarantees that each view-change is valid.
 NewViewPlan plan_new_view(const std::vector<ViewChangePtr>& view_changes);
 
-// Of the view-changes at hand, those that count beside the one from the highest low watermark. Any subset of what is
-// left counts as well.
+// Keeps the view-changes that count together with the one that has the highest low watermark. Any subset of the result
+// counts as well.
 void keep_those_that_count(std::vector<ViewChangePtr>& view_changes, const Config& config);
 
 // The pre-prepare statements of the O set, in order, unsigned.
 std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view, const Config& config);
 
-// From the view's primary; V is a quorum of distinct valid view-changes for that view; O and min-s are what V
-// determines.
+// A valid new-view comes from the view's primary. V is a quorum of distinct valid view-changes for that view, and O and
+// min-s follow from V.
 bool is_valid(const NewView& new_view, const Config& config);
 
-// Of two statements of one replica.
+// Both statements must be from the same replica.
 inline bool is_of_later_incarnation(const SignedStatement& a, const SignedStatement& b) {
   return a.statement.signer.incarnation > b.statement.signer.incarnation;
 }
 
-// For judging what convicts: see Config::judges_incarnations.
+// For judging evidence: see Config::judges_incarnations.
 Config without_incarnations(Config config);
 
-// What a signed body must be for a correct replica to have signed it, signatures apart: for an authenticator, before it
-// checks those. True for messages without a body to judge. Whose incarnation counts is not asked.
+// Whether a correct replica could have signed this body. It ignores signatures, so an authenticator can call it before
+// checking them. It also ignores which incarnation counts. True for messages without a body to judge.
 bool is_sound(const Message& message, const Config& config);
 
-// False when an incarnation that signed part of it is unknown here, as to a replica that is behind its readmission:
-// then nothing in it can be judged yet. Strangers to the group are not meant: they are never valid.
+// False if part of the message is signed by an incarnation that is unknown here, for example because this replica has
+// not executed the readmission yet. Such a message cannot be judged yet. Signers outside the group are ignored here:
+// they are never valid.
 bool knows_signers_in(const SignedMessage& message, const Config& config);
 
 }  // namespace breakwater::pbft

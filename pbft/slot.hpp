@@ -12,14 +12,14 @@
 
 namespace breakwater::pbft {
 
-// One slot of the log window. Votes keep one entry per signer, of that signer's latest view: old ones remain until
-// replaced, since a contradiction may show later; `matching` counts those of one view and digest only.
+// One slot of the log window. It keeps one vote per signer, from that signer's latest view. An old vote stays until it
+// is replaced, because a contradiction may show later. `matching` counts only the votes of one view and digest.
 struct Slot {
   using Votes = std::map<ReplicaId, SignedStatement>;
 
   std::optional<SignedStatement> pre_prepare;  // accepted in the current view
   std::optional<SignedStatement> claimed;      // first proposal seen signed by the current view's primary
-  std::uint64_t claimed_at = 0;                // the tick, if a vote of another backup told of it
+  std::uint64_t claimed_at = 0;                // the tick, if `claimed` came with another backup's vote
   bool is_untimely = false;                    // its time was refused here: this replica does not vote for it
   BatchPtr batch;                              // body of `pre_prepare`; null for a null request or while it is fetched
   Votes prepares;
@@ -30,20 +30,20 @@ struct Slot {
   BatchPtr prepared_batch;
   std::optional<Digest> decided;
   BatchPtr decided_batch;
-  // Every body that is in the journal, the oldest first: a certificate made elsewhere from this replica's vote may name
-  // one long after its view was left. At most kMaxBodiesPerSlot that nothing here refers to.
+  // Every body in the journal, oldest first. Another replica may build a certificate from this replica's vote, and name
+  // a body long after its view ended. At most kMaxBodiesPerSlot bodies stay that nothing in this slot refers to.
   std::vector<BatchPtr> bodies;
 
   bool proposes_null() const { return pre_prepare && pre_prepare->statement.digest == kNullDigest; }
   bool has_body() const { return pre_prepare && (batch != nullptr || proposes_null()); }
-  // The current view's proposal, while its body is not here. It may be that only the votes of others tell of it.
+  // Returns the current view's proposal if its body is missing. The proposal may be known only from others' votes.
   const SignedStatement* without_body() const {
     const std::optional<SignedStatement>& known = pre_prepare ? pre_prepare : claimed;
     return known && !has_body() && known->statement.digest != kNullDigest ? &*known : nullptr;
   }
   bool prepared_in(ViewNumber view) const { return prepared && prepared->view() == view; }
 
-  // Every body that is held, some of them null or twice.
+  // Returns every body that the slot holds. Entries may be null or repeated.
   std::vector<BatchPtr> all_bodies() const {
     std::vector<BatchPtr> all = {batch, prepared_batch, decided_batch};
     all.insert(all.end(), bodies.begin(), bodies.end());

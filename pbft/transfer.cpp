@@ -23,8 +23,8 @@ void PbftEngine::tick_transfer() {
   consider_fetch();
 }
 
-// One fetch at a time: its checkpoint stays the right one to fetch while the group moves on, since donors keep what is
-// being fetched; when they no longer do, the stable one is next.
+// Only one fetch runs at a time. It keeps its checkpoint while the group moves on, because donors keep a state that is
+// being fetched. If they drop it, the next fetch asks for the stable checkpoint.
 void PbftEngine::consider_fetch() {
   if (fetching_ || installing_ || !stable_certificate_ || ticks_ < next_fetch_tick_) return;
   const bool is_behind = stable_.value >= delivered_.value + config_.log_window;
@@ -35,9 +35,9 @@ void PbftEngine::consider_fetch() {
   outbox_.ready().fetch = Fetch{fetching_->sequence, fetching_->digest};
 }
 
-// The stable one, unless no donor had it. Peers keep their latest states, and a liar can keep those from becoming
-// stable until this replica votes on one. So a later checkpoint serves as well if f+1 replicas signed its root: one of
-// them is correct (the weak certificate of TOCS 2002, section 5.3).
+// Returns the stable checkpoint, unless no donor had it. Peers keep their latest states, and a liar can keep those from
+// becoming stable until this replica votes on one. So a later checkpoint is also acceptable if f+1 replicas signed its
+// root: one of them is correct (the weak certificate of TOCS 2002, section 5.3).
 Statement PbftEngine::checkpoint_to_fetch() const {
   Statement latest = stable_certificate_->statement;
   if (without_donor_ != stable_ || quarantined_) return latest;
@@ -62,11 +62,11 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
   }
   if (sequence <= delivered_ && !quarantined_) return;  // executed meanwhile
   if (sequence > stable_ && quarantined_) return;       // only a stable checkpoint ends a quarantine
-  // With more than f liars, what was decided here may contradict the state that is taken over. Then these certificates
-  // are the proof, so they must outlive the installation; those of the last slots may still have to be written.
+  // With more than f liars, the slots decided here may contradict the fetched state. Their certificates are then the
+  // proof, so they must outlive the installation. The latest certificates may not be on disk yet.
   persist_deferred();
   Install install{{sequence, {}, checkpoint.digest}, {}, first_to_keep(sequence)};
-  // Own votes up to there are no promise any more: the checkpoint is stable without them.
+  // This replica's votes up to the checkpoint no longer bind it: the checkpoint is stable without them.
   for (const auto& [n, vote] : own_checkpoints_) {
     if (n <= sequence) install.records.push_back(forgotten_checkpoint(n));
   }
@@ -90,7 +90,7 @@ void PbftEngine::installed(bool ok) {
   delivered_ = executed_ = n;
   archive_begins(n.next());
   oldest_archived_ = first_to_keep(n);
-  // Slots from here on are executed again, and fetched again where nothing but their outcome is left here.
+  // Later slots are executed again. They are also fetched again if only their outcome is left here.
   decided_.erase(decided_.begin(), decided_.upper_bound(n));
   while (!own_checkpoints_.empty() && own_checkpoints_.begin()->first <= n) {
     forget_own_checkpoint(own_checkpoints_.begin()->first);  // one of them may have been signed since fetched()
@@ -99,7 +99,7 @@ void PbftEngine::installed(bool ok) {
   deferred_.clear();
   archive_is_due_ = false;
   next_sequence_ = std::max(next_sequence_, n.next());
-  requests_.clear();  // which of them executed, only the state knows: clients ask again
+  requests_.clear();  // only the state knows which requests executed; clients will ask again
   back_off_.queue_was_cleared(request_clock_.now());
   if (quarantined_) {
     quarantined_ = false;
@@ -112,7 +112,7 @@ void PbftEngine::installed(bool ok) {
   send_status(std::nullopt);
 }
 
-// Proposals that came while this replica was quarantined or silent, and that it did not answer.
+// Votes on the proposals that this replica left unanswered while it was quarantined or silent.
 void PbftEngine::resume_slots() {
   for (auto& [n, slot] : log_) {
     if (!slot.has_body() || slot.pre_prepare->statement.view != view_) continue;

@@ -33,7 +33,7 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   const auto is_served = [&](ClientId client) { return served.contains(client); };
   const std::size_t clients = served.size() + left_out.size() - std::ranges::count_if(left_out, is_served);
 
-  // Of a short slot half is for all alike: sixteen places.
+  // Half of a short slot, sixteen places, is shared equally by all clients.
   constexpr std::uint32_t kLeastHalf = 16;
   const std::uint64_t for_all = kLeastRequestWork * std::min(max_batch_requests_, 4 * kLeastHalf) / 4;
   // Turns are not even from one slot to the next, and a large request takes longer than a small one.
@@ -47,7 +47,7 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   }
   owed_ = std::move(owed);
 
-  // With something to spare. Where there are few places, turns alone tell.
+  // This threshold leaves a margin. If a batch has few places, only the turns can show unfairness.
   constexpr std::uint64_t kFull = 24 * kLeastRequestWork;
   const bool is_full = work >= kFull || max_batch_requests_ * kLeastRequestWork <= kFull;
   is_unfair_ = !left_out.empty() && (!is_full || is_starved) && !mutant(Mutant::others_first);

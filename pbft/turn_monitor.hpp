@@ -1,4 +1,4 @@
-// Whether the primary serves all clients alike.
+// Checks whether the primary serves all clients fairly.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,13 @@
 
 namespace breakwater::pbft {
 
-// What went to others since each of those who wait had its last turn: an even share of it, as if all had as much. One
-// thread. Bounded by the clients that wait.
+// Tracks, for each waiting client, the work that went to others since its last turn. It counts one even share of that
+// work, as if all clients had received the same. One thread. Bounded by the number of waiting clients.
 class TurnsOfOthers {
  public:
   using Work = std::map<ClientId, std::uint64_t>;
 
-  // In one slot. Returns the most that anybody was passed over for.
+  // Records one slot. Returns the largest amount of work that any client has missed.
   std::uint64_t proposed(const Work& served, std::span<const ClientId> left_out);
   void clear() { since_turn_.clear(); }
 
@@ -23,23 +23,24 @@ class TurnsOfOthers {
   Work since_turn_;
 };
 
-// One backup's judgement, after Aardvark's rule of fairness (Clement et al., NSDI '09). A primary that serves
-// accomplices alone looks as busy as it should be. But a correct one takes what waits, in turns, until a slot is full.
-// So when a slot leaves out somebody whose request the primary must know by now,
-// - it is full;
-// - whoever is left out had a quarter of an even share of the slots since then. A correct primary gives as much,
-//   also where it has others go first (request_queue.cpp, `take_batch`);
-// - and nobody is left out for long in which others have several turns.
+// One backup's judgement, based on Aardvark's fairness rule (Clement et al., NSDI '09). A primary that serves only its
+// accomplices looks as busy as a correct one. But a correct primary takes waiting requests in turns until a slot is
+// full. So if a slot leaves out a client whose request the primary must know by now, all of these must hold:
+// - The slot is full.
+// - The client has had a quarter of an even share of the slots since then. A correct primary gives that much even when
+//   it lets others go first (request_queue.cpp, `take_batch`).
+// - No client is left out for so long that others get several turns.
 //
-// Great requests fill no slot, and nobody is left out whose request is great: these have turns of their own.
-// One thread. Bounded by the clients that wait.
+// Large requests have their own turns. They do not count towards a full slot, and never count as left out.
+// One thread. Bounded by the number of waiting clients.
 class TurnMonitor {
  public:
   explicit TurnMonitor(std::uint32_t max_batch_requests) : max_batch_requests_(max_batch_requests) {}
 
-  // On the primary's next slot. `left_out`: who waits longer than it takes the primary to hear of it.
+  // Judges the primary's next slot. `left_out` lists the clients that have waited longer than their requests need to
+  // reach the primary.
   void proposed(const Batch& batch, std::span<const ClientId> left_out);
-  // The next slot says nothing.
+  // Skips the next slot without judging it.
   void pass_over() { is_unfair_ = false; }
   // Others were served first in the last slot.
   bool is_unfair() const { return is_unfair_; }
@@ -47,7 +48,7 @@ class TurnMonitor {
 
  private:
   const std::uint32_t max_batch_requests_;
-  std::map<ClientId, std::uint64_t> owed_;  // work, to those that are left out
+  std::map<ClientId, std::uint64_t> owed_;  // work owed to the clients that are left out
   TurnsOfOthers turns_of_others_;
   bool is_unfair_ = false;
 };

@@ -1,4 +1,4 @@
-// For how long a primary leads.
+// Limits how long a primary leads.
 #pragma once
 
 #include <cstdint>
@@ -9,21 +9,22 @@
 
 namespace breakwater::pbft {
 
-// A lying primary can be slow, or serve some clients badly, in more ways than any list of faults has. So while requests
-// wait, nobody leads for longer than eight timeouts: then it is the next one's turn. Aardvark (Clement et al., NSDI
-// '09) changes its primaries regularly, too. A change takes a moment.
+// A lying primary can be slow, or serve some clients badly, in more ways than any list of faults can cover. So while
+// requests wait, no primary leads for longer than eight timeouts. Then the next replica takes over. Aardvark (Clement
+// et al., NSDI '09) also changes its primaries regularly. A change takes only a moment.
 //
-// Nor while a replica waits in a later view: it votes in no earlier one, so the group has to do without it. Where
-// nothing was decided that harms nobody, and a new group stays in the view in which it began until all its hosts are
-// there.
+// The same limit applies while a replica waits in a later view, because the group lacks its votes in earlier views.
+// That does no harm in a view that has decided nothing. So a new group stays in its first view until all its hosts are
+// up.
 //
 // Time is in ticks. One thread.
 class TurnToLead {
  public:
   explicit TurnToLead(std::uint64_t timeout_ticks) : timeout_(timeout_ticks) {}
 
-  // `now`: by the clock of requests. That one goes slower while this backup has much to execute, and a lying primary
-  // can see to that. So what counts is `passed`: ticks since the last one, had there been time for each.
+  // `now` is from the request clock. That clock slows down while this backup has much to execute, which a lying primary
+  // can arrange. So the turn is measured by `passed`: the ticks since the last call, including those that this backup
+  // was too busy for.
   void tick(const RequestQueue& requests, std::uint64_t now, std::uint64_t passed, bool follows, bool has_lost_one) {
     const bool do_requests_wait = do_any_wait(requests, now, passed);
     if (spells_.empty() || spells_.back().led >= timeout_) spells_.emplace_back();
@@ -36,7 +37,7 @@ class TurnToLead {
   void begin() { *this = TurnToLead(timeout_); }
 
  private:
-  struct Spell {  // of one timeout, or a little more
+  struct Spell {  // lasts one timeout, or a little more
     std::uint64_t led = 0, waited = 0, for_requests = 0;
     void operator+=(const Spell& other) {
       led += other.led;
@@ -45,10 +46,10 @@ class TurnToLead {
     }
   };
   struct Mark {
-    std::uint64_t at, of_requests;  // by both clocks
+    std::uint64_t at, of_requests;  // one moment, on clock_ and on the request clock
   };
 
-  // By the last eight timeouts, whenever they began.
+  // Judges by a sliding window of the last eight timeouts.
   void judge() {
     Spell lately;
     std::size_t counted = 0;
@@ -60,7 +61,7 @@ class TurnToLead {
                                                     : "a replica waits in a later view";
   }
 
-  // Longer than it takes to order one.
+  // Whether a request has waited longer than it takes to order one.
   bool do_any_wait(const RequestQueue& requests, std::uint64_t now, std::uint64_t passed) {
     const std::uint64_t long_time = timeout_ / 16;
     clock_ += passed;
@@ -68,7 +69,7 @@ class TurnToLead {
     while (marks_.size() > 1 && clock_ - marks_[1].at >= long_time) marks_.pop_front();
     const Mark& before = marks_.front();
     const bool is_waiting = clock_ - before.at >= long_time && requests.has_waited_since(before.of_requests);
-    // What was here at the last tick has waited since then, though it may be gone now.
+    // A request that was here at the last tick has waited since then, even if it is gone now.
     const bool was_waiting = passed >= long_time && was_asked_;
     was_asked_ = requests.has_waited_since(now);
     return is_waiting || was_waiting;

@@ -19,8 +19,8 @@ bool are_enough_to_join(std::size_t askers, const Config& config) {
 
 }  // namespace
 
-// This view or a later one. One peer is enough: a lying primary may give its new-view to a single correct replica,
-// which must then be able to bring in all the others.
+// Whether a peer has entered this view or a later one. One peer is enough: a lying primary may give its new-view to a
+// single correct replica, which must then be able to bring in all the others.
 bool PbftEngine::have_others_entered(ViewNumber view) const {
   return std::ranges::any_of(
       peers_, [&](const auto& peer) { return peer.first != config_.primary_of(view) && peer.second.entered >= view; });
@@ -64,12 +64,12 @@ void PbftEngine::ask_for_view() {
   view_changes_[config_.self] = own;
   journal_view();
   send_after_persist(own);
-  // Those who asked before it did were not asked for their reasons: this replica needs them as the view's primary.
+  // This replica ignored the bodies of view-changes that came before its own. As the view's primary, it needs them now.
   if (is_primary() && asked_.size() > 1) send_status(std::nullopt);
   consider_view_changes();
 }
 
-// False when its sender contradicts itself.
+// Returns false if the sender contradicts itself.
 bool PbftEngine::note_who_asks(const StatementMessage& m) {
   const auto asked = asked_.find(m.sender());
   if (asked != asked_.end() && asked->second.statement.view == m.view() &&
@@ -92,7 +92,7 @@ void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
   if (!note_who_asks(*m)) return;
   if (!is_valid(*m, config_)) {
     if (is_sound(*m, config_)) return reject(RejectReason::wrong_incarnation, m->name(), m->sender());
-    // Signed by its sender, and no correct replica signs it.
+    // The sender signed this view-change, and no correct replica would.
     if (keep_evidence({EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body})) send_now(m);
     return reject(RejectReason::bad_view_change, m->name(), m->sender());
   }
@@ -115,7 +115,7 @@ void PbftEngine::join_if_weak_quorum_left() {
   if (supported > view_) leave_view_unless_silent(supported, "others left it");
 }
 
-// With a quorum asking for view_ or beyond: the timer runs, and the view's primary proposes the new view.
+// Once a quorum asks for view_ or a later view, the timer starts and the view's primary proposes the new view.
 void PbftEngine::consider_view_changes() {
   if (!view_changing_ || quarantined_) return;
   // A peer that has entered the view counts too: it may never have asked for it.
@@ -138,9 +138,9 @@ void PbftEngine::consider_view_changes() {
   if (auto quorum = choose_quorum(std::move(for_this_view)); !quorum.empty()) send_new_view(std::move(quorum));
 }
 
-// A correct replica has the body of each batch that it prepared. A liar can show a certificate so
-// old that all voters have dropped the body, and a view that is built on it decides nothing. Noted on
-// entering the view: the liar could give the body just before the view is left.
+// A correct replica has the body of each batch that it prepared. A liar can show a certificate so old that all voters
+// have dropped the body, and a view that is built on it decides nothing. This runs on entering the view, because the
+// liar could supply the body just before the view ends.
 void PbftEngine::note_missing_bodies() {
   for (const ViewChangePtr& view_change : new_view_->body.view_changes) {
     for (const PreparedCertificate& prepared : view_change->body.prepared) {
@@ -191,7 +191,7 @@ void PbftEngine::on_new_view(std::shared_ptr<const NewView> m) {
     return reject(RejectReason::contradicts_vote, m->name(), m->sender());
   }
   if (!is_valid(*m, config_) || undermines_own_vote(*m)) {
-    // Whose word counts no more is judged by what was executed here: that convicts nobody.
+    // Which incarnations still count depends on what was executed here, so a wrong incarnation convicts nobody.
     if (is_sound(*m, config_)) return reject(RejectReason::wrong_incarnation, m->name(), m->sender());
     reject(RejectReason::bad_new_view, m->name(), m->sender());
     if (!keep_evidence({EvidenceKind::bad_new_view, m->header, std::nullopt, m->encoded_body})) return;
@@ -202,7 +202,7 @@ void PbftEngine::on_new_view(std::shared_ptr<const NewView> m) {
   judge_view_changes_in(*m);
 }
 
-// A liar may have told the new primary another view-change than this replica, or one that hides what it voted for.
+// A liar may have sent different view-changes to the new primary and to this replica, or one that hides its votes.
 void PbftEngine::judge_view_changes_in(const NewView& m) {
   for (const ViewChangePtr& told : m.body.view_changes) {
     if (told->sender() == config_.self) continue;
@@ -214,7 +214,7 @@ void PbftEngine::judge_view_changes_in(const NewView& m) {
   }
 }
 
-// Valid and at or beyond view_: the group works in its view.
+// The caller guarantees a valid new-view for view_ or a later view, so the group works in that view.
 void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   if (quarantined_) return;
   for (auto& [n, slot] : log_) slot.leave_view();
@@ -244,7 +244,7 @@ void PbftEngine::enter_view(std::shared_ptr<const NewView> m) {
   next_status_tick_ = ticks_;  // tell the others at once what is missing here
 }
 
-// One pre-prepare of the O set. Its time is not judged again, and its body may have to be fetched by digest first.
+// Adopts one pre-prepare of the O set. Its time is not checked again. Its body may have to be fetched by digest first.
 void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
   Slot& slot = log_[pre_prepare.statement.sequence];
   const Digest& digest = pre_prepare.statement.digest;

@@ -1,19 +1,20 @@
-// Whose wall clock may give the group its time.
+// Decides whose wall clock may set the group's time.
 //
-// A leader proposes what its clock reads as agreed time, and the state takes it (never less than before): holds and
-// leases end by it. So one clock that is a year ahead would end all of them, and for good. Hence a member leads only
-// while its clock agrees with those of a majority, itself included, within max_clock_skew_us: what PBFT's backups ask
-// of each proposal (pbft/normal_case.cpp, time_is_acceptable), a leader here asks of itself, since it is trusted.
+// A leader proposes its clock's reading as agreed time. The state adopts that time, but never goes back. Holds and
+// leases expire by it, so one clock that is a year ahead would end all of them permanently. Therefore a member leads
+// only while its clock is within max_clock_skew_us of the clocks of a majority, itself included. In PBFT the backups
+// check each proposal (pbft/normal_case.cpp, time_is_acceptable). A Raft leader is trusted, so it checks itself.
 //
-// - Every answer to a leader, and every answer to a candidate, tells what its sender's clock reads. How far that is
-//   ahead of this replica's is kept until the next answer. One that was long on its way says nothing: at a busy leader
-//   answers wait, and would look like clocks that are behind.
-// - When this replica's own clock jumps, it is judged in the same tick, before anything is proposed by it.
-//   Whoever is astray steps down at once, and asks in vain until its clock is mended. Pre-votes disturb nobody.
-// - A frozen clock falls behind the others, one that was set back is behind them. A process that was suspended for
-//   longer than the skew looks the same to itself, and lets the others choose too.
-// - The state's own time is not asked: a group whose agreed time an earlier fault drove ahead goes on, and its time
-//   stands still until the clocks have come there.
+// - Every answer to a leader or a candidate carries its sender's clock reading. The receiver keeps the difference from
+//   its own clock until the next answer. It ignores the reading in a late answer: answers queue up at a busy leader,
+//   and their clocks would seem to be behind.
+// - When this replica's own clock jumps, the check runs in the same tick, before any proposal uses the new time. A
+//   leader with a wrong clock steps down at once, and wins no election until its clock is fixed. Its pre-votes disturb
+//   nobody.
+// - A clock that is frozen or was set back falls behind the others. A process that was suspended for longer than the
+//   skew also sees its clock as wrong, and lets the others elect a leader.
+// - The check ignores the state's own time. If an earlier fault moved agreed time ahead, the group keeps working, and
+//   its time stands still until the clocks catch up.
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
@@ -34,7 +35,7 @@ void RaftEngine::note_clock(ReplicaId whose, AgreedTime reading) {
 
 void RaftEngine::read_own_clock(AgreedTime reading) {
   const std::int64_t passed = ahead(reading, std::exchange(wall_clock_, reading));
-  if (!is_astray(passed)) return;  // time that passed for the others, too
+  if (!is_astray(passed)) return;  // this time passed for the others too
   for (auto& [other, its] : clocks_ahead_) its -= passed;
 }
 
@@ -54,13 +55,14 @@ bool RaftEngine::agrees_with_majority() const {
   return static_cast<std::size_t>(agreeing) + 1 >= config_.quorums.quorum || mutant(Mutant::raft_any_clock_leads);
 }
 
-// Why this replica does not lead, or would not, if its clock is the reason; else empty.
+// If the clock keeps this replica from leading, returns the explanation. Otherwise returns an empty string.
 std::string RaftEngine::clock_complaint() const {
   const auto astray = std::ranges::find_if(clocks_ahead_, [&](const auto& clock) { return is_astray(clock.second); });
   if (astray == clocks_ahead_.end() || agrees_with_majority()) return "";
   const auto& [other, its] = *astray;
   return "clocks that agree: this one is " + std::to_string(std::abs(its) / 1'000'000) + " s " +
-         (its < 0 ? "ahead of" : "behind") + " that of replica " + std::to_string(other.value) + "; set the wrong one";
+         (its < 0 ? "ahead of" : "behind") + " that of replica " + std::to_string(other.value) +
+         "; fix the wrong clock";
 }
 
 }  // namespace breakwater::raft

@@ -1,4 +1,4 @@
-// What one Raft replica is told once, at start.
+// The settings of one Raft replica, fixed at start.
 #pragma once
 
 #include "replication/assert.hpp"
@@ -17,15 +17,15 @@ struct Config {
   std::uint64_t snapshot_lag = 16384;         // a follower this many slots behind gets a snapshot, not the slots
   std::uint32_t max_batch_requests = 64;
   std::uint32_t pipeline = 8;  // entries of a leader that are not committed yet
-  // A follower that hears no leader for one to two of these asks for votes; a leader that hears no majority for one
-  // steps down.
+  // A follower that hears no leader for one to two timeouts asks for votes. A leader that hears no majority for one
+  // timeout steps down.
   std::uint64_t election_timeout_ticks = 100;
   std::uint64_t heartbeat_ticks = 10;
   std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.cpp
   // The first leader of a new group needs the pre-vote of every member (election.cpp). Off in groups of the simulator
   // and of tests, which begin with members that are known to be new.
   bool begins_with_all = true;
-  bool checks_all_invariants = kIsDebugBuild;  // else only the cheap ones
+  bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   bool is_member(ReplicaId id) const { return id.value < quorums.n; }
   bool is_checkpoint(SequenceNumber n) const { return n.value != 0 && n.value % checkpoint_interval == 0; }

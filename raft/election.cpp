@@ -14,7 +14,7 @@ bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_lead
 
 }  // namespace
 
-// Between one and two timeouts, another each time and for each replica, so that votes are not split for ever.
+// The deadline is one to two timeouts away. It differs for each election and replica, so that votes do not stay split.
 void RaftEngine::set_election_deadline() {
   Random spread((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
   election_deadline_ = ticks_ + config_.election_timeout_ticks + spread.below(config_.election_timeout_ticks);
@@ -78,16 +78,18 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
   count_votes();
 }
 
-// A majority; but a new group begins with all of its members. A member whose store is empty asks the others before it
-// takes part (node/history_probe.hpp), and is refused when one of them has been in a term: it could be one that lost
-// its store, and with it a vote. For that to be true of nobody else, no term may begin before every store is claimed:
+// Normally a majority, but a new group begins with all of its members. A member with an empty store asks the others
+// before it takes part (node/history_probe.hpp). It is refused if one of them has been in a term, because it may have
+// lost its store, and with it a vote. So that a new member is never refused, no term may begin before every store is
+// claimed:
 //
-// 1. A store is claimed once every other member has said that it has been in no term. What a member promises, a vote
-//    or that it holds entries, it promises to one that is in a term, durably, before it asks. So whoever claims a store
-//    has promised nothing until then, and what it promises from then on is in that store before it is said.
-// 2. A pre-vote comes from a claimed store. The first term needs all of them.
-// 3. So a claimed store without a term is that of a member that never voted: it takes part at once, however late, and
-//    however often it died before. And an empty store beside a term was claimed once, and is lost.
+// 1. A store is claimed once every other member has said that it has never been in a term. A member makes a promise (a
+//    vote, or that it holds entries) only to a member that has durably entered a term before asking. So a member that
+//    claims a store has promised nothing yet, and it writes each later promise to that store before sending it.
+// 2. Only a member with a claimed store sends a pre-vote. The first term needs the pre-votes of all members.
+// 3. So a claimed store without a term belongs to a member that never voted. That member takes part at once, however
+//    late it is and however often it crashed. And if a store is empty although a term has begun, it was claimed and
+//    then lost.
 std::size_t RaftEngine::votes_needed() const {
   const bool begins_the_group = config_.begins_with_all && !has_been_in_a_term_ && !mutant(Mutant::raft_begins_early);
   return begins_the_group ? config_.quorums.n : config_.quorums.quorum;
@@ -100,7 +102,8 @@ void RaftEngine::count_votes() {
 }
 
 void RaftEngine::on_request_vote(const RequestVote& m) {
-  // Who still hears a leader does not help to depose it (dissertation 4.2.3), nor follows the asker into its term.
+  // A replica that still hears a leader does not help to depose it (dissertation 4.2.3), and does not adopt the asker's
+  // term.
   std::optional<RejectReason> refusal;
   if (m.term < term_ || (m.pre_vote && m.term == term_)) refusal = RejectReason::stale_term;
   else if (m.term > term_ && leader_is_alive()) refusal = RejectReason::leader_is_alive;
@@ -147,8 +150,8 @@ void RaftEngine::become_leader() {
   next_heartbeat_tick_ = ticks_;
 }
 
-// A leader that a majority no longer hears cannot commit: it says so by stepping down. One whose clock differs from
-// theirs must not propose.
+// A leader that a majority no longer hears cannot commit, so it steps down. It also steps down if its clock differs
+// from the majority's, because it must not propose then.
 void RaftEngine::check_quorum() {
   std::size_t heard = 1;
   for (const auto& [peer, progress] : progress_) {

@@ -38,7 +38,7 @@ void RaftEngine::step(Verified<MessagePtr> message) {
 void RaftEngine::dispatch(const MessagePtr& verified) {
   if (const auto reason = admit(*verified)) return reject(*reason, *verified);
   const auto& m = static_cast<const RaftMessage&>(*verified);
-  // Until a snapshot is installed, which the next effects do, what is said about the log is of another one.
+  // The next effects install a snapshot. Until then, messages about the log would apply to the wrong log.
   const bool is_of_the_log = m.kind() == MessageKind::append_entries || m.kind() == MessageKind::committed_slot ||
                              m.kind() == MessageKind::install_snapshot;
   if (installing_ && is_of_the_log) return reject(RejectReason::throttled, m);
@@ -48,7 +48,7 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
   if (m.kind() == MessageKind::request_vote_result) {
     return on_request_vote_result(static_cast<const RequestVoteResult&>(m));
   }
-  // Dissertation, figure 3.1, rules for servers: a higher term makes a follower, a lower one is answered with ours.
+  // Dissertation, figure 3.1, rules for servers: on a higher term, become a follower. Answer a lower term with our own.
   if (m.term > term_) become_follower(m.term, std::nullopt);
   const bool stale = m.term < term_;
   if (stale) reject(RejectReason::stale_term, m);
@@ -56,7 +56,7 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
     case MessageKind::append_entries: {
       const auto& append = static_cast<const AppendEntries&>(m);
       if (!stale) return on_append_entries(append);
-      // It says nothing of the round: who sent that one may lead again, in this term, and count its rounds anew.
+      // The answer omits the round: the sender may lead again in this term, and restart its count of rounds.
       return outbox_.send_after_persist(
           std::make_shared<AppendEntriesResult>(config_.self, term_, false, commit_, commit_, append.previous_index, 0u,
                                                 wall_clock_),
@@ -92,13 +92,13 @@ void RaftEngine::tick(AgreedTime wall_clock) {
   read_own_clock(wall_clock);
   if (role_ == Role::leader) check_quorum();
   if (role_ == Role::leader) {
-    // A commit that no entry has told of yet goes out now.
+    // If no append has announced the new commit index yet, announce it now.
     if (ticks_ >= next_heartbeat_tick_ || told_commit_ < commit_) send_heartbeats();
   } else if (ticks_ >= election_deadline_) {
     ask_for_votes(true);
   }
-  // What was committed goes to the archive with the next transaction, or in one of its own if none came since the last
-  // tick.
+  // Committed slots go to the archive with the next transaction. If there was none since the last tick, they get their
+  // own.
   if (archive_is_due_) persist_deferred();
   archive_is_due_ = !deferred_.empty();
 }
@@ -155,7 +155,7 @@ void RaftEngine::persist_deferred() {
 }
 
 void RaftEngine::check_invariants() {
-  if (is_any_mutant_active()) return;  // a test must catch it by the harm that it does
+  if (is_any_mutant_active()) return;  // a test must catch a mutant by the harm that it does
   const Invariants::State state{.term = term_,
                                 .voted_for = voted_for_,
                                 .is_leader = role_ == Role::leader,

@@ -22,13 +22,13 @@
 
 namespace breakwater::raft {
 
-// Entries beyond what is known to be committed: a leader's pipeline, what a restart forgot to be committed, and one
-// for each leader that was replaced before it could commit. No correct leader sends more.
+// Bounds the entries beyond the known commit index: a leader's pipeline, entries whose commit was forgotten in a
+// restart, and one entry for each leader that was replaced before it could commit. No correct leader sends more.
 constexpr std::uint64_t most_uncommitted_entries(ViewNumber term) {
   return 4096 + std::min<std::uint64_t>(term.value, UINT32_MAX);
 }
 inline constexpr std::size_t kMaxWaitingReads = 4096;  // of a leader
-// Nobody takes turns here. What a client asks beyond that gets entries, where all do.
+// Clients do not take turns for reads. So a client's reads beyond this limit go through the log, where they do.
 inline constexpr std::size_t kMaxReadsOfClient = 8;
 inline constexpr std::size_t kMaxAppendsInFlight = 64;  // to one follower, not answered yet
 inline constexpr std::size_t kMaxDeferredRecords = 64;  // archive records that wait for a transaction
@@ -38,7 +38,7 @@ inline constexpr std::uint64_t kServedSlots = 64;       // from the archive, per
 // replication.cpp (3.5, 3.6), reads.cpp (6.4), snapshots.cpp (5), recovery.cpp (3.8).
 class RaftEngine final : public Engine {
  public:
-  // The error names what in the journal does not decode.
+  // The error names the journal record that does not decode.
   static std::expected<std::unique_ptr<RaftEngine>, std::string> create(const Config& config,
                                                                         const Recovered& recovered);
 
@@ -67,12 +67,12 @@ class RaftEngine final : public Engine {
   struct Progress {
     enum class State { probe, replicate, archive, snapshot };
     State state = State::probe;
-    SequenceNumber match;  // its log equals this one's up to here
-    SequenceNumber next;   // what to send next, also from the archive; what lies before, beyond match, is on its way
-    std::optional<SequenceNumber> committed;  // as it said itself; nothing until it was heard in this term
+    SequenceNumber match;  // its log equals the leader's up to here
+    SequenceNumber next;   // the next slot to send, from log or archive; those between match and next are in flight
+    std::optional<SequenceNumber> committed;  // as it reported; absent until it answers in this term
     std::size_t in_flight = 0;
-    std::uint64_t heard_tick = 0;  // its last answer
-    std::uint64_t round = 0;       // the last that it answered
+    std::uint64_t heard_tick = 0;  // when it last answered
+    std::uint64_t round = 0;       // the last round that it answered
     bool probed = false;           // a probe is on its way
   };
 
@@ -82,7 +82,7 @@ class RaftEngine final : public Engine {
   void on_request_vote(const RequestVote& m);
   void on_request_vote_result(const RequestVoteResult& m);
   void become_follower(ViewNumber term, std::optional<ReplicaId> leader);
-  void follow(ReplicaId leader);  // it was heard, in this term
+  void follow(ReplicaId leader);  // on a message from this term's leader
   std::size_t votes_needed() const;
   void count_votes();
   void ask_for_votes(bool pre_vote);
@@ -153,7 +153,7 @@ class RaftEngine final : public Engine {
   Config config_;
   Outbox outbox_;
   Invariants invariants_;
-  std::vector<Record> deferred_;  // archive records; the journal holds what they hold
+  std::vector<Record> deferred_;  // archive records; the journal holds the same entries
   bool archive_is_due_ = false;
 
   // Durable.
@@ -162,7 +162,7 @@ class RaftEngine final : public Engine {
   bool has_been_in_a_term_ = false;  // false: this member has promised nothing, ever
   Log log_;
 
-  // Of this term.
+  // State of the current term.
   Role role_ = Role::follower;
   std::optional<ReplicaId> leader_;
   std::set<ReplicaId> votes_;
@@ -170,7 +170,7 @@ class RaftEngine final : public Engine {
 
   // Time.
   AgreedTime wall_clock_;
-  // How far the others' clocks were ahead when they last answered this replica; of a follower, the leader's.
+  // How far ahead the others' clocks were when they last answered this replica. A follower tracks only the leader.
   std::map<ReplicaId, std::int64_t> clocks_ahead_;  // in microseconds
   std::uint64_t ticks_ = 0;
   std::uint64_t election_deadline_ = 0;
@@ -185,15 +185,15 @@ class RaftEngine final : public Engine {
   SequenceNumber archived_from_;
   SequenceNumber archived_;  // every slot up to here is in the archive, or in a transaction under way
 
-  // A leader's.
+  // Leader state.
   RequestQueue requests_;
   Recess recess_;
   Proposer proposer_;
   std::map<ReplicaId, Progress> progress_;
   SequenceNumber durable_;          // its own log is on disk up to here
-  SequenceNumber pending_durable_;  // with the transaction under way
-  SequenceNumber term_begins_;      // its first entry
-  SequenceNumber told_commit_;      // with the last heartbeats
+  SequenceNumber pending_durable_;  // the same, once the current transaction is synced
+  SequenceNumber term_begins_;      // its first entry of this term
+  SequenceNumber told_commit_;      // the commit index in the last heartbeats
   bool append_is_due_ = false;      // entries to send
   struct PendingRead {
     RequestPtr request;
@@ -202,10 +202,10 @@ class RaftEngine final : public Engine {
   };
   std::deque<PendingRead> reads_;  // by round
   std::vector<RequestPtr> new_reads_;
-  std::multiset<ClientId> readers_;  // of both
+  std::multiset<ClientId> readers_;  // the clients in reads_ and new_reads_
   std::uint64_t round_ = 0;
 
-  // A follower's.
+  // Follower state.
   bool catch_up_answer_is_due_ = false;
   struct Fetching {
     Snapshot snapshot;

@@ -1,5 +1,5 @@
-// The entries of the log, and their canonical layouts. A term is a ViewNumber and an index a SequenceNumber: the words
-// of replication/, whatever the fault model.
+// The entries of the log, and their canonical layouts. A term is a ViewNumber and an index is a SequenceNumber, because
+// replication/ uses these types for both fault models.
 #pragma once
 
 #include "crypto/batch.hpp"
@@ -18,11 +18,11 @@ inline const Digest& digest_of(const Entry& entry) {
   return entry.batch == nullptr ? kNullDigest : entry.batch->digest;
 }
 
-// Layout: term u64 | batch, canonical, or nothing. The journal's value, and how entries travel.
+// Layout: term u64 | the canonical batch, if any. Both the journal and messages use this layout.
 Bytes encode_entry(const Entry& entry);
 std::optional<Entry> decode_entry(ByteView bytes);
 
-// A committed entry in its place. Layout: sequence u64 | entry. The archive's value.
+// A committed entry with its index, as the archive stores it. Layout: sequence u64 | entry.
 struct ArchivedEntry {
   SequenceNumber sequence;
   Entry entry;

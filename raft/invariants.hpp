@@ -25,7 +25,7 @@ class Invariants {
   const char* check_change(const State& now, const Log& log) const;
 
   State before_;
-  SequenceNumber last_;  // of the log, before
+  SequenceNumber last_;  // the log's last index at the previous check
   ViewNumber last_term_;
   std::optional<ViewNumber> committed_term_;  // of the entry at before_.commit_index
 };

@@ -9,7 +9,7 @@
 
 namespace breakwater::raft {
 
-// Entries base+1 ... last, without gaps. Of the base only the term is known. One thread.
+// Holds the entries base+1 ... last, without gaps. It knows only the term of the base. One thread.
 class Log {
  public:
   Log() = default;
@@ -25,7 +25,7 @@ class Log {
   bool holds(SequenceNumber n) const { return n > base_ && n <= last(); }
   // The caller guarantees holds(n).
   const Entry& at(SequenceNumber n) const { return entries_[n.value - base_.value - 1]; }
-  // Of the base and what is held; nothing for what was compacted, or is not here yet.
+  // Returns the term of the base or of a held entry. Returns nothing if the entry was compacted or has not arrived.
   std::optional<ViewNumber> term_at(SequenceNumber n) const;
 
   void append(Entry entry) {

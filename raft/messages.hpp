@@ -1,5 +1,5 @@
-// The messages of Raft, under the names of Ongaro's dissertation (2014, figures 3.1 and 5.3). Unsigned: the
-// authenticated channel says who sent them, and whoever is a member is believed.
+// The messages of Raft, named as in Ongaro's dissertation (2014, figures 3.1 and 5.3). They are unsigned: the
+// authenticated channel identifies the sender, and every member is trusted.
 #pragma once
 
 #include <memory>
@@ -38,7 +38,7 @@ class RaftMessage : public Message {
 };
 using RaftMessagePtr = std::shared_ptr<const RaftMessage>;
 
-// `pre_vote` (dissertation 9.6): would you vote for me in `term`, which I have not begun? Changes nothing at anyone.
+// A `pre_vote` (dissertation 9.6) asks: would you vote for me in `term`, which I have not begun? It changes no state.
 class RequestVote final : public RaftMessage {
  public:
   RequestVote(ReplicaId from, ViewNumber t, bool pre, SequenceNumber index, ViewNumber index_term)
@@ -49,7 +49,7 @@ class RequestVote final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::request_vote; }
 };
 
-// A granted pre-vote names the term that was asked about; everything else the sender's own.
+// A granted pre-vote names the term that was asked about. Every other result names the sender's own term.
 class RequestVoteResult final : public RaftMessage {
  public:
   RequestVoteResult(ReplicaId from, ViewNumber t, bool pre, bool grant, AgreedTime now)
@@ -82,8 +82,8 @@ class AppendEntries final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::append_entries; }
 };
 
-// Success: the sender's log equals the leader's up to `index`. Else `index` is where the leader should look next: an
-// entry that may match.
+// On success, the sender's log equals the leader's up to `index`. On failure, `index` is an entry that may match, where
+// the leader should look next.
 class AppendEntriesResult final : public RaftMessage {
  public:
   AppendEntriesResult(ReplicaId from, ViewNumber t, bool ok, SequenceNumber i, SequenceNumber commit,
@@ -97,22 +97,22 @@ class AppendEntriesResult final : public RaftMessage {
         clock(now) {}
   bool success;
   SequenceNumber index;
-  SequenceNumber committed;       // by the sender's knowledge: up to there all logs are equal
+  SequenceNumber committed;       // the sender's commit index: all logs are equal up to there
   SequenceNumber previous_index;  // of the append that this answers
-  std::uint64_t round;            // likewise
+  std::uint64_t round;            // of the same append
   AgreedTime clock;               // what the sender's wall clock reads
   MessageKind kind() const override { return MessageKind::append_entries_result; }
 };
 
-// There is a snapshot, for a follower that needs what the leader's log no longer holds. Deviation: it names the state
-// by its root; the parts come by state transfer (replication/transfer.hpp), from all members and not from the leader
-// alone.
+// Offers a snapshot to a follower that needs entries which the leader's log no longer holds. Deviation: the message
+// only names the state by its root. The parts come by state transfer (replication/transfer.hpp), from all members and
+// not only from the leader.
 class InstallSnapshot final : public RaftMessage {
  public:
   InstallSnapshot(ReplicaId from, ViewNumber t, SequenceNumber s, Bytes record, Digest r)
       : RaftMessage(from, t), sequence(s), slot(std::move(record)), root(r) {}
   SequenceNumber sequence;
-  Bytes slot;  // the archive's record of slot `sequence`: its term
+  Bytes slot;  // the archive's record of slot `sequence`, which gives its term
   Digest root;
   MessageKind kind() const override { return MessageKind::install_snapshot; }
 };
@@ -125,7 +125,7 @@ class InstallSnapshotResult final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::install_snapshot_result; }
 };
 
-// A committed slot from the sender's archive, for a follower far behind. Committed is final: it is true in any term.
+// A committed slot from the sender's archive, for a follower far behind. A commit is final, so it is valid in any term.
 class CommittedSlot final : public RaftMessage {
  public:
   CommittedSlot(ReplicaId from, ArchivedEntry slot) : RaftMessage(from, ViewNumber(0)), archived(std::move(slot)) {}
@@ -133,8 +133,8 @@ class CommittedSlot final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::committed_slot; }
 };
 
-// What a replica has. With `asks` it wants the others' to come back: a replica that starts with an empty store asks so
-// whether it lost one.
+// What a replica has. With `asks`, the sender wants the receiver's status in return. A replica that starts with an
+// empty store uses this to learn whether it lost an earlier store.
 class Status final : public RaftMessage {
  public:
   Status(ReplicaId from, ViewNumber t, SequenceNumber last, SequenceNumber commit, bool wants_answer)

@@ -13,8 +13,8 @@ bool RaftEngine::read(const Verified<RequestPtr>& request) {
   return true;
 }
 
-// What is committed now is what the read must see, provided that this replica still leads: the answers to a round of
-// heartbeats that begins now say so. A leader knows what is committed once an entry of its own term is.
+// A read must see everything that is committed now, provided that this replica still leads. The answers to a new round
+// of heartbeats confirm that it does. A leader knows what is committed only after it commits an entry of its own term.
 void RaftEngine::begin_reads() {
   if (new_reads_.empty() || commit_ < term_begins_) return;
   send_heartbeats();

@@ -35,7 +35,7 @@ void RaftEngine::journal_entry(SequenceNumber n) {
 
 void RaftEngine::forget_entry(SequenceNumber n) { outbox_.erase(Table::journal, entry_key(n)); }
 
-// The base first: entries follow from it. Unknown keys are damage.
+// Reads the base first, because the entries follow it. Unknown keys mean damage.
 std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
   for (const char kind : {'b', 'v', 'e', '\0'}) {
     for (const auto& [key, value] : recovered.journal) {

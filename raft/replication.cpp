@@ -19,7 +19,7 @@ bool may_commit_by_counting(std::optional<ViewNumber> entry_term, ViewNumber cur
 // --- a follower
 
 void RaftEngine::on_append_entries(const AppendEntries& m) {
-  // Two leaders in one term: one of them lies, and this one knows that it does not.
+  // Two leaders in one term means that one of them lies, and this replica knows that it is not the liar.
   if (role_ == Role::leader) return reject(RejectReason::unexpected_message, m);
   follow(m.sender());
   note_clock(m.sender(), m.clock);
@@ -45,7 +45,7 @@ std::optional<RejectReason> RaftEngine::append_all(const AppendEntries& m) {
     before = entry.term;
   }
   if (m.previous_index > log_.last()) return RejectReason::log_mismatch;
-  // What is before the base is committed, and so the same everywhere.
+  // Entries before the base are committed, so they are equal on all replicas.
   const std::optional<ViewNumber> own = log_.term_at(m.previous_index);
   if (own && *own != m.previous_term) {
     return m.previous_index <= commit_ ? RejectReason::conflicts_with_committed : RejectReason::log_mismatch;
@@ -70,7 +70,7 @@ void RaftEngine::truncate(SequenceNumber n) {
   log_.truncate(n);
 }
 
-// The entry before the first of the term that does not fit: the leader need not try each of them.
+// Returns the index just before the conflicting term begins, so that the leader need not try each entry of that term.
 SequenceNumber RaftEngine::where_to_look(SequenceNumber previous) const {
   if (previous > log_.last()) return log_.last();
   const std::optional<ViewNumber> term = log_.term_at(previous);
@@ -100,7 +100,7 @@ void RaftEngine::on_committed_slot(const CommittedSlot& m) {
 // --- the leader
 
 void RaftEngine::submit(Verified<RequestPtr> request, bool) {
-  if (admit(**request)) return;  // the state may have moved since it was asked
+  if (admit(**request)) return;  // the state may have changed since the first admit()
   const ClientId client = (*request)->client;
   const std::size_t displaced = requests_.add(*request).size();
   proposer_.asked(requests_, client);
@@ -108,7 +108,7 @@ void RaftEngine::submit(Verified<RequestPtr> request, bool) {
 }
 
 void RaftEngine::propose_batches() {
-  if (wall_clock_.value == 0) return;  // nobody has told it the time yet
+  if (wall_clock_.value == 0) return;  // no tick has supplied the time yet
   for (;;) {
     const SequenceNumber n = log_.last().next();
     std::vector<RequestPtr> requests = proposer_.next_requests(n, requests_, look_at_log());
@@ -135,8 +135,8 @@ void RaftEngine::replicate() {
   for (auto& [peer, progress] : progress_) send_entries(peer, progress);
 }
 
-// Entries leave before this replica's own transaction: they promise nothing, and its own log counts only once it is
-// durable (dissertation 10.2.1).
+// The leader sends entries before it has synced them itself. That is safe: they promise nothing, and its own log counts
+// only once it is durable (dissertation 10.2.1).
 void RaftEngine::send_entries(ReplicaId to, Progress& progress) {
   using State = Progress::State;
   if (progress.state == State::archive || progress.state == State::snapshot) return;
@@ -170,7 +170,7 @@ void RaftEngine::send_append(ReplicaId to, const Progress& progress, std::vector
                    to);
 }
 
-// One to each: tells that there is a leader, up to where is committed, and finds out what was lost on the way.
+// Sends each follower a heartbeat. It shows that there is a leader, carries the commit index, and reveals lost appends.
 void RaftEngine::send_heartbeats() {
   ++round_;
   next_heartbeat_tick_ = ticks_ + config_.heartbeat_ticks;
@@ -189,7 +189,7 @@ void RaftEngine::send_heartbeats() {
   }
 }
 
-// For who is far behind: anchored where every log is the same, so that it is never refused.
+// For a follower that is far behind. The heartbeat names index 0, where all logs are equal, so it is never refused.
 void RaftEngine::send_bare_heartbeat(ReplicaId to) {
   outbox_.send_now(std::make_shared<AppendEntries>(config_.self, term_, SequenceNumber(0), ViewNumber(0),
                                                    SequenceNumber(0), round_, wall_clock_, std::vector<Entry>{}),
@@ -212,15 +212,15 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
   progress.match = std::max(progress.match, m.committed);
   if (m.success) {
     if (progress.in_flight > 0) --progress.in_flight;
-    // The answer to a bare heartbeat tells only what is committed there. That may be the one sign that it has caught
-    // up.
+    // The answer to a bare heartbeat gives only the follower's commit index. That may be the only sign that the
+    // follower has caught up.
     const bool has_caught_up = progress.match.value != 0 && log_.term_at(progress.match);
     if (m.index.value == 0 && !has_caught_up) return;
     progress.match = std::max(progress.match, m.index);
     progress.next = std::max(progress.next, progress.match.next());
     const bool far_behind = !log_.term_at(progress.match);
     if (far_behind && progress.state == Progress::State::archive) {
-      // Each slot may be answered by itself: more follow once all that were sent have arrived.
+      // The follower may answer each slot separately. Send more only when all sent slots have arrived.
       if (progress.match.next() == progress.next) catch_up(m.sender(), progress);
       return;
     }
@@ -229,7 +229,7 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
     return send_entries(m.sender(), progress);
   }
   if (progress.state == Progress::State::archive || progress.state == Progress::State::snapshot) return;
-  // An answer to what was sent before the follower's log was known: overtaken.
+  // Ignore an outdated answer to an append that was sent before the follower's log was known.
   const bool probing = progress.state == Progress::State::probe;
   if (m.previous_index <= progress.match || (probing && m.previous_index.next() != progress.next)) {
     return reject(RejectReason::superseded, m);
@@ -249,7 +249,7 @@ void RaftEngine::become_replicating(Progress& progress) {
   progress.probed = false;
 }
 
-// An append with whatever entries there are, also none: its answer says whether the logs meet.
+// Sends an append with the available entries, possibly none. The answer shows whether the logs match.
 void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
   if (progress.next <= log_.last()) return send_entries(to, progress);
   if (!log_.term_at(SequenceNumber(progress.next.value - 1))) return catch_up(to, progress);
@@ -257,16 +257,17 @@ void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
   send_append(to, progress, {});
 }
 
-// The follower needs what this log no longer holds in memory: committed slots from the archive, or, where that does not
-// reach or would take too long, a snapshot. That one replaces the follower's own archive: it is not offered on a guess.
+// The follower needs entries that are no longer in memory. Sends committed slots from the archive, or offers a snapshot
+// if the archive lacks them or would take too long. A snapshot replaces the follower's own archive, so the leader never
+// offers one on a guess.
 void RaftEngine::catch_up(ReplicaId to, Progress& progress) {
   using State = Progress::State;
   if (!progress.committed && asks_before_offering_snapshot()) {
-    if (!progress.probed) send_bare_heartbeat(to);  // whose answer tells
+    if (!progress.probed) send_bare_heartbeat(to);  // the answer gives the follower's commit index
     progress.probed = true;
     return;
   }
-  // What it has beyond, it cannot know to be committed.
+  // The follower may hold later entries, but it cannot know that they are committed.
   const SequenceNumber from = progress.committed.value_or(SequenceNumber(0)).next();
   const bool is_archived = archived_from_.value != 0 && from >= archived_from_;
   if (is_archived && log_.last().value - from.value < config_.snapshot_lag) {
@@ -296,7 +297,8 @@ void RaftEngine::advance_commit() {
 void RaftEngine::commit_up_to(SequenceNumber n) {
   if (n <= commit_) return;
   commit_ = n;
-  fetching_.reset();  // whom slots reach needs no snapshot; where they do not reach, the next offer begins it again
+  // Slots are arriving, so no snapshot is needed. If they are not enough, the next offer restarts the fetch.
+  fetching_.reset();
   deliver();
 }
 

@@ -5,8 +5,8 @@
 
 namespace breakwater::raft {
 
-// Keeps one window behind the checkpoint, so that a follower that is a little late needs nothing from the disk; less of
-// it when its entries are great.
+// Keeps one window of entries behind the checkpoint, so that a slightly late follower needs nothing from the disk.
+// Keeps fewer if the entries are large.
 void RaftEngine::compact() {
   if (installing_) return;  // the base is about to move anyway, and must not move back
   constexpr std::size_t kMaxBytesInMemory = std::size_t{16} << 20;
@@ -23,7 +23,7 @@ void RaftEngine::compact() {
 
 // --- the leader
 
-// The last checkpoint, offered anew with every heartbeat until the follower has one that the log goes on from.
+// Offers the last checkpoint with every heartbeat, until the follower has a checkpoint from which the log continues.
 void RaftEngine::snapshot_loaded(SnapshotPtr snapshot) {
   if (role_ != Role::leader || snapshot == nullptr) return;
   for (const auto& [peer, progress] : progress_) {
@@ -55,22 +55,22 @@ void RaftEngine::on_install_snapshot_result(const InstallSnapshotResult& m) {
 void RaftEngine::on_install_snapshot(const InstallSnapshot& m) {
   if (role_ == Role::leader) return reject(RejectReason::unexpected_message, m);
   follow(m.sender());
-  if (m.sequence <= commit_) return tell_installed(m.sequence);  // it has all that and more
+  if (m.sequence <= commit_) return tell_installed(m.sequence);  // this replica already has all of it
   const std::optional<ArchivedEntry> slot = decode_archived(m.slot);
   const bool is_sound =
       slot && slot->sequence == m.sequence && slot->entry.term <= m.term && config_.is_checkpoint(m.sequence);
   if (!is_sound) return reject(RejectReason::bad_snapshot, m);
-  if (fetching_) return;  // its checkpoint does as well, while somebody holds it
+  if (fetching_) return;  // the checkpoint being fetched is good enough while a peer holds it
   fetching_ = Fetching{{m.sequence, m.slot, m.root}, slot->entry.term};
   outbox_.ready().fetch = Fetch{m.sequence, m.root};
 }
 
 void RaftEngine::tell_installed(SequenceNumber sequence) {
-  if (!leader_) return;  // the next one offers a snapshot again
+  if (!leader_) return;  // the next leader offers a snapshot again
   outbox_.send_after_persist(std::make_shared<InstallSnapshotResult>(config_.self, term_, sequence), leader_);
 }
 
-// Whoever wants to lead must not lose entries to a snapshot: it waits for the next offer.
+// A replica that wants to lead must not lose entries to a snapshot, so it waits for the next offer.
 void RaftEngine::fetched(SequenceNumber sequence, bool whole) {
   if (!fetching_ || fetching_->snapshot.sequence != sequence) return;
   const Fetching done = *std::exchange(fetching_, std::nullopt);
@@ -99,13 +99,13 @@ void RaftEngine::installed(bool ok) {
   } else {
     log_ = Log(done.sequence, done.term);
   }
-  deferred_.clear();  // of slots that the snapshot holds
+  deferred_.clear();  // the snapshot covers these slots
   durable_ = log_.last();
   commit_ = delivered_ = executed_ = checkpoint_ = archived_ = archived_from_ = done.sequence;
   tell_installed(done.sequence);
 }
 
-// Before it is performed, it may be called off.
+// Cancels an installation that has not been performed yet.
 void RaftEngine::cancel_install() {
   if (!installing_) return;
   installing_.reset();

@@ -14,11 +14,11 @@ namespace {
 
 const Bytes kTimeKey = to_bytes("t");
 
-// Runs a request's commands in order, all within one budget. `run` does one.
+// Runs a request's commands in order, all within one budget. `run` executes one command.
 template <class Run>
 Application::Done run_all(const Request& request, CommandContext context, const Run& run) {
   const auto commands = decode_commands(request.body);
-  BW_ASSERT(commands);  // the gate, and decode_batch, refuse a body that is no list of commands
+  BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
   Application::Done done;
   done.results.reserve(commands->size());
   for (const ByteView command : *commands) {
@@ -69,8 +69,9 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
   return answers;
 }
 
-// What a request lists is no part of the state, or each checkpoint would write it. One that only lists is asked again
-// when its answer is lost; beside a change the answer stays, and says of long lists that they are to be asked for anew.
+// Long lists stay out of the state, because each checkpoint would have to write them. If the answer to a read-only
+// request is lost, the client asks again. If the request also changes something, its answer is kept, but each long list
+// is replaced by a result that tells the client to ask again.
 void Application::remember(const Request& request, const Results& results, SequenceNumber slot) {
   CachedResult cached{request.digest, slot, results};
   if (SessionTable::are_long(results)) {
@@ -106,7 +107,7 @@ bool Application::only_reads(const Request& request) const {
 }
 
 bool Application::is_light(const Request& request) const {
-  constexpr std::uint64_t kLight = 100;  // a suite listed is 1, a command 16
+  constexpr std::uint64_t kLight = 100;  // listing a suite costs 1, and a command costs 16
   const CommandContext context = context_of(request.client);
   const auto commands = decode_commands(request.body);
   std::uint64_t work = 0;
@@ -132,7 +133,7 @@ std::optional<Application::Answer> Application::answered(const RequestPtr& reque
   if (verdict == SessionVerdict::fresh) return std::nullopt;
   if (verdict != SessionVerdict::duplicate) return Answer{request, verdict, SequenceNumber(0), {}};
   const std::optional<CachedResult> cached = sessions_.find(request->client, request->number);
-  BW_ASSERT(cached.has_value());  // of a number that executed, and is within the window
+  BW_ASSERT(cached.has_value());  // this request has executed, and is within the window
   return Answer{request, verdict, cached->sequence, cached->results};
 }
 
@@ -165,7 +166,7 @@ void Application::refresh_tree() {
 }
 
 void Application::refresh(const std::vector<Bytes>& changed) {
-  // The machine has its leaves near each other in the order of their keys, the tree in that of its buckets.
+  // For locality, read the machine in key order, and update the tree in bucket order.
   std::vector<std::optional<Bytes>> values;
   std::vector<std::pair<std::uint32_t, std::size_t>> order;
   values.reserve(changed.size());

@@ -15,12 +15,13 @@
 
 namespace breakwater {
 
-// So many changed leaves of the service are encoded and hashed at once, in a few milliseconds, rather than all when a
-// checkpoint is due. Not each at once: a booking that is soon changed again is encoded once, one that goes never.
+// Changed leaves are encoded and hashed in groups of this size, which takes a few milliseconds. So the work does not
+// pile up until a checkpoint. Groups are also cheaper than single leaves: a booking that soon changes again is encoded
+// once, and a booking that is soon removed is never encoded.
 inline constexpr std::size_t kLeavesAtOnce = 4096;
 
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
-// outlive it. Readmissions go into the roster, which copies of it share.
+// outlive it. It adds readmissions to the roster, and all copies of the roster see them.
 class Application {
  public:
   Application(StateMachine& machine, const Roster& roster, GroupRules rules)
@@ -30,36 +31,36 @@ class Application {
         membership_(roster, rules),
         unsaved_(StateTree::kBuckets) {}
 
-  // What became of one request of a slot. `results` is the cached result's when it had executed before.
+  // The outcome of one request in a slot. If the request had executed before, `results` comes from the cache.
   struct Answer {
     RequestPtr request;
     SessionVerdict verdict;
-    SequenceNumber sequence;  // of the slot that executed it
+    SequenceNumber sequence;  // the slot that executed it
     Results results;
-    std::uint64_t work = 0;  // that it took just now, in the units of replication/state_machine.hpp
+    std::uint64_t work = 0;  // the work done just now, in the units of replication/state_machine.hpp
   };
   // The caller guarantees that slots come in order, each once.
   std::vector<Answer> apply(const Committed& slot);
 
-  // A request that need not be ordered: its answer if it executed or is spent, else nothing.
+  // Returns the answer if the request has executed or is spent, and so needs no ordering. Otherwise returns nothing.
   std::optional<Answer> answered(const RequestPtr& request) const;
-  // The same without the answer itself, which may be long: how many bytes its results have.
+  // Like answered(), but returns only the size of the results in bytes, because the answer may be long.
   std::optional<std::size_t> knows_answer(const Request& request) const;
   static std::size_t cost_of_answer(const Request& request, std::size_t result_bytes);
 
-  // Up to which number the client's requests are spent; 0 when none is.
+  // The client's requests are spent up to this number; 0 if none is spent.
   RequestNumber spent(ClientId client) const { return sessions_.floor(client); }
-  // The highest number of the client that executed; 0 when none did.
+  // The client's highest executed request number, or 0 if there is none.
   RequestNumber last_request(ClientId client) const { return sessions_.highest(client); }
 
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
-  // True when a request lists so little that whoever asks next hardly waits for it.
+  // True when a request lists so little that it hardly delays the next request.
   bool is_light(const Request& request) const;
-  // True when one that only reads comes to the same at `later`, an agreed time, although no slot brings the state
-  // there: no hold or lease that it sees ends before.
+  // True when a read-only request would give the same results at the agreed time `later`, which no slot has reached
+  // yet. That is the case if no hold or lease that it reads ends before then.
   bool reads_alike(const Request& request, AgreedTime later) const;
-  // What a request that only reads comes to now. Changes nothing; its number stays unspent.
+  // The current results of a read-only request. Reading changes nothing, and does not spend the request number.
   struct Done {
     std::vector<Bytes> results;  // one per command
     std::uint64_t work = 0;
@@ -69,15 +70,16 @@ class Application {
   Membership& membership() { return membership_; }
 
   Digest root();
-  // Of the state tree, as of the last root().
+  // The nodes of the state tree, as of the last root().
   const StateNodes& nodes() const { return tree_.nodes(); }
   AgreedTime now() const { return now_; }
 
   // The leaf writes since the last call, for one checkpoint's transaction: sealed, in the order of their keys.
   std::vector<Record> take_unsaved();
-  // Restores one leaf (its own key) of a checkpoint into an empty application; false when it does not decode.
+  // Restores one leaf of a checkpoint into an empty application. `key` is the leaf's own key, without the bucket.
+  // Returns false if the leaf does not decode.
   bool load(ByteView key, ByteView value);
-  // Back to the empty state, with nothing unsaved.
+  // Resets to the empty state, with nothing unsaved.
   void clear();
 
  private:

@@ -9,9 +9,9 @@
 namespace breakwater {
 
 namespace {
-// Below the last saved checkpoint. That one is at most a log window ahead of the stable one, and a replica that is a
-// log window behind the stable one fetches its state. So a replica that lacks a slot which is gone does not need it.
-// Twice the longest log window there may be.
+// This many slots are kept below the last saved checkpoint: twice the longest allowed log window. That checkpoint is at
+// most one log window ahead of the stable checkpoint, and a replica that is a log window behind the stable checkpoint
+// fetches the state. So no replica needs a slot that was dropped.
 constexpr std::uint64_t kSlotsForLaggards = 2048;
 }  // namespace
 

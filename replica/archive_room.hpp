@@ -1,4 +1,4 @@
-// Keeps the archive of decided slots within its room: large requests that mean nothing must not fill the disks.
+// Limits the size of the archive of decided slots, so that large, useless requests cannot fill the disks.
 #pragma once
 
 #include <span>
@@ -7,25 +7,25 @@
 
 namespace breakwater {
 
-// The engines bound the archive in slots. How long a slot is, clients decide, so it is bounded in bytes as well; and it
-// gives way when the disk beside the store runs short, since the journal needs what is left to keep the group alive.
-// The oldest slots go first, but none after the last saved checkpoint: a restart applies those again. One thread; the
-// store must outlive it.
+// The engines limit the number of archived slots. But clients decide how large a slot is, so this class also limits the
+// bytes. It also shrinks the archive when the disk is nearly full, because the journal needs the remaining space to
+// keep the group alive. It drops the oldest slots first. It never drops slots after the last saved checkpoint, because
+// a restart applies them again. One thread; the store must outlive it.
 class ArchiveRoom {
  public:
-  // 0: no bound.
+  // If `most_bytes` is 0, there is no limit.
   ArchiveRoom(const Store& store, std::uint64_t most_bytes) : store_(store), most_bytes_(most_bytes) {}
 
-  // Erasures that belong into the transaction of `records`, oldest slot first; mostly none.
+  // Returns the erasures to add to the transaction of `records`, oldest slot first. Usually there are none.
   std::expected<std::vector<Record>, StoreError> make_room(std::span<const Record> records);
 
  private:
-  // How often to look. When there is no room, twice as many slots go as came since.
+  // How often to check. If room is short, we drop twice as many slots as were added since the last check.
   static constexpr std::size_t kSlotsBetweenLooks = 64;
 
   const Store& store_;
   const std::uint64_t most_bytes_;
-  std::size_t added_ = 0;  // slots, since the last look
+  std::size_t added_ = 0;  // slots added since the last check
 };
 
 }  // namespace breakwater

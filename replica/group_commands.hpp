@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// What a replica's connections are known by: a CURVE key (net/ has its own type for it).
+// The CURVE key that identifies a replica's connections (net/ has its own type for it).
 using ChannelKey = FixedBytes<struct ChannelKeyTag, 32>;
 
 // Starts the next incarnation of a replica under new keys: because it lost its store, or to change its keys.
@@ -21,7 +21,7 @@ struct Readmit {
   ChannelKey channel_key;
   bool operator==(const Readmit&) const = default;
 };
-// Changes nothing. Carries the group on to the checkpoint from which a readmission takes effect.
+// Changes nothing. It only advances the group toward the checkpoint at which a readmission takes effect.
 struct Advance {
   bool operator==(const Advance&) const = default;
 };
@@ -30,19 +30,19 @@ using GroupCommand = std::variant<Readmit, Advance>;
 enum class GroupReason : std::uint8_t {
   none,
   malformed,
-  not_permitted,  // the operator's alone
-  not_supported,  // this engine readmits nobody
+  not_permitted,  // only the operator may do this
+  not_supported,  // this engine does not support readmission
   unknown_replica,
   wrong_incarnation,  // not the one after the latest
-  not_in_effect_yet,  // an earlier readmission of that replica
-  key_taken,          // by this or another replica, in any incarnation, or a client
+  not_in_effect_yet,  // an earlier readmission of that replica is still pending
+  key_taken,          // a client or any incarnation of any replica has this key
 };
 inline constexpr std::size_t kGroupReasonCount = 8;
 std::string_view name_of(GroupReason reason);
 
 struct GroupResult {
   GroupReason reason = GroupReason::none;  // none exactly when accepted
-  std::optional<Era> era;                  // of an accepted readmission
+  std::optional<Era> era;                  // set for an accepted readmission
   bool operator==(const GroupResult&) const = default;
 };
 
@@ -51,7 +51,7 @@ struct GroupResult {
 inline constexpr std::uint8_t kReadmit = 0x80, kAdvance = 0x81, kGroupResult = 0x80;
 Bytes encode(const GroupCommand& command);
 Bytes encode(const GroupResult& result);
-// By its first byte; it may be malformed all the same.
+// Checks only the first byte, so the command may still be malformed.
 bool is_group_command(ByteView command);
 std::optional<GroupCommand> decode_group_command(ByteView bytes);
 std::optional<GroupResult> decode_group_result(ByteView bytes);

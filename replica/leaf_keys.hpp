@@ -15,7 +15,7 @@ inline Bytes bucket_prefix(std::uint32_t bucket) {
   return {static_cast<std::uint8_t>(bucket >> 8), static_cast<std::uint8_t>(bucket)};
 }
 
-// `bucket`: that of the key.
+// `bucket` must be the bucket of `key`.
 inline Bytes stored_leaf_key(ByteView key, std::uint32_t bucket) {
   Writer out;
   out.reserve(kBucketPrefixBytes + key.size());
@@ -23,7 +23,7 @@ inline Bytes stored_leaf_key(ByteView key, std::uint32_t bucket) {
 }
 inline Bytes stored_leaf_key(ByteView key) { return stored_leaf_key(key, state_bucket(key)); }
 
-// The leaf's own key; empty for bytes that are no such key.
+// Returns the leaf's own key, or an empty view if `stored` is not a valid stored key.
 inline ByteView leaf_key(ByteView stored) {
   return stored.size() < kBucketPrefixBytes ? ByteView() : stored.subspan(kBucketPrefixBytes);
 }

@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kMaxReadmissions = 10'000;  // of one replica: what a leaf's decoder accepts
+constexpr std::size_t kMaxReadmissions = 10'000;  // per replica; the leaf decoder accepts no more
 constexpr std::size_t kRecordBytes = 4 + 8 + 8 + PublicKey::kSize + ChannelKey::kSize;
 
 Bytes key_of(ReplicaId id) { return Writer().u8('r').u32(id.value).take(); }
@@ -30,25 +30,25 @@ GroupResult Membership::readmit(const Readmit& command, SequenceNumber slot) {
   if (eras.empty()) return refused(GroupReason::unknown_replica);
   std::vector<Readmission>& past = readmitted_[command.replica];
   Incarnation latest = past.empty() ? eras.front().incarnation : past.back().era.incarnation;
-  // A restore makes incarnations too, which the state does not hold. Every replica knows those that count by now.
+  // A restore also creates incarnations, which are not in the state. Every replica knows those already in effect.
   for (const Era& era : eras) {
     if (era.effective < slot) latest = std::max(latest, era.incarnation);
   }
-  // Asked for again, by who did not hear the answer.
+  // A client that missed the answer may ask again.
   for (const Readmission& done : past) {
     if (done.era.incarnation == command.incarnation && done.key == command.key &&
         done.channel_key == command.channel_key) {
       return {GroupReason::none, done.era};
     }
   }
-  // A group that was restored from a checkpoint may have forgotten some: a later one may follow.
+  // A group that was restored from a checkpoint may have forgotten some incarnations, so a gap is allowed.
   if (command.incarnation <= latest || past.size() >= kMaxReadmissions) {
     return refused(GroupReason::wrong_incarnation);
   }
   if (!past.empty() && slot <= past.back().era.effective) return refused(GroupReason::not_in_effect_yet);
   if (is_taken(command)) return refused(GroupReason::key_taken);
 
-  // Whoever votes beyond E has a stable checkpoint beyond `slot`: a log window lies between them.
+  // A replica that votes beyond E has a stable checkpoint beyond `slot`, because they are a log window apart.
   const std::uint64_t k = rules_.checkpoint_interval;
   const SequenceNumber effective((slot.value + rules_.log_window + k - 1) / k * k);
   const Readmission readmission{
@@ -69,7 +69,7 @@ bool Membership::is_taken(const Readmit& command) const {
 }
 
 void Membership::announce(const Readmission& readmission) const {
-  Roster roster = roster_;  // what is known of replicas is shared
+  Roster roster = roster_;  // copies share their data about replicas
   roster.add_replica(readmission.replica, readmission.era, readmission.key);
   if (on_readmission) on_readmission(readmission);
 }

@@ -1,4 +1,4 @@
-// Who has been readmitted: the part of the replicated state that says which incarnation speaks when.
+// The readmissions: the part of the replicated state that says which incarnation signs for which slots.
 #pragma once
 
 #include <functional>
@@ -12,8 +12,8 @@
 
 namespace breakwater {
 
-// Settings of the group that the replicated state goes by. A readmission takes effect by the first two; `log_window` 0:
-// this engine readmits nobody.
+// The group settings that the replicated state depends on. The first two decide when a readmission takes effect. A
+// `log_window` of 0 means that the engine does not support readmission.
 struct GroupRules {
   std::uint64_t checkpoint_interval = 1;  // K, slots
   std::uint64_t log_window = 0;           // L, slots
@@ -28,9 +28,9 @@ struct Readmission {
   bool operator==(const Readmission&) const = default;
 };
 
-// Deterministic: it judges by what was executed and by the roster's first incarnations, which all replicas share; what
-// else the roster knows comes from a newer configuration at some of them. Each readmission is put into the roster, when
-// it executes and when it is loaded. One thread.
+// Deterministic: it uses only executed commands and the roster's first incarnations, which all replicas share. The rest
+// of the roster may come from a newer configuration that only some replicas have. Each readmission is added to the
+// roster when it executes and when it is loaded. One thread.
 class Membership {
  public:
   Membership(Roster roster, GroupRules rules) : roster_(std::move(roster)), rules_(rules) {}
@@ -45,9 +45,9 @@ class Membership {
   bool load_leaf(ByteView key, ByteView value);
   void clear();
 
-  // All, by replica and incarnation.
+  // All readmissions, sorted by replica and incarnation.
   std::vector<Readmission> readmissions() const;
-  // Called with each one that executes or is loaded.
+  // Called for each readmission that executes or is loaded.
   std::function<void(const Readmission&)> on_readmission;
 
  private:

@@ -1,9 +1,9 @@
-// What a replica keeps of its own history when it takes over the state of a checkpoint. It took that state because a
-// quorum vouches for it; when more than f replicas lie, another quorum vouched for what was decided here, and these
-// certificates are then the only ones that show it. So no installation deletes them, and an audit reads them.
+// The history that a replica keeps when it installs the state of a checkpoint. A quorum vouches for that state. But if
+// more than f replicas lie, another quorum may have vouched for what was decided here, and these certificates are the
+// only proof. So an installation never deletes them, and an audit reads them.
 //
-// Archived slots up to the checkpoint stay where they are. Those beyond it would be executed at the next start: they
-// move to Table::transcripts, beside the new-views, whose keys are shorter.
+// Archived slots up to the checkpoint stay where they are. Later slots would be executed at the next start, so they
+// move to Table::transcripts. That table also holds the new-views, which have shorter keys.
 #pragma once
 
 #include <set>
@@ -13,8 +13,8 @@
 
 namespace breakwater {
 
-// In Table::meta: the checkpoints whose states were taken over, u64 each. What is archived up to the last one is past
-// history: it did not lead to the present state.
+// This key in Table::meta lists the checkpoints whose states were installed, u64 each. The archive up to the last of
+// them is past history: it did not lead to the present state.
 inline Bytes taken_over_key() { return to_bytes("taken over"); }
 
 inline std::expected<std::set<SequenceNumber>, StoreError> taken_over(const Store& store) {

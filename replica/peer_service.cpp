@@ -20,7 +20,7 @@ bool PeerService::ask(const ArchiveRead& read) {
     reads_.emplace(read.to, read);
     return push(read.to, ReadOn{});
   }
-  // What was sent since may still be on its way: it is not sent twice.
+  // The slots sent in the meantime may still be on their way, so do not send them twice.
   const SequenceNumber reached = waiting->second.first;
   waiting->second = read;
   if (read.first < reached && reached <= read.last) waiting->second.first = reached;

@@ -1,4 +1,4 @@
-// Starting from what the store holds: checkpoint, archive, journal.
+// Starts a replica from its store: checkpoint, archive and journal.
 #include "replica/leaf_keys.hpp"
 #include "replica/past_history.hpp"
 #include "replica/replica.hpp"
@@ -16,7 +16,7 @@ std::expected<std::unique_ptr<Replica>, StoreError> Replica::recover(const Repli
   return replica;
 }
 
-// The leaves of the last checkpoint, then every archived slot after it, in order.
+// Loads the leaves of the last checkpoint, then applies every later archived slot in order.
 std::expected<void, StoreError> Replica::restore() {
   const auto meta = parts_.store.get(Table::meta, to_bytes("checkpoint"));
   if (!meta) return std::unexpected(meta.error());
@@ -40,7 +40,7 @@ std::expected<void, StoreError> Replica::restore() {
           damage = StoreError{parts_.store.where() + ": archived slot " + to_hex(key) + " does not decode"};
           return false;
         }
-        if (slot->sequence != executed_.next()) return false;  // a gap ends what was delivered
+        if (slot->sequence != executed_.next()) return false;  // no slot after a gap was delivered
         const std::vector<Application::Answer> answers = application_.apply(*slot);
         if (parts_.on_replay) parts_.on_replay(*slot, answers);
         executed_ = slot->sequence;

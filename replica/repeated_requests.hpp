@@ -1,4 +1,4 @@
-// Requests that have executed and come again, until their long answer may be sent again.
+// Queues repeats of executed requests until their long answers may be sent again.
 #pragma once
 
 #include <set>
@@ -9,14 +9,15 @@
 
 namespace breakwater {
 
-// A new request waits for its client's turn at the primary. A repeated one needs no slot, so a hundred bytes would buy
-// megabytes as often as the client likes. Here clients share a budget per tick, and the client that had least goes
-// next. No I/O, no clock; one thread.
+// A new request waits for its client's turn at the primary. A repeated request needs no slot, so a client could get
+// megabytes for a hundred bytes as often as it likes. To prevent that, clients share a budget per tick, and the client
+// that has received the least goes next. No I/O, no clock; one thread.
 class RepeatedRequests {
  public:
   bool holds(const RequestHead& request) const { return waiting_.contains({request.client, request.number}); }
 
-  // False when a request was dropped: this one because it waits already, or one of the client that has most waiting.
+  // Returns false if it dropped a request: either this one, because it is already queued, or one from the client with
+  // the longest queue.
   bool add(const RequestPtr& request, std::size_t answer_bytes) {
     if (!waiting_.emplace(request->client, request->number).second) return false;
     const auto dropped = queue_.push(request->client, {request, answer_bytes}, request->body.size());
@@ -43,7 +44,7 @@ class RepeatedRequests {
   };
   FairQueue<ClientId, Item> queue_{{kMaxRepeatedRequests, kMaxWaitingBytesOfClient}};
   std::set<std::pair<ClientId, RequestNumber>> waiting_;
-  std::size_t spent_ = 0;  // bytes in this tick, and what earlier ticks took too much
+  std::size_t spent_ = 0;  // bytes in this tick, plus the excess of earlier ticks
 };
 
 }  // namespace breakwater

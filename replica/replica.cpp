@@ -11,18 +11,17 @@ namespace breakwater {
 
 namespace {
 
-// A unit of execution's work takes half a microsecond, and to order a small request a tenth of a millisecond: both were
-// measured.
+// We measured half a microsecond for a unit of execution work, and a tenth of a millisecond to order a small request.
 constexpr std::uint64_t kOrderingPerUnit = kLeastRequestWork / 200;
-// What each usual command adds to a request: measured with 1, 32 and 256 of them in one.
+// The cost that each ordinary command adds to a request, measured with 1, 32 and 256 commands per request.
 constexpr std::uint64_t kOrderingPerCommand = kLeastRequestWork / 100;
-// More of them take a slot's time as lists do: twice that, with what is written of each.
+// Commands beyond this number count against a slot's time, as lists do. They cost double, to cover their writes.
 constexpr std::size_t kUsualCommands = 16;
 
 constexpr std::size_t kProofsKept = 512;
 const Bytes kCheckpointKey = to_bytes("checkpoint");  // in Table::meta: the sequence number of Table::leaves
 
-// For a mutant: the requests as a container with a seed of each replica's own would give them.
+// For a mutant: orders the requests as a container with a different seed on each replica would.
 Committed shuffled(const Committed& slot, ReplicaId self) {
   if (slot.batch == nullptr || self.value % 2 == 0) return slot;
   Batch batch = *slot.batch;
@@ -46,14 +45,14 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   if (parts_.roster.client(request.client) == nullptr) return RejectReason::unknown_client;
   if (repeated_.holds(request)) return RejectReason::already_pending;
   const std::optional<RejectReason> refusal = engine_->admit(request);
-  // A client has no more in flight than its window, unless it floods: then a check would be wasted as well. Whatever
-  // else the engine refuses is checked, since its client is told so, or had it executed before.
+  // Only a flooding client exceeds its window, so checking its signature would be wasted too. Other refused requests
+  // are still checked, because the client gets an answer: the refusal, or the result of an earlier execution.
   const bool is_wasted = refusal == RejectReason::already_pending || refusal == RejectReason::client_window_full ||
                          refusal == RejectReason::already_executed;
   return is_wasted ? refusal : std::nullopt;
 }
 
-// Old requests, well signed, are in every batch: whoever relays them again must not fill the queue with them.
+// Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message) const {
   if (is_paused()) return std::unexpected(RejectReason::no_room);
   if (const RequestPtr request = message->passed_on(); request != nullptr && application_.knows_answer(*request)) {
@@ -125,8 +124,8 @@ void Replica::answer_again(const RequestPtr& request) {
   answer(*application_.answered(request), status.view);
 }
 
-// Without a slot, and so at the time of the last one: of what has ended since, only a slot of its own tells. Long lists
-// have slots, since these go in turns.
+// A read without a slot sees the time of the last slot. So it needs its own slot if a hold or lease has ended since.
+// Long lists also need slots, because clients take turns for slots.
 bool Replica::may_be_read(const Request& request) const {
   return application_.only_reads(request) && application_.is_light(request) &&
          application_.reads_alike(request, wall_clock_);
@@ -150,7 +149,7 @@ void Replica::turn_away(const Request& request, ReplyStatus status) {
 }
 
 std::expected<void, StoreError> Replica::run() {
-  // A transaction may be so large that a try takes longer than a tick, and input comes first.
+  // Retrying a large transaction can take longer than a tick, and input has priority.
   if (is_paused() && ticks_without_try_ < kRetryTicks) return {};
   ticks_without_try_ = 0;
   if (is_paused() && !parts_.store.may_have_room()) return {};
@@ -173,7 +172,7 @@ void Replica::serve(const ArchiveRead& read) {
   if (!service_.ask(read)) count_rejected(RejectReason::throttled);
 }
 
-// After everything else: those who ask wait for those who vote.
+// Runs last, because votes have priority over the questions of peers.
 void Replica::serve_peers() {
   while (!failure_ && !is_paused()) {
     std::optional<PeerService::Turn> turn = service_.next();
@@ -183,13 +182,13 @@ void Replica::serve_peers() {
   }
 }
 
-// What it took, in bytes read and sent.
+// Returns the cost, in bytes read and sent.
 std::size_t Replica::serve(PeerService::Turn turn) {
   if (const auto* read = std::get_if<ArchiveRead>(&turn.question)) return serve_slot(*read);
   auto& question = std::get<Verified<MessagePtr>>(turn.question);
   if (const auto* request = dynamic_cast<const StateRequest*>(question->get())) {
     const auto cost = transfer_.answer(*request);
-    if (!cost) failure_ = cost.error();  // damaged: never served; run() reports it
+    if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
     return cost.value_or(0);
   }
   const std::uint64_t messages = counters_.messages_sent, bytes = parts_.outlet.bytes_sent();
@@ -198,11 +197,11 @@ std::size_t Replica::serve(PeerService::Turn turn) {
   return (counters_.messages_sent - messages) * kAnswerCost + (parts_.outlet.bytes_sent() - bytes);
 }
 
-// The first one; the others have to wait for the peer's next turn.
+// Serves only the first slot. The others wait for the peer's next turn.
 std::size_t Replica::serve_slot(const ArchiveRead& read) {
   const auto record = parts_.store.get(Table::archive, sequence_key(read.first));
   if (!record) {
-    failure_ = record.error();  // likewise
+    failure_ = record.error();  // damaged data is never served; run() reports it
     return 0;
   }
   if (!*record) return 0;  // not archived yet, or past its retention
@@ -214,7 +213,7 @@ std::size_t Replica::serve_slot(const ArchiveRead& read) {
   return 2 * (*record)->size();  // read and sent
 }
 
-// Without room for what was fetched the replica waits as it does for a transaction of its engine.
+// If the disk has no room for fetched data, the replica pauses, as it does for a transaction of its engine.
 void Replica::run_transfer() {
   const auto outcome = transfer_.run();
   if (!outcome && !outcome.error().no_room) {
@@ -246,10 +245,10 @@ std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
   if (!expired->empty()) engine_->archive_begins(sequence_of_key(expired->back().key)->next());
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
-  parts_.outlet.flush();  // nothing that may go waits for this disk
+  parts_.outlet.flush();  // messages that are ready must not wait for the disk
   const std::expected<void, StoreError> done = parts_.store.commit_sealed(with_next_transaction_);
   if (!done && done.error().no_room) {
-    shortage_ = done.error();  // the same records come again, and count once
+    shortage_ = done.error();  // the same records are retried, and counted only once
     return std::unexpected(Unsaved::no_room);
   }
   if (!done) {
@@ -275,7 +274,7 @@ void Replica::send(const Outbound& outbound) {
 
 Execution Replica::execute(const Committed& slot) {
   BW_ASSERT(slot.sequence == executed_.next() || mutant(Mutant::out_of_order));
-  parts_.outlet.flush();  // votes are not kept waiting by what a slot has to compute
+  parts_.outlet.flush();  // votes must not wait while the slot executes
   const std::vector<Application::Answer> answers =
       mutant(Mutant::unordered_apply) ? application_.apply(shuffled(slot, parts_.self)) : application_.apply(slot);
   executed_ = slot.sequence;
@@ -287,7 +286,7 @@ Execution Replica::execute(const Committed& slot) {
   Execution execution;
   if (slot.checkpoint_due) execution.state = checkpoint(slot.sequence);
   for (const Application::Answer& a : answers) {
-    if (a.verdict != SessionVerdict::fresh) continue;  // moves no window, and is no work
+    if (a.verdict != SessionVerdict::fresh) continue;  // it moves no window and costs no work
     execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
     const std::size_t commands = a.results.size();
     const std::size_t usual = std::min(commands, kUsualCommands);
@@ -298,8 +297,8 @@ Execution Replica::execute(const Committed& slot) {
   return execution;
 }
 
-// Leaves, root and the engine's own checkpoint vote go into one transaction, with the archive up to here. Catch-up may
-// pass several checkpoints before it: their leaves add up.
+// One transaction holds the leaves, the root, the engine's checkpoint vote and the archive up to here. A replica that
+// catches up may pass several checkpoints before that transaction; their leaves accumulate.
 Digest Replica::checkpoint(SequenceNumber sequence) {
   std::ranges::move(application_.take_unsaved(), std::back_inserter(with_next_transaction_));
   const Digest root = application_.root();
@@ -310,7 +309,7 @@ Digest Replica::checkpoint(SequenceNumber sequence) {
   return root;
 }
 
-// One signature per slot: over the Merkle root of what its requests resulted in.
+// Signs once per slot. The signature covers the Merkle root of the slot's results.
 void Replica::reply_to(const std::vector<Application::Answer>& answers, SequenceNumber sequence) {
   const EngineStatus status = engine_->status();
   if (status.quarantined || status.silent || !status.answers) return;
@@ -330,10 +329,10 @@ void Replica::sign_results(const std::vector<Application::Answer>& answers, Sequ
     leaves.push_back(result_leaf(a.request->client, a.request->number, a.request->digest, a.results.list()));
   }
   if (leaves.empty()) return;
-  // In the incarnation that votes on this slot.
+  // Sign as the incarnation that votes on this slot.
   Signatory self = parts_.signer->identity();
   self.incarnation = parts_.roster.incarnation_at(parts_.self, sequence).value_or(self.incarnation);
-  // It must know what that one answered, and have its key.
+  // This replica must know what that incarnation answered, and must have its key.
   const bool is_own = self.incarnation >= parts_.store.identity().incarnation &&
                       self.incarnation <= parts_.signer->identity().incarnation;
   if (!is_own) return;
@@ -369,7 +368,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
   parts_.outlet.reply(reply);
 }
 
-// A read: the state holds everything that was decided when it was asked for. Its number stays unspent.
+// Answers a read. The state includes everything decided before the read arrived. The request number stays unspent.
 void Replica::answer(const RequestPtr& read) {
   Application::Done done = application_.read(*read);
   if (on_read) on_read(*read, done);
@@ -394,7 +393,7 @@ SnapshotPtr Replica::load_snapshot() {
   return failure_ ? nullptr : snapshot;
 }
 
-// The roots, and what of the archive does not stay as past history (replica/past_history.hpp).
+// Erases the roots, and the archived slots that are not kept as past history (replica/past_history.hpp).
 std::expected<void, StoreError> Replica::give_up_history(const Install& install, std::vector<Record>& records) const {
   const SequenceNumber last = install.snapshot.sequence;
   const auto erase = [&](Table table, ByteView key) {
@@ -404,7 +403,7 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
     return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from &&
            !mutant(Mutant::install_erases);
   };
-  // The slots that stay are not read. They may be gigabytes, and the group would be a window ahead again by then.
+  // Do not read the slots that stay. They may be gigabytes, and meanwhile the group would get a window ahead again.
   const auto expired = parts_.store.scan_keys(Table::archive, [&](ByteView key) {
     if (is_kept(key)) return false;
     erase(Table::archive, key);
@@ -428,7 +427,7 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
   if (!past) return past;
   auto checkpoints = taken_over(parts_.store);
   if (!checkpoints) return std::unexpected(checkpoints.error());
-  // Where nothing is kept any more, nothing needs to be told apart.
+  // Forget the boundaries between histories whose slots are no longer kept.
   checkpoints->erase(checkpoints->begin(), checkpoints->lower_bound(install.keeps_slots_from.value_or(last)));
   checkpoints->insert(last);
   records.push_back(taken_over_record(*checkpoints));
@@ -455,14 +454,14 @@ std::expected<bool, Unsaved> Replica::install(const Install& install) {
       {Table::roots, sequence_key(snapshot.sequence), Bytes(snapshot.root.bytes.begin(), snapshot.root.bytes.end())});
   records.push_back({Table::meta, kCheckpointKey, Writer().u64(snapshot.sequence.value).take()});
   if (!snapshot.slot.empty()) records.push_back({Table::archive, sequence_key(snapshot.sequence), snapshot.slot});
-  with_next_transaction_.clear();  // of a checkpoint before this one
+  with_next_transaction_.clear();  // these records belong to an earlier checkpoint
   unsaved_checkpoint_.reset();
   if (const auto done = persist(records); !done) return std::unexpected(done.error());
   transfer_.installed();
   return reload(snapshot);
 }
 
-// From here on the application is what the store holds.
+// Reloads the application from the store.
 std::expected<bool, Unsaved> Replica::reload(const Snapshot& snapshot) {
   application_.clear();
   std::expected<void, StoreError> loaded = load_leaves();

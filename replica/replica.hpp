@@ -27,11 +27,11 @@ class Outlet {
   virtual ~Outlet() = default;
   virtual void send(std::optional<ReplicaId> to, const MessagePtr& message) = 0;
   virtual void reply(const Reply& reply) = 0;
-  // False: a reply with so many bytes of results would go nowhere, and need not be made.
+  // Returns false if a reply with this many bytes of results would be dropped, so the caller need not build it.
   virtual bool reaches(ClientId, RequestNumber, std::size_t /*bytes*/) const { return true; }
-  // Bytes of all messages so far, each as often as it was sent; where they cost nothing, 0.
+  // The total bytes sent so far, counting every copy of a message. Returns 0 if sending costs nothing.
   virtual std::uint64_t bytes_sent() const { return 0; }
-  // What was sent may wait for more until this, or until the caller waits for input.
+  // Messages may be buffered until this call, or until the caller waits for input.
   virtual void flush() {}
 };
 
@@ -39,26 +39,26 @@ struct ReplicaParts {
   ReplicaId self;
   Store& store;
   StateMachine& machine;
-  Signer* signer;  // null: what it answers is unsigned, and no receipt
+  Signer* signer;  // if null, replies are unsigned and cannot form a receipt
   const Roster& roster;
   Outlet& outlet;
   EngineFactory& factory;
   GroupRules rules = {};
   // Fault injection: a decorator around the engine; empty for a correct replica.
   std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};
-  // Called with each archived slot that a start applies again, for observers.
+  // For observers: called for each archived slot that is replayed at startup.
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
-  std::uint64_t archive_bytes = 0;  // most that decided slots take on the disk; 0: no bound but that in slots
+  std::uint64_t archive_bytes = 0;  // the disk space limit for decided slots; 0 limits only their number
   std::size_t service_per_tick = kServicePerTick;
 };
 
-// Counted by name; for metrics and tests.
+// Named counters, for metrics and tests.
 struct ReplicaCounters {
   std::array<std::uint64_t, kRejectReasonCount> rejected{};
   std::uint64_t transactions = 0, records = 0;
   std::uint64_t slots = 0, requests = 0, commands = 0;
   std::uint64_t messages_sent = 0, evidence = 0;
-  std::uint64_t replies = 0;  // also those for clients that are out of reach, or listen to other replicas
+  std::uint64_t replies = 0;  // includes replies to clients that are unreachable or listen to other replicas
 };
 
 // One thread. The parts must outlive it.
@@ -66,28 +66,28 @@ class Replica final : private World {
  public:
   static constexpr std::uint64_t kRetryTicks = 100;  // a second, by default
 
-  // Loads the last checkpoint, applies the archived slots after it, and makes the engine from its journal. The error
-  // names what is damaged: then the store is not to be trusted and the replica does not start.
+  // Loads the last checkpoint, applies the archived slots after it, and creates the engine from its journal. An error
+  // names the damage. The store then cannot be trusted, and the replica does not start.
   static std::expected<std::unique_ptr<Replica>, StoreError> recover(const ReplicaParts& parts);
 
   // Cheap checks for the gate.
-  // What of a peer's message should be authenticated and handed to step(); or why nothing.
+  // Returns the part of a peer's message to authenticate and pass to step(), or the reason to drop the message.
   std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const;
-  // Nothing when the request should be authenticated and handed to request().
+  // Returns nothing if the request should be authenticated and passed to request().
   std::optional<RejectReason> admit(const RequestHead& request) const;
 
-  // Inputs. None takes effect outside before the next run(). While the disk has no room they are dropped and counted.
-  // What the authenticator says of a peer's message, whatever that is.
+  // Inputs. They have no outside effect until the next run(). While the disk is full, they are dropped and counted.
+  // Takes the authenticator's verdict on a peer's message, good or bad.
   void step(Authenticated message);
-  // Answers from the session table, or hands the request to the engine, or says who else takes it.
+  // Answers from the session table, passes the request to the engine, or redirects the client.
   void request(Verified<RequestPtr> request);
   void tick(AgreedTime wall_clock);
-  // A rejection at the gate, counted with the engine's own.
+  // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 
-  // Performs all effects. An error is a durability failure: the caller stops the replica. A disk without room is none:
-  // the replica is paused then. It votes for nothing, answers nobody, and tries its transaction again every
-  // kRetryTicks, once there is more room; when that is durable it goes on as if the disk had been slow.
+  // Performs all effects. An error is a durability failure, and the caller must stop the replica. A full disk is not an
+  // error: it pauses the replica. A paused replica neither votes nor answers. Every kRetryTicks, it retries its
+  // transaction if there is more room. Once the transaction is durable, it continues as if the disk had been slow.
   std::expected<void, StoreError> run();
   bool is_paused() const { return shortage_.has_value(); }
 
@@ -95,15 +95,15 @@ class Replica final : private World {
   std::vector<Held> held() const { return engine_->held(); }
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
-  // How far agreed time is ahead of this replica's clock: until that has caught up, no hold and no lease ends.
+  // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.
   std::uint64_t time_ahead_us() const {
     const std::uint64_t agreed = application_.now().value;
     return wall_clock_.value == 0 || agreed < wall_clock_.value ? 0 : agreed - wall_clock_.value;
   }
-  // The highest number of the client that executed; 0 when none did.
+  // The client's highest executed request number, or 0 if there is none.
   RequestNumber last_request(ClientId client) const { return application_.last_request(client); }
   const ReplicaCounters& counters() const { return counters_; }
-  // Everybody who was readmitted, as executed so far; and a call with each one more, from the loop's thread.
+  // The readmissions executed so far, and a callback that runs on the loop's thread for each new one.
   std::vector<Readmission> readmissions() { return application_.membership().readmissions(); }
   void watch_readmissions(std::function<void(const Readmission&)> watcher) {
     application_.membership().on_readmission = std::move(watcher);
@@ -113,9 +113,9 @@ class Replica final : private World {
   // Called with each slot that was executed, for observers.
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_execute;
 
-  // Called with each read that was answered without a slot, likewise.
+  // Called with each read that was answered without a slot, for observers.
   std::function<void(const Request&, const Application::Done&)> on_read;
-  // Called when the state was replaced by a snapshot's, with its slot.
+  // Called with the snapshot's slot when a snapshot has replaced the state.
   std::function<void(SequenceNumber)> on_install;
 
  private:
@@ -151,10 +151,10 @@ class Replica final : private World {
   void sign_results(const std::vector<Application::Answer>& answers, SequenceNumber sequence);
   void reply_to(const std::vector<Application::Answer>& answers, SequenceNumber sequence);
 
-  // What signs the results of a recent slot, so that a retry gets a reply fit for a receipt too.
+  // The signed results of a recent slot. With these, the reply to a retry can also be part of a receipt.
   struct SlotProof {
     MerkleTree results;
-    std::map<std::pair<ClientId, RequestNumber>, std::uint32_t> place;  // among its leaves
+    std::map<std::pair<ClientId, RequestNumber>, std::uint32_t> place;  // the index of each request's leaf
     Signature signature;
   };
 
@@ -162,15 +162,15 @@ class Replica final : private World {
   Application application_;
   std::unique_ptr<Engine> engine_;
   EffectLoop effects_;
-  std::optional<StoreError> shortage_;  // of room on the disk: what the transaction under way was told
-  bool transfer_is_short_ = false;      // it is the transfer's own
+  std::optional<StoreError> shortage_;  // the "no room" error of the pending transaction
+  bool transfer_is_short_ = false;      // that transaction belongs to state transfer
   std::uint64_t ticks_without_try_ = 0;
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   StateTransfer transfer_;
   PeerService service_;
   RepeatedRequests repeated_;
-  // Sealed, of a checkpoint that the next transaction saves: its leaves and root; and the nodes of its tree.
+  // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {
     SequenceNumber sequence;

@@ -33,7 +33,7 @@ StateFetcher::StateFetcher(ReplicaId self, std::uint32_t replicas) : self_(self)
 
 void StateFetcher::start(const Fetch& target) {
   for (auto& [id, donor] : donors_) {
-    donor.strikes = std::min(donor.strikes, 1u);  // who was silent comes after the others, until it answers
+    donor.strikes = std::min(donor.strikes, 1u);  // a silent donor ranks last until it answers
     donor.lacks_it = false;
     donor.under_way = 0;
   }
@@ -89,7 +89,8 @@ void StateFetcher::time_round_trip(const StateAnswer& answer) {
   if (donor.round_trip < patience_with(donor)) donor.strikes = 0;
 }
 
-// Twice its round trip. A liar could be slow on purpose, so f+1 donors must be that slow, or lack the checkpoint.
+// Wait twice the donor's round trip. A liar could be slow on purpose, so this applies only if f+1 donors are that slow
+// or lack the checkpoint.
 std::uint64_t StateFetcher::patience_with(const Donor& donor) const {
   std::vector<std::uint64_t> round_trips;
   round_trips.reserve(donors_.size());
@@ -98,7 +99,7 @@ std::uint64_t StateFetcher::patience_with(const Donor& donor) const {
   return std::max(kPatienceTicks, 2 * std::min(donor.round_trip, round_trips[donors_.size() / 3]));
 }
 
-// What was asked for and did not come may be asked for again, of anybody.
+// Parts that did not arrive may be requested again, from any donor.
 void StateFetcher::forget(const Asked& asked) {
   Donor& donor = donors_.at(asked.donor);
   --donor.under_way;
@@ -137,7 +138,7 @@ std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
     donor.strikes = 0;
     return std::nullopt;
   }
-  // A wrong part, or none at all: whoever holds the checkpoint can do better.
+  // The donor sent a wrong part or no part. A correct donor that holds the checkpoint never does that.
   donor.banned_until = ticks_ + kBanTicks;
   return RejectReason::bad_chunk;
 }
@@ -201,7 +202,7 @@ void StateFetcher::tick() {
   }
 }
 
-// Every bucket of the target that is known to differ from home's, by index.
+// Visits, in index order, every bucket of the target that is known to differ from the local one.
 template <class Visit>
 void StateFetcher::each_open_bucket(Home home, Visit visit) const {
   for (std::uint32_t middle = kMiddle; middle < 2 * kMiddle; ++middle) {
@@ -243,7 +244,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
   BW_ASSERT(target_);
   const SequenceNumber at_home = home == nullptr ? SequenceNumber(0) : home->sequence;
   if (at_home != home_sequence_) {
-    // Home has moved on: what was found there may be gone.
+    // The local checkpoint has changed, so leaves that we found there may be gone.
     home_sequence_ = at_home;
     for (auto& [index, bucket] : buckets_) {
       for (Place& place : bucket.places) {
@@ -254,7 +255,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
       if (bucket.missing > 0) to_look_at_.insert(index);
     }
   }
-  if (staged_.empty()) {  // else some of it is not in the store yet
+  if (staged_.empty()) {  // otherwise some fetched leaves are not in the store yet
     for (const std::uint32_t index : to_look_at_) {
       if (auto done = look_at_home(index, buckets_.at(index), home, store); !done) {
         return std::unexpected(done.error());
@@ -279,9 +280,9 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
   return has_donor() ? State::working : State::no_donor;
 }
 
-// Where some have gone on to a newer checkpoint and the rest is silent, waiting for the silent ones would hold up a
-// group that needs this replica: the newer one is asked for first, now and then. So it is where more lack it than can
-// lie: the rest may be liars who give one leaf a second.
+// Some donors may have moved to a newer checkpoint while the rest are silent. Waiting for the silent ones would block a
+// group that needs this replica, so we periodically ask for the newer checkpoint first. We do the same if more than f
+// donors lack the target, because the rest may be liars that send one leaf a second.
 bool StateFetcher::has_donor() {
   const auto any = [&](auto holds) { return std::ranges::any_of(donors_, holds); };
   const bool has_usable = any([&](const auto& d) { return is_usable(d.second); });
@@ -312,7 +313,8 @@ bool StateFetcher::is_complete(Home home) const {
   return complete;
 }
 
-// The next level first, so that there is always enough to ask for; of one kind, as much as fits one request.
+// Prefers the next level of the tree, so that there is always enough to ask for. Returns as many parts of one kind as
+// fit in a request.
 std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetcher::next_wants(Home home) {
   std::vector<StateRequest::Want> wants;
   const auto want_node = [&](std::uint32_t node) {
@@ -355,8 +357,8 @@ bool StateFetcher::is_usable(const Donor& donor) const {
   return !donor.lacks_it && donor.strikes < kMaxStrikes && donor.banned_until <= ticks_;
 }
 
-// Whoever was silent least, then has least to do, in turn: one part may be all that the next level waits for, so it is
-// not given to a donor that owes an answer while another has room.
+// Picks the donor that was silent least often, then the least busy one; ties take turns. The next level may depend on a
+// single part, so a donor that owes an answer does not get that part while another donor has room.
 std::optional<ReplicaId> StateFetcher::choose_donor() {
   std::optional<ReplicaId> chosen;
   std::pair<std::uint32_t, std::size_t> least(kMaxStrikes, kWindow);
@@ -375,7 +377,7 @@ std::optional<ReplicaId> StateFetcher::choose_donor() {
 std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::installation(Home home,
                                                                                          const Store& store) const {
   std::vector<Record> records;
-  std::vector<Digest> buckets;  // of the state that the records leave
+  std::vector<Digest> buckets;  // the bucket digests after the records are written
   for (std::uint32_t index = 0; index < StateTree::kBuckets; ++index) {
     buckets.push_back(home == nullptr ? Digest{} : home->nodes[node_of_bucket(index)]);
   }

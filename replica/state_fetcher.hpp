@@ -1,5 +1,5 @@
-// Fetches the state of one checkpoint from several donors, any of whom may lie: node by node down the Merkle tree,
-// only what differs from what is at home. Each part is checked against the root before anything depends on it.
+// Fetches the state of one checkpoint from several donors, any of which may lie. It walks down the Merkle tree, and
+// fetches only what differs from the local checkpoint ("home"). It checks each part against the root before using it.
 #pragma once
 
 #include <map>
@@ -12,14 +12,14 @@
 
 namespace breakwater {
 
-// One thread. What it has fetched lies in Table::staging, so that a crash, or the next checkpoint, costs nothing again.
+// One thread. Fetched data is kept in Table::staging, so it is not fetched again after a crash or a newer checkpoint.
 class StateFetcher {
  public:
-  static constexpr std::size_t kWindow = 2;             // requests under way at one donor
-  static constexpr std::uint64_t kPatienceTicks = 100;  // for one answer; doubles with each that did not come
-  static constexpr std::uint32_t kMaxStrikes = 3;       // then the others come first
-  static constexpr std::uint64_t kBanTicks = 6000;      // of a donor that lied
-  static constexpr std::uint64_t kNewerTicks = 1000;    // after which a newer checkpoint is asked for again
+  static constexpr std::size_t kWindow = 2;             // requests in flight per donor
+  static constexpr std::uint64_t kPatienceTicks = 100;  // for one answer; doubles with each missed answer
+  static constexpr std::uint32_t kMaxStrikes = 3;       // after this many, other donors are preferred
+  static constexpr std::uint64_t kBanTicks = 6000;      // for a donor that lied
+  static constexpr std::uint64_t kNewerTicks = 1000;    // between requests for a newer checkpoint
 
   StateFetcher(ReplicaId self, std::uint32_t replicas);
 
@@ -29,13 +29,13 @@ class StateFetcher {
   void stop();
 
   std::optional<RejectReason> admit(const StateAnswer& answer) const;
-  // Nothing, or why the answer was of no use.
+  // Returns the reason if the answer was useless, otherwise nothing.
   std::optional<RejectReason> take(const StateAnswer& answer);
   void tick();
 
   enum class State : std::uint8_t { working, complete, no_donor };
-  // What there is to do next: looks at home for what is known to be wanted, and asks for the rest. `home` is this
-  // replica's last checkpoint, or null.
+  // Takes the next step: looks for the wanted parts locally, and requests the rest. `home` is this replica's last
+  // checkpoint, or null.
   std::expected<State, StoreError> advance(const FrozenCheckpoint* home, const Store& store);
   struct Outgoing {
     ReplicaId to;
@@ -44,12 +44,12 @@ class StateFetcher {
   std::vector<Outgoing> take_requests() { return std::exchange(requests_, {}); }
   std::vector<Record> take_staged() { return std::exchange(staged_, {}); }
   bool has_staged() const { return !staged_.empty(); }
-  // What could not be written yet.
+  // Takes back the records that could not be written yet.
   void put_back(std::vector<Record> staged) { staged_ = std::move(staged); }
 
-  // After `complete`: the writes that turn Table::leaves, which holds `home`, into the target's, and empty the staging.
-  // Nothing: what they would leave does not hash to the target's root. Then the replica has a newer checkpoint of its
-  // own than the one that advance() saw last, and the same target can be started again: nothing that came is lost.
+  // Call this after `complete`. Returns the writes that change Table::leaves from `home` to the target, and empty the
+  // staging table. Returns nothing if the result would not hash to the target's root. In that case the replica has made
+  // a newer checkpoint since the last advance(). The same target can be started again, and no fetched data is lost.
   std::expected<std::optional<std::vector<Record>>, StoreError> installation(const FrozenCheckpoint* home,
                                                                              const Store& store) const;
 
@@ -107,15 +107,15 @@ class StateFetcher {
   std::uint32_t next_donor_ = 0;
 
   std::optional<Fetch> target_;
-  std::optional<std::uint64_t> asked_for_newer_;  // when, by saying that there is no donor, of this target
-  std::vector<Digest> nodes_;                     // of the target, as far as known
-  std::vector<bool> known_;                       // per inner node that was asked for: the level below it
+  std::optional<std::uint64_t> asked_for_newer_;  // when we last reported "no donor" for this target
+  std::vector<Digest> nodes_;                     // the target's nodes, as far as known
+  std::vector<bool> known_;                       // per requested inner node: whether the level below is known
   std::set<std::uint32_t> nodes_asked_, buckets_asked_;
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
-  std::set<std::uint32_t> to_look_at_;       // buckets: what of them is at home?
+  std::set<std::uint32_t> to_look_at_;       // buckets whose leaves we must still look for locally
   SequenceNumber home_sequence_;
   std::map<std::uint64_t, Asked> asked_;
-  std::map<std::uint64_t, Sent> unanswered_;  // the latest requests, also those that were given up
+  std::map<std::uint64_t, Sent> unanswered_;  // the latest requests, including abandoned ones
   std::vector<Outgoing> requests_;
   std::vector<Record> staged_;
   std::uint64_t bytes_ = 0;

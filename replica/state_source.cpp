@@ -9,7 +9,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kSearchBytes = 1024;  // a look into a bucket, whatever is there, costs as much as reading these
+constexpr std::size_t kSearchBytes = 1024;  // searching a bucket costs as much as reading this many bytes
 
 bool is_sound(StatePart part, const StateRequest::Want& want) {
   switch (part) {
@@ -84,7 +84,7 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
   return Answer{answer, spent.given + spent.read};
 }
 
-// Of leaves as many as there is room for, one at least. False: the frozen disk is gone.
+// Adds as many leaves as fit, but at least one. Returns false if the disk's snapshot is lost.
 std::expected<bool, StoreError> StateSource::give(const FrozenCheckpoint& from, StatePart part,
                                                   const StateRequest::Want& want, StateAnswer::Given& given,
                                                   Spent& spent) {

@@ -1,4 +1,4 @@
-// What a replica gives to peers that fetch state: its last checkpoints, frozen on its disk.
+// Serves a replica's last checkpoints, frozen on its disk, to peers that fetch state.
 #pragma once
 
 #include <deque>
@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-// One checkpoint as it was.
+// A snapshot of one checkpoint.
 struct FrozenCheckpoint {
   SequenceNumber sequence;
   StateNodes nodes;
@@ -25,15 +25,16 @@ struct FrozenCheckpoint {
 class StateSource {
  public:
   static constexpr std::size_t kRecent = 3;  // kept whether anybody asks or not
-  // An older one stays while a peer fetches it, the one that it asked for last: nobody else can push it out.
-  static constexpr std::uint64_t kPinTicks = 200;      // since then
-  static constexpr std::uint64_t kMaxPinTicks = 6000;  // in all: a frozen disk grows
-  // Read for one answer, but for its first part: a part that is not there costs a search all the same.
+  // An older checkpoint stays while a peer fetches it. Each peer pins the one that it last asked for, and other peers
+  // cannot evict it.
+  static constexpr std::uint64_t kPinTicks = 200;      // since the peer last asked
+  static constexpr std::uint64_t kMaxPinTicks = 6000;  // in total, because a frozen disk grows
+  // The read limit for one answer; the first part is exempt. A part that does not exist still costs a search.
   static constexpr std::size_t kMaxBytesRead = kStateChunkBytes;
 
   explicit StateSource(ReplicaId self) : self_(self) {}
 
-  // The caller guarantees that sequences rise.
+  // The caller guarantees that the sequence numbers increase.
   void add(FrozenCheckpoint checkpoint);
   void clear() { held_.clear(); }
   // The last checkpoint that is on disk; null when there is none.
@@ -46,7 +47,7 @@ class StateSource {
     MessagePtr message;
     std::size_t cost;  // bytes read and given
   };
-  // The caller guarantees that admit() had nothing to say. An error: a damaged value; nothing of it is served.
+  // The caller guarantees that admit() accepted the request. An error means a damaged value, which is never served.
   std::expected<Answer, StoreError> answer(const StateRequest& request);
 
  private:
@@ -69,7 +70,7 @@ class StateSource {
 
   const ReplicaId self_;
   std::deque<std::unique_ptr<Held>> held_;  // by sequence
-  std::map<ReplicaId, Asked> asked_;        // by peer, the last that is held
+  std::map<ReplicaId, Asked> asked_;        // per peer, its last request for a checkpoint that we hold
   std::uint64_t ticks_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// State transfer of one replica, both ways: what it gives to peers, and what it fetches from them.
+// Both directions of a replica's state transfer: serving peers, and fetching from them.
 #pragma once
 
 #include "replica/state_fetcher.hpp"
@@ -17,13 +17,13 @@ class StateTransfer {
 
   // Cheap checks for the gate.
   std::optional<RejectReason> admit(const TransferMessage& message) const;
-  // Nothing, or why the message was of no use. The caller guarantees that it is no request.
+  // Returns the reason if the message was useless, otherwise nothing. The caller guarantees that it is not a request.
   std::optional<RejectReason> step(const TransferMessage& message);
-  // Gives what a peer asked for. What it cost, in bytes read and sent; an error is a damaged value.
+  // Answers a peer's request. Returns the cost in bytes read and sent. An error means a damaged value.
   std::expected<std::size_t, StoreError> answer(const StateRequest& request);
   void tick();
 
-  // The state of a checkpoint that the store holds from the last commit on; `nodes` of its tree.
+  // Holds the checkpoint that the last commit saved. `nodes` are the nodes of its tree.
   std::expected<void, StoreError> hold(SequenceNumber sequence, const StateNodes& nodes);
 
   void fetch(const Fetch& target);
@@ -31,10 +31,10 @@ class StateTransfer {
     SequenceNumber sequence;
     bool whole;
   };
-  // Keeps what came, asks for more. What became of the fetch, once. After an error
-  // of no room nothing is lost, and it may be tried again.
+  // Saves the parts that arrived, and asks for more. Returns the outcome of the fetch only once. After a "no room"
+  // error nothing is lost, and the caller may try again.
   std::expected<std::optional<Outcome>, StoreError> run();
-  // After a whole outcome, of the state with that root: see StateFetcher::installation.
+  // Call this after the state with this root was fetched completely. See StateFetcher::installation.
   std::expected<std::optional<std::vector<Record>>, StoreError> installation(const Digest& root) const {
     if (!fetcher_.target() || fetcher_.target()->root != root) return std::nullopt;
     return fetcher_.installation(source_.latest(), store_);
@@ -42,7 +42,7 @@ class StateTransfer {
   // The installed state replaces every checkpoint that was held. Fetching is over.
   void installed();
 
-  // One line while something is fetched, else empty.
+  // Returns one line during a fetch, otherwise an empty string.
   std::string progress() const { return is_over_ ? "" : fetcher_.progress(); }
   std::uint64_t bytes_fetched() const { return fetcher_.bytes(); }
 
@@ -51,7 +51,7 @@ class StateTransfer {
   Outlet& outlet_;
   StateSource source_;
   StateFetcher fetcher_;
-  bool is_over_ = true;  // nothing more is fetched until the engine says so
+  bool is_over_ = true;  // nothing more is fetched until the engine asks for it
 };
 
 }  // namespace breakwater

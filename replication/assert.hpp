@@ -1,4 +1,4 @@
-// Assertions for our own bugs: on in release builds, and they stop the replica.
+// Assertions for our own bugs. They are on in release builds too, and they stop the replica.
 #pragma once
 
 namespace breakwater {
@@ -11,6 +11,6 @@ inline constexpr bool kIsDebugBuild = true;
 #endif
 }  // namespace breakwater
 
-// Never on bytes that a peer or client sent: that would be a remote crash.
+// Never assert on bytes that a peer or client sent: the sender could then crash this replica.
 #define BW_ASSERT(expression) \
   (static_cast<bool>(expression) ? void(0) : ::breakwater::assertion_failed(#expression, __FILE__, __LINE__))

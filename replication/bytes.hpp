@@ -37,7 +37,7 @@ struct FixedBytes {
   ByteView view() const { return bytes; }
   bool is_zero() const { return *this == FixedBytes{}; }
 
-  // Nothing unless `from` has exactly N bytes.
+  // Returns nothing unless `from` has exactly N bytes.
   static std::optional<FixedBytes> from(ByteView from) {
     if (from.size() != N) return std::nullopt;
     FixedBytes out;
@@ -54,7 +54,7 @@ using PublicKey = FixedBytes<struct PublicKeyTag, 32>;
 std::string to_hex(ByteView bytes);
 std::optional<Bytes> from_hex(std::string_view text);
 
-// To little-endian order in memory, and back.
+// Converts between native and little-endian byte order.
 template <class U>
 constexpr U swapped_on_big_endian(U v) {
   return std::endian::native == std::endian::little ? v : std::byteswap(v);
@@ -67,7 +67,7 @@ class Writer {
   Writer& u16(std::uint16_t v) { return little_endian(v); }
   Writer& u32(std::uint32_t v) { return little_endian(v); }
   Writer& u64(std::uint64_t v) { return little_endian(v); }
-  // Big-endian, so that the order of the bytes is the order of the numbers: for keys.
+  // For keys. Big-endian, so that the bytes sort in the same order as the numbers.
   Writer& ordered_u64(std::uint64_t v) { return u64(__builtin_bswap64(v)); }
   Writer& raw(ByteView bytes) {
     out_.insert(out_.end(), bytes.begin(), bytes.end());
@@ -124,7 +124,7 @@ class Reader {
     return raw(size);
   }
   std::string text(std::size_t max) { return std::string(as_text(blob(max))); }
-  // A count of items of at least `item_bytes` each: refused when the remaining bytes cannot hold them.
+  // Reads a count of items of at least `item_bytes` each. Fails if the remaining bytes cannot hold that many.
   std::uint32_t count(std::size_t max, std::size_t item_bytes) {
     const std::uint32_t n = u32();
     if (n > max || n * static_cast<std::uint64_t>(item_bytes) > rest_.size()) {

@@ -42,8 +42,8 @@ Connections::Id Connections::drop_oldest_of(Held::const_iterator holder) {
   return oldest;
 }
 
-// Of those that have equally many, the one whose oldest connection is the oldest: strangers from a thousand addresses
-// with one each do not keep out who comes now.
+// In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
+// addresses cannot keep a newcomer out.
 Connections::Held::const_iterator Connections::greediest(bool among_strangers) const {
   auto most = held_.end();
   for (auto it = held_.begin(); it != held_.end(); ++it) {

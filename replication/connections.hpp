@@ -12,16 +12,16 @@
 
 namespace breakwater {
 
-// The newest stays, and the owner that has most loses its oldest: so a client or a replica that comes back after a
-// crash is always let in, also while its old connections look alive, and one that opens connections without end cuts
-// off itself alone. Until its handshake is done a connection is a stranger's, and counts for the address that it came
-// from. No sockets, no clock; one thread.
+// The newest connection stays, and the owner with the most connections loses its oldest. So a client or replica that
+// returns after a crash always gets in, even while its old connections look alive. An owner that keeps opening
+// connections cuts off only itself. Until its handshake is done, a connection belongs to a stranger and counts against
+// its source address. Uses no sockets and no clock. One thread.
 class Connections {
  public:
   using Id = std::uint64_t;  // rises with each connection
   explicit Connections(ConnectionRoom room) : room_(room) {}
 
-  // Each returns the connection that has to go for it, if any; it is forgotten here.
+  // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.
   std::optional<Id> came(Id id, const std::string& address);
   std::optional<Id> belongs_to(Id id, std::uint32_t owner);
   void left(Id id);

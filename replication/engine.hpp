@@ -24,20 +24,20 @@ class Message {
   virtual ~Message() = default;
   virtual std::string_view name() const = 0;
   virtual ReplicaId sender() const = 0;
-  // The client's request that this message does nothing but pass on, if so: what has executed need not reach the
-  // engine.
+  // If this message only relays a client's request, returns that request. A request that has already executed need not
+  // reach the engine.
   virtual RequestPtr passed_on() const { return nullptr; }
 };
 using MessagePtr = std::shared_ptr<const Message>;
 
-// A message whose outer signature holds although a signature inside the signed body does not: its sender signed
-// something that no correct replica signs.
+// A message with a valid outer signature and an invalid signature inside the signed body. Its sender signed something
+// that no correct replica signs.
 struct SignedLie {
   MessagePtr message;
 };
 
-// What a replica said over its own authenticated channel, although its own signature on it, or the digest that it
-// signed, does not hold: whoever has the channel is faulty. It convinces nobody who was not told it.
+// A message that came over its sender's authenticated channel, but whose signature or signed digest is wrong. The
+// receiver knows that the channel's owner is faulty, but cannot prove that to others.
 struct UnsignedLie {
   MessagePtr message;
 };
@@ -46,7 +46,7 @@ struct UnsignedLie {
 enum class Table : std::uint8_t { meta, journal, archive, leaves, roots, evidence, transcripts, staging };
 inline constexpr std::size_t kTableCount = 8;
 
-// One write of a transaction: a value put, or erased when absent.
+// One write of a transaction. It puts `value`, or erases the key if `value` is absent.
 struct Record {
   Table table;
   Bytes key;
@@ -66,19 +66,19 @@ struct Committed {
   SequenceNumber sequence;
   ViewNumber view;
   BatchPtr batch;
-  bool checkpoint_due;  // the execution must tell the state
+  bool checkpoint_due;  // the execution must report the state's root
 };
 
-// What came of a slot that was applied.
+// The outcome of applying a slot.
 struct Execution {
-  std::optional<Digest> state;  // after it, exactly when a checkpoint was due
-  // Of clients in the slot: up to which number their requests are spent by now, whether they executed or not.
+  std::optional<Digest> state;  // the root after the slot; present exactly when a checkpoint was due
+  // For the clients in the slot: all request numbers up to this one are now spent, whether they executed or not.
   std::vector<std::pair<ClientId, RequestNumber>> spent;
   // The requests that had not executed before, in their order.
   struct Fresh {
     ClientId client;
     RequestNumber number;
-    std::uint64_t work;        // work_of() it, and what usual commands cost
+    std::uint64_t work;        // work_of() the request, plus the usual cost of its commands
     std::uint64_t extra_work;  // what its commands cost beyond the usual, in the same unit
   };
   std::vector<Fresh> fresh;
@@ -110,8 +110,8 @@ struct Fetch {
 struct Install {
   Snapshot snapshot;  // `slot` may be empty
   std::vector<Record> records;
-  // Slots that were decided here, from this one on, are kept as past history, since their certificates may contradict
-  // the new state. Nothing: none is kept.
+  // The store keeps the slots that this replica decided, from this one on, as history: their certificates may
+  // contradict the new state. If absent, the store keeps no slot.
   std::optional<SequenceNumber> keeps_slots_from = {};
 };
 
@@ -129,23 +129,23 @@ struct Rejected {
   std::optional<ReplicaId> sender;
 };
 
-// Archived slots that an engine lets go of with each one that it decides: more than one, so that a setting that keeps
-// fewer takes effect, and not all at once.
+// The most archived slots that an engine drops for each slot that it decides. More than one, so that a lower retention
+// setting takes effect, but gradually.
 inline constexpr int kMostExpiredAtOnce = 16;
 
-// All effects since the last call; replication/loop.hpp performs them. One Ready may hold effects of every kind, since
-// inputs come in any order: a fetched state may be whole in the round in which slots are decided and a checkpoint is
-// due. They take effect in this order: `persist`, then what waits for it in `send`, `execute`, `install`, `fetch`,
+// All effects since the last call; replication/loop.hpp performs them. One Ready may hold effects of every kind,
+// because inputs come in any order: in a single round, a fetch may complete, slots may be decided and a checkpoint may
+// be due. The order of effects is: `persist`, the messages in `send` that wait for it, `execute`, `install`, `fetch`,
 // `serve`, `answer`, `load_snapshot`. For `install` this means:
-// - The slots in `execute` are applied first, to the state that is replaced then.
-// - Until installed() is called the engine hands out no slot that follows them: the next one is the one after the
-//   installed state, or after them when there was no installation. It asks for no other fetch either.
-// - The store may have taken a newer checkpoint of this replica's own since the fetch was whole. The world installs
-//   only what hashes to the root, and checks that before it commits; else nothing has changed, and the engine may ask
-//   for the same state again.
+// - The slots in `execute` are applied first, to the state that is about to be replaced.
+// - Until installed() is called, the engine hands out no further slot and asks for no other fetch. The next slot
+//   follows the installed state or, if nothing was installed, the slots in `execute`.
+// - The store may have written a newer checkpoint of this replica since the fetch completed. So before it commits, the
+//   world checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask for the
+//   same state again.
 struct Ready {
-  PersistToken token;              // of `persist`, reported back by Engine::persisted; of the last transaction
-                                   // when there is nothing to persist
+  PersistToken token;              // names `persist`, or the last transaction if there is nothing to persist;
+                                   // Engine::persisted reports it back
   std::vector<Record> persist;     // one synced transaction
   std::vector<Outbound> send;      // each waits for the token it names, if it names one
   std::vector<Committed> execute;  // strictly increasing sequence numbers, each once; after `persist`, since a
@@ -153,7 +153,7 @@ struct Ready {
   std::vector<ArchiveRead> serve;  // promises nothing, waits for nothing
   std::vector<RequestPtr> answer;  // reads, to be answered from the state after `execute`
   bool load_snapshot = false;      // answered with Engine::snapshot_loaded
-  std::optional<Fetch> fetch;      // takes its time, and replaces an earlier one; answered with Engine::fetched
+  std::optional<Fetch> fetch;      // asynchronous; replaces an earlier fetch; answered with Engine::fetched
   std::optional<Install> install;  // after `execute`; answered with Engine::installed
   std::vector<EvidenceFound> evidence;
   std::vector<Rejected> rejected;  // counted, traced, tested
@@ -164,22 +164,22 @@ struct Ready {
   }
 };
 
-// What an engine tells about itself; for status pages and tests, never for decisions.
+// What an engine reports about itself. Use it for status pages and tests, never for decisions.
 struct EngineStatus {
   std::string role;  // "primary", "backup", "view-changing", "quarantined", "silent"; "leader", "follower", "candidate"
-  bool quarantined = false;  // its state is known to be wrong: nothing of it may be signed or answered
-  bool old_copy = false;  // peers hold what it signed and its store does not know: the store was restored from a copy
+  bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
+  bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
   bool silent = false;  // it lost its store, and its new incarnation does not count yet: nothing is signed or answered
   ViewNumber view;
   SequenceNumber chosen;  // highest sequence number known decided by a quorum
   SequenceNumber executed;
   SequenceNumber stable_checkpoint;
   std::vector<ReplicaId> suspects;  // proved or believed faulty
-  bool answers = true;              // it tells clients what its slots came to; else another replica does
+  bool answers = true;              // this replica sends results to clients; if false, another replica does
   std::string waiting_for;          // one line, empty when idle
 };
 
-// How much of one kind an engine holds, and the most that it may, whatever peers and clients send.
+// How many items of one kind an engine holds, and the limit that applies whatever peers and clients send.
 struct Held {
   std::string_view what;
   std::size_t count;
@@ -191,45 +191,45 @@ class Engine {
  public:
   virtual ~Engine() = default;
 
-  // Cheap checks before any signature is checked: the reason to drop the message, or nothing.
+  // Cheap checks that run before any signature check. They return the reason to drop the input, or nothing.
   virtual std::optional<RejectReason> admit(const Message& message) const = 0;
   virtual std::optional<RejectReason> admit(const RequestHead& request) const = 0;
-  // The part of a message that is worth a signature check now: all of it, or a smaller message that says the same in
-  // brief. Asked before admit().
+  // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Call
+  // it before admit().
   virtual MessagePtr worth_checking(MessagePtr message) const { return message; }
 
   virtual void step(Verified<MessagePtr> message) = 0;  // never throws on content
   virtual void convict(Verified<SignedLie> signed_lie) = 0;
   // The caller counts the rejection.
   virtual void distrust(Verified<UnsignedLie>) {}
-  // Hands over a client's request, to a primary or a backup. `relayed`: another replica passed it on; it is not passed
-  // on again.
+  // Hands a client's request to a primary or a backup. `relayed` means that another replica passed the request on, so
+  // this replica does not pass it on again.
   virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
-  // The only notion of time: one tick, and what the wall clock reads now (proposed as agreed time, or used to
-  // bound a primary's proposal). After a pause the caller ticks once, with its input drained.
+  // The engine's only source of time. A primary proposes `wall_clock` as agreed time, and a backup checks proposals
+  // against it. After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
   virtual void persisted(PersistToken token) = 0;
   // The slot was applied.
   virtual void executed(const Committed& slot, const Execution& execution) = 0;
-  // The world gave up archived slots below `first`, for want of room.
+  // The world dropped the archived slots below the given one because it ran out of room.
   virtual void archive_begins(SequenceNumber) {}
-  // Whether read() may ever take a request: asked before the world looks whether one only reads.
+  // Whether read() ever takes a request. The world asks this before it checks whether a request is read-only.
   virtual bool serves_reads() const { return false; }
-  // A request that only reads: true when the engine took it, to answer it without a slot of its own; else the caller
-  // proposes it.
+  // Offers a read-only request. Returns true if the engine will answer it without a slot. Otherwise the caller proposes
+  // the request.
   virtual bool read(const Verified<RequestPtr>&) { return false; }
-  // Of the last checkpoint; null when there is none.
+  // Delivers the snapshot of the last checkpoint, or null if there is none.
   virtual void snapshot_loaded(SnapshotPtr) {}
-  // The state of that checkpoint lies beside the replica's own, whole, and an Install may take it. False: nobody holds
-  // that checkpoint any more; what was fetched of it helps with the next one.
+  // True: the checkpoint's complete state is stored beside the replica's own, ready for an Install. False: no peer
+  // holds that checkpoint any more. The next fetch can reuse the parts that arrived.
   virtual void fetched(SequenceNumber, bool) {}
-  // False when there is no such state any more: then nothing has changed.
+  // False means that the fetched state no longer exists, and nothing has changed.
   virtual void installed(bool) {}
   // Ends a round of inputs and hands out all effects. A primary proposes here, so that a burst of requests forms one
   // batch.
   virtual Ready finish_round() = 0;
   virtual EngineStatus status() const = 0;
-  // Who orders requests now, when that is another replica and this one does not pass them on to it.
+  // Returns the replica that orders requests now, if that is another replica and this one does not relay to it.
   virtual std::optional<ReplicaId> redirect() const { return std::nullopt; }
   virtual std::vector<Held> held() const { return {}; }  // every collection that others can grow
 };
@@ -248,10 +248,10 @@ struct Recovered {
 class EngineFactory {
  public:
   virtual ~EngineFactory() = default;
-  // The error names what in the journal does not decode: then the store is not to be trusted.
+  // The error names the journal record that does not decode. After an error, do not trust the store.
   virtual std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) = 0;
-  // An archive record as a slot to apply, or as a message to a peer that lacks it. Empty or null when it does not
-  // decode.
+  // These turn an archive record into a slot to apply, or into a message for a peer that lacks the slot. They return
+  // nothing or null if the record does not decode.
   virtual std::optional<Committed> read_archived(ByteView record) const = 0;
   virtual MessagePtr slot_message(ByteView record) const = 0;
 };

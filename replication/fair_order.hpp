@@ -1,4 +1,4 @@
-// Whose turn it is, when several make a replica work and none may starve the others.
+// Decides whose turn it is when several senders give a replica work, so that no sender starves the others.
 #pragma once
 
 #include <algorithm>
@@ -10,17 +10,17 @@
 
 namespace breakwater {
 
-// Start-time fair queueing (Goyal, Vin & Cheng, SIGCOMM '96): who was served least goes next. Work is charged when it
-// is done, since nobody knows before what a message costs. A replica that votes now and then never waits behind one
-// that floods, not even for a round of turns, as it would with deficit round-robin
-// (docs/adr/0009-least-served-first.md). Who used more than its share while others waited goes on owing, also when it
-// left meanwhile. Debts end when nobody waits any more: then nobody was harmed.
+// Start-time fair queueing (Goyal, Vin & Cheng, SIGCOMM '96): the key that was served least goes next. Work is charged
+// after it is done, because the cost of a message is not known in advance. A replica that votes now and then never
+// waits behind one that floods. With deficit round-robin it would wait for a round of turns
+// (docs/adr/0009-least-served-first.md). A key that used more than its share while others waited keeps that debt, even
+// if it leaves and returns. Debts end when no key waits any more, because they then harm nobody.
 //
 // Costs are in any one unit. Deterministic. One thread. Bounded by the number of keys.
 template <class Key>
 class FairOrder {
  public:
-  // Something of `key` waits. No effect when it did already.
+  // Marks `key` as waiting. No effect if it is already waiting.
   void enter(const Key& key) {
     Account& account = accounts_[key];
     if (account.waits) return;
@@ -29,23 +29,23 @@ class FairOrder {
     line_up(key, account);
   }
 
-  // Nothing of `key` waits any more.
+  // Marks `key` as no longer waiting.
   void leave(const Key& key) {
     const auto account = accounts_.find(key);
     if (account == accounts_.end() || !account->second.waits) return;
     account->second.waits = false;
     step_out(key, account->second);
-    if (line_.empty()) now_ = most_used_;  // all are even
+    if (line_.empty()) now_ = most_used_;  // cancels all debts
   }
 
-  // Who goes next; nothing when nobody waits.
+  // Returns the key that goes next, or nothing if no key waits.
   std::optional<Key> next() {
     if (line_.empty()) return std::nullopt;
     now_ = line_.back().first;
     return line_.back().second;
   }
 
-  // `key` caused this much work, just now or a while ago. Free when nobody else had to wait for it.
+  // Charges `key` for work that it caused, now or earlier. The work is free if no key waits.
   void charge(const Key& key, std::uint64_t cost) {
     if (line_.empty()) return;
     Account& account = accounts_[key];
@@ -56,7 +56,7 @@ class FairOrder {
   }
 
   std::size_t waiting() const { return line_.size(); }  // keys
-  // How much more `key` had than who waits and had least.
+  // How much more service `key` has had than the least served waiting key.
   std::uint64_t lead(const Key& key) const {
     const auto account = accounts_.find(key);
     if (line_.empty() || account == accounts_.end()) return 0;
@@ -76,9 +76,9 @@ class FairOrder {
   void line_up(const Key& key, const Account& account) { line_.emplace(place_of(key, account), account.used, key); }
   void step_out(const Key& key, const Account& account) { line_.erase(place_of(key, account)); }
 
-  std::map<Key, Account> accounts_;  // kept when their key leaves: most come back
-  std::vector<Place> line_;          // those that wait; the last one goes next
-  std::uint64_t now_ = 0;            // what the one that was served last had used before
+  std::map<Key, Account> accounts_;  // an account stays when its key leaves, because most keys return
+  std::vector<Place> line_;          // the waiting keys; the last one goes next
+  std::uint64_t now_ = 0;            // the usage of the key served last, before that turn
   std::uint64_t most_used_ = 0;      // of all accounts
 };
 

@@ -1,4 +1,4 @@
-// Work that waits, of several who cause it: bounded, and served fairly.
+// A bounded queue that serves the work of several senders fairly.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 
 namespace breakwater {
 
-// In order for each key, between keys as FairOrder says. When there is no room, who holds most is refused: a modest key
-// always gets in. One thread. Bounded by its room and the number of keys.
+// The items of one key keep their order, and FairOrder chooses between keys. When the queue is full, the key that holds
+// most loses an item, so a modest key always gets in. One thread. Bounded by its room and the number of keys.
 template <class Key, class Item>
 class FairQueue {
  public:
   struct Room {
-    std::size_t items, bytes;  // in all
+    std::size_t items, bytes;  // in total
   };
   explicit FairQueue(Room room) : room_(room) {}
 
@@ -28,8 +28,8 @@ class FairQueue {
     std::size_t bytes;
   };
 
-  // Adds it at the end of `key`'s. What had to go for it, if anything: the last of the key that holds most, which may
-  // be this one. One item alone always fits.
+  // Appends the item to the line of `key`. Returns the item that was dropped to make room, if any. That is the last
+  // item of the key that holds most, and may be the new item. An empty queue accepts any item.
   std::optional<Entry> push(const Key& key, Item item, std::size_t bytes) {
     Line& line = lines_[key];
     line.items.emplace_back(std::move(item), bytes);
@@ -41,7 +41,7 @@ class FairQueue {
     return drop_last_of(greediest());
   }
 
-  // The next one to be served. Charge its key with what it cost, afterwards.
+  // Returns the next item to serve. Afterwards, charge its cost to its key.
   std::optional<Entry> take() {
     const std::optional<Key> key = order_.next();
     if (!key) return std::nullopt;
@@ -52,7 +52,7 @@ class FairQueue {
     return entry;
   }
 
-  // Drops everything of `key`; returns how many items that was.
+  // Drops all items of `key` and returns their number.
   std::size_t drop(const Key& key) {
     const auto line = lines_.find(key);
     if (line == lines_.end() || line->second.items.empty()) return 0;
@@ -67,7 +67,7 @@ class FairQueue {
   bool empty() const { return items_ == 0; }
   std::size_t size() const { return items_; }
   std::size_t bytes() const { return bytes_; }
-  std::size_t keys() const { return order_.waiting(); }  // that wait
+  std::size_t keys() const { return order_.waiting(); }  // only those with waiting items
   std::size_t size_of(const Key& key) const {
     const auto line = lines_.find(key);
     return line == lines_.end() ? 0 : line->second.items.size();
@@ -84,7 +84,7 @@ class FairQueue {
   };
   using Lines = std::map<Key, Line>;
 
-  // By what is short: bytes or items, as parts of the room.
+  // Returns the line that takes the largest share of the room, in bytes or in items.
   typename Lines::iterator greediest() {
     const auto share = [&](const Line& line) {
       return std::max(line.bytes * room_.items, line.items.size() * room_.bytes);
@@ -112,7 +112,7 @@ class FairQueue {
   }
 
   const Room room_;
-  Lines lines_;  // of every key that ever waited: most come back
+  Lines lines_;  // one for every key that ever waited, because most keys return
   FairOrder<Key> order_;
   std::size_t items_ = 0, bytes_ = 0;
 };

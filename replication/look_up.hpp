@@ -11,14 +11,14 @@
 
 namespace breakwater {
 
-// Values by key, for looking up alone: it cannot be iterated, since the order would differ from one replica to the
-// next. This file alone of the pure folders may use an unordered container (tests/structure).
+// A map for look-ups only. It cannot be iterated, because the order would differ between replicas. In the pure folders,
+// only this file may use an unordered container (tests/structure).
 template <class Key, class Value, class Hash = std::hash<Key>>
 class LookUp {
  public:
   explicit LookUp(Hash hash = {}) : values_(0, std::move(hash)) {}
 
-  // Null when there is none. Valid until that key is erased.
+  // Returns null if the key is absent. The pointer is valid until the key is erased.
   template <class K>
   Value* find(const K& key) {
     const auto it = values_.find(key);
@@ -35,7 +35,7 @@ class LookUp {
   }
   Value& operator[](const Key& key) { return values_[key]; }
   void erase(const Key& key) { values_.erase(key); }
-  // The most keys that one look-up may have to pass; for tests.
+  // For tests: the size of the largest bucket.
   std::size_t longest_way() const {
     std::size_t longest = 0;
     for (std::size_t i = 0; i < values_.bucket_count(); ++i) longest = std::max(longest, values_.bucket_size(i));
@@ -46,8 +46,8 @@ class LookUp {
   std::unordered_map<Key, Value, Hash, std::equal_to<>> values_;
 };
 
-// Numbers that others choose. Without a secret they could choose many that lie in one place, and each look-up of
-// one would pass all the others. It shows in no result, so each replica may have its own.
+// Hashes numbers that others choose. Without a secret, an attacker could put many numbers into one bucket and make
+// look-ups slow. The secret affects no result, so each replica may have its own.
 struct SecretHash {
   std::uint64_t secret = 0;
   std::size_t operator()(std::uint64_t number) const {  // the last step of MurmurHash3
@@ -58,7 +58,7 @@ struct SecretHash {
   }
 };
 
-// Strings by any view of them.
+// Allows looking up a string key by a string view.
 struct TextHash {
   using is_transparent = void;
   std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>{}(text); }

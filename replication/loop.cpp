@@ -19,7 +19,7 @@ std::expected<void, Unsaved> EffectLoop::run(Engine& engine, World& world) {
   }
 }
 
-// What waits for nothing.
+// Performs the effects that do not wait for the transaction.
 void EffectLoop::announce(const Ready& ready, World& world) {
   for (const Rejected& rejected : ready.rejected) world.rejected(rejected);
   for (const EvidenceFound& evidence : ready.evidence) world.found(evidence);

@@ -27,7 +27,7 @@ class World {
   virtual void answer(const RequestPtr& read) = 0;
   virtual SnapshotPtr load_snapshot() = 0;
   virtual void fetch(const Fetch& fetch) = 0;
-  // False: no such state was fetched.
+  // Returns false if no such state was fetched.
   virtual std::expected<bool, Unsaved> install(const Install& install) = 0;
   virtual void found(const EvidenceFound& evidence) = 0;
   virtual void rejected(const Rejected& rejected) = 0;
@@ -37,10 +37,10 @@ class World {
 // durable. One thread.
 class EffectLoop {
  public:
-  // Performs effects until the engine has none left, or a transaction is not durable: then nothing that depended on it
-  // has happened. After `no_room` the effects that are left stay here, and the next run() goes on with that same
-  // transaction; until it is durable the caller keeps every input, ticks included, from the engine, for which the disk
-  // is merely slow. After `failed` the caller stops the replica.
+  // Performs effects until the engine has none left, or until a transaction cannot be saved. In that case no effect
+  // that depends on the transaction has happened. After `no_room`, the remaining effects stay here and the next run()
+  // retries the same transaction. Until it is durable, the caller gives the engine no input and no tick, so the engine
+  // sees only a slow disk. After `failed`, the caller stops the replica.
   std::expected<void, Unsaved> run(Engine& engine, World& world);
 
  private:
@@ -48,9 +48,9 @@ class EffectLoop {
   static void announce(const Ready& ready, World& world);
   static void send_durable(const Ready& ready, World& world);
 
-  Ready ready_;              // under way
+  Ready ready_;              // the effects in progress
   bool under_way_ = false;   // not all of `ready_` has been performed
-  bool is_durable_ = false;  // `ready_.persist` is, and all before `install` has been performed
+  bool is_durable_ = false;  // `ready_.persist` is durable, and all effects before `install` are done
 };
 
 }  // namespace breakwater

@@ -1,11 +1,11 @@
-// Bugs that tests must catch, each compiled into the place where its rule lives, by the preset `mutants` only. Source
-// files include this, headers do not: else a new mutant means that everything is compiled again.
+// Bugs that tests must catch. Each sits beside the rule that it breaks, and only the preset `mutants` compiles it in.
+// Include this file only from source files. If a header included it, each new mutant would recompile everything.
 #pragma once
 
 namespace breakwater {
 
-// Name and what is broken. In the environment a name is spelled with '-' for '_': BW_MUTANT=commit-at-2f.
-// The protocol's rules are in docs/protocol.md, how the mutants are run in docs/testing.md.
+// Each row gives a name and the bug. In the environment, spell the name with '-' for '_': BW_MUTANT=commit-at-2f.
+// docs/protocol.md has the protocol's rules. docs/testing.md explains how to run the mutants.
 #define BREAKWATER_MUTANT_LIST(X)                                                    \
   /* quorums */                                                                      \
   X(commit_at_2f, "a slot is decided one commit short of a quorum")                  \
@@ -29,7 +29,7 @@ namespace breakwater {
   X(gaps_not_filled, "a new view leaves gaps instead of null requests")              \
   X(votes_after_asking, "still votes in v after asking for v+1")                     \
   X(no_join, "f+1 view-changes move nobody")                                         \
-  X(left_while_silent, "who was silent hears no more who left its view")             \
+  X(left_while_silent, "a replica forgets who left while it was silent")             \
   X(no_back_off, "the view-change timeout never grows")                              \
   X(bodies_unasked, "the certificates in every view-change are checked")             \
   X(timer_reset_by_any, "any execution resets every request's timer")                \
@@ -43,7 +43,7 @@ namespace breakwater {
   X(archive_unbounded, "decided slots are kept whatever room they take")             \
   X(send_before_sync, "messages leave before their transaction")                     \
   X(forget_view, "a restart loses the view and P")                                   \
-  X(forget_votes, "a restart loses what was proposed and prepared, and signs anew")  \
+  X(forget_votes, "a restart loses what was proposed and prepared, and signs again") \
   X(failed_write_condemns, "one failed write of a meta page condemns the store")     \
   X(dead_readers_stay, "the space that a dead reader held is never used again")      \
   /* beginning */                                                                    \
@@ -62,7 +62,7 @@ namespace breakwater {
   /* proofs */                                                                       \
   X(anybody_convicts, "a client's signature convicts the replica of its number")     \
   X(old_key_evicts, "what a replaced key signs deposes the replica's successor")     \
-  X(repeating_convicts, "a new primary answers for what it repeats from others")     \
+  X(repeating_convicts, "a new primary is blamed for proposals that it repeats")     \
   X(install_erases, "taking over a state erases the certificates held before")       \
   X(audit_uncertified, "an audit applies slots that nobody decided")                 \
   X(audit_skips_gap, "an audit passes over what is missing from a store")            \
@@ -74,19 +74,19 @@ namespace breakwater {
   X(request_without_nonce, "equal commands under one number are one request")        \
   /* shares */                                                                       \
   X(work_is_free, "nobody is charged for the work that it causes")                   \
-  X(latecomer_refused, "who comes last is refused, not who holds most")              \
+  X(latecomer_refused, "the latest client is refused, not the greediest")            \
   X(faults_forgiven, "bad signatures are not held against their channel")            \
   X(turns_forgotten, "a request is late though its client had its turns")            \
   X(any_turn_excuses, "a client that is served may have one request left out")       \
   X(others_first, "a primary may serve whom it likes")                               \
   X(withheld_stays_so, "backups do not pass on a proposal that some of them lack")   \
-  X(words_kept, "nobody tells a primary what a liar said to all but it")             \
+  X(words_kept, "nobody passes on what a liar hid from the primary")                 \
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                  \
-  X(blames_from_memory, "who stood still blames the primary for what is long past")  \
+  X(blames_from_memory, "a backup that is far behind blames the primary")            \
   X(slow_ways_unseen, "a primary may be slow in ways that no rule names")            \
   X(leaves_alone, "one backup leaves a view by itself")                              \
   /* booking */                                                                      \
-  X(fence_unchecked, "who lost the lease may still write")                           \
+  X(fence_unchecked, "a client that lost the lease may still write")                 \
   X(token_reset, "a lease that follows another begins at token 1 again")             \
   X(bookings_for_all, "any desk may confirm and cancel any booking")                 \
   X(any_desk_bars, "any desk may take leases and shards, and bump the epoch")        \
@@ -98,11 +98,11 @@ namespace breakwater {
   X(no_retransmission, "what was dropped is not sent again")                         \
   /* raft */                                                                         \
   X(raft_commits_prior_term, "entries of earlier terms are committed by counting")   \
-  X(raft_vote_cleared, "a candidate that steps down within its term votes anew")     \
+  X(raft_vote_cleared, "a candidate that steps down within its term votes again")    \
   X(raft_vote_not_persisted, "a restart loses the vote")                             \
   X(raft_any_clock_leads, "a leader's clock need not agree with those of others")    \
   X(raft_begins_early, "a majority begins a new group without the others")           \
-  X(raft_needless_snapshot, "who was not heard yet is taken to have nothing")
+  X(raft_needless_snapshot, "a follower that has not answered yet counts as empty")
 
 enum class Mutant : unsigned char {
   none,
@@ -112,8 +112,8 @@ enum class Mutant : unsigned char {
 };
 
 #ifdef BREAKWATER_MUTANTS
-// What BW_MUTANT names, read when the program starts. A name that is not in the list stops the program with exit code
-// 2; "list" prints the list and stops it with 0.
+// The mutant that BW_MUTANT names, read when the program starts. An unknown name stops the program with exit code 2.
+// "list" prints the list and exits with 0.
 extern const Mutant active_mutant;
 inline bool mutant(Mutant m) { return active_mutant == m; }
 inline bool is_any_mutant_active() { return active_mutant != Mutant::none; }

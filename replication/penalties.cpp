@@ -14,8 +14,8 @@ bool Penalties::is_silenced(const Payer& payer, std::uint64_t now) const {
 
 void Penalties::fault(const Payer& payer, std::uint64_t now) {
   Penalty& penalty = penalties_[payer];
-  if (now < penalty.until) return;                    // one of those that were under way
-  if (now - penalty.until >= kLongest) penalty = {};  // a good spell is behind it
+  if (now < penalty.until) return;                    // this input was under way when the penalty began
+  if (now - penalty.until >= kLongest) penalty = {};  // forgiven after a long time without faults
   penalty.until = now;
   if (++penalty.faults <= kBorne) return;
   penalty.length = penalty.length == 0 ? kFirst : std::min(2 * penalty.length, kLongest);

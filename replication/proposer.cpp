@@ -5,18 +5,19 @@
 namespace breakwater {
 
 namespace {
-constexpr std::uint64_t kShortWay = 5;  // ticks, as SlotTimes has them
+constexpr std::uint64_t kShortWay = 5;  // ticks, as SlotTimes measures them
 }
 
-// Small clients wait for each answer; large ones always have more to ask. Where votes are long on their way, it is not
-// the large ones that others wait for; and where the small ones alone fill a batch, their turns are enough.
+// Small clients wait for each answer, while large clients always have more requests. Small clients need no help in two
+// cases. If votes travel slowly, the large clients are not the cause of the delay. If the small clients alone fill a
+// batch, their normal turns are enough.
 bool Proposer::do_small_clients_compete(const RequestQueue& requests) const {
   return small_clients_.lately() > 0 && requests.do_others_have_many() &&
          slot_times_.quickest().value_or(0) < kShortWay && requests.unproposed_of_few() < max_batch_requests_;
 }
 
-// Another one is opened beside those that are open only for a batch worth its quorum of votes. While small clients
-// compete none is: whatever is open delays each request that comes after it.
+// While slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of votes. While
+// small clients compete, no further slot opens, because an open slot delays every request behind it.
 bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight) const {
   const std::size_t waiting = requests.unproposed() - (sight.recess ? requests.unproposed_great() : 0);
   if (waiting == 0) return false;
@@ -28,8 +29,8 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
   return sight.open < pipeline_ && waiting >= std::min(max_batch_requests_, in_flight);
 }
 
-// Beside small clients a slot is short, so that it takes them about twice as long as it would without the others: they
-// have the first half of it.
+// While small clients compete, slots are short and the small clients get the first half of each. So they wait about
+// twice as long as they would without the other clients.
 std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight) {
   if (!is_next_slot_due(requests, sight)) return {};
   constexpr std::size_t kLeastHalf = 16;

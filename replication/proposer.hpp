@@ -11,25 +11,26 @@
 
 namespace breakwater {
 
-// Bytes of great requests in one slot, if they are several, and of others: what is behind it waits for all of it.
+// The byte limit of one slot. It applies separately to large requests (if there are several) and to the others. It
+// exists because later requests wait for the whole slot.
 inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 
-// The same under both engines, since what clients do to each other is the same. Time in ticks. One thread.
+// Both engines use it, because clients compete in the same way under both. Time is in ticks. One thread.
 class Proposer {
  public:
-  // How the log stands.
+  // The state of the log.
   struct Sight {
     std::uint64_t open;  // slots that are proposed and not decided
-    bool is_behind;      // with executing what is
+    bool is_behind;      // some decided slots have not executed yet
     bool recess;         // replication/recess.hpp
   };
   Proposer(std::size_t max_batch_requests, std::uint64_t pipeline)
       : max_batch_requests_(max_batch_requests), pipeline_(pipeline) {}
 
-  // What goes into slot `n`, the next one; nothing while it is not to be opened.
+  // Returns the requests for `n`, the next slot, or nothing if that slot should not open yet.
   std::vector<RequestPtr> next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight);
 
-  // On each request that joined the queue, each slot, each tick.
+  // Call these for each request that joins the queue, each slot and each tick.
   void asked(const RequestQueue& requests, ClientId client) {
     if (requests.has_few(client)) small_clients_.asked();
   }

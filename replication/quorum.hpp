@@ -14,7 +14,7 @@ struct Quorums {
   std::uint32_t weak;
 
   static Quorums byzantine(std::uint32_t n);
-  // Crash faults only: any two majorities meet, and whoever answers is believed.
+  // Crash faults only: any two majorities overlap, and every answer is trusted.
   static constexpr Quorums crash(std::uint32_t n) { return {n, (n - 1) / 2, n / 2 + 1, 1}; }
 };
 

@@ -1,5 +1,5 @@
-// The one source of chance: a seeded generator, for simulated worlds and for replicas that lie at random. An engine
-// uses it as a hash at most, seeded anew from its state (raft/election.cpp): same inputs, same effects.
+// The only source of randomness: a seeded generator, for simulated worlds and for replicas that lie at random. An
+// engine uses it only as a hash, seeded from its state each time (raft/election.cpp), and so stays deterministic.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Time for others after slots that took long.
+// Reserves time for other clients after a slow slot.
 #pragma once
 
 #include <algorithm>
@@ -10,18 +10,18 @@
 
 namespace breakwater {
 
-// A slot with great requests takes long, or one with long commands, and nobody can help it. As much time after it
-// belongs to the others, or who sends such requests one after the other would have all of it. Meanwhile a primary
-// proposes nothing of the great ones' line (RequestQueue), as long as there are others; so it may have nothing to
-// propose, which its backups know. Under Raft the leader does the same.
+// A slot with large requests or long commands is always slow. An equal time after it, the recess, belongs to the other
+// clients. Otherwise a client that keeps sending such requests would take all the time. During a recess, as long as
+// other clients are active, the primary proposes nothing from the line for large requests (RequestQueue). So it may
+// have nothing to propose, and its backups know that. A Raft leader does the same.
 //
-// Time is what the slot took, or what its commands do: their answers leave after it. One thread. Bounded by the slots
-// that are open.
+// A recess lasts as long as the slot took or, if that is longer, as long as the work of its commands takes: their
+// answers are sent after the slot. One thread. Bounded by the number of open slots.
 class Recess {
  public:
   struct Content {
-    bool great;   // requests
-    bool others;  // that stand in another line
+    bool great;   // the batch has large requests
+    bool others;  // the batch has requests from another line
   };
   static Content content_of(const Batch& batch, const RequestQueue& requests) {
     return {std::ranges::any_of(batch.requests, [](const auto& r) { return RequestQueue::is_great(*r); }),
@@ -31,7 +31,7 @@ class Recess {
     if (content.others) others_asked_ = tick;
     open_[slot] = {tick, content.great};
   }
-  // `extra_work`: of commands that take long (RequestQueue::took).
+  // `extra_work` is the work of long commands (RequestQueue::took).
   void executed(SequenceNumber slot, std::uint64_t tick, std::uint64_t extra_work) {
     const auto own = open_.find(slot);
     if (own != open_.end() && (own->second.has_great || extra_work > 0)) {
@@ -44,7 +44,7 @@ class Recess {
     open_.erase(open_.begin(), open_.upper_bound(slot));
     last_executed_ = tick;
   }
-  // One slot with great ones at a time.
+  // Used to allow only one open slot with large requests at a time.
   bool has_great() const {
     return std::ranges::any_of(open_, [](const auto& slot) { return slot.second.has_great; });
   }
@@ -54,16 +54,16 @@ class Recess {
 
  private:
   static constexpr std::uint64_t kWorkPerTick = 100 * kLeastRequestWork;  // 20,000 suites listed
-  static constexpr std::uint64_t kLongest = 20;                           // ticks: a liar must not make more of it
-  static constexpr std::uint64_t kPatience = 20;                          // ticks, for others
+  static constexpr std::uint64_t kLongest = 20;                           // ticks; a liar must not stretch a recess
+  static constexpr std::uint64_t kPatience = 20;                          // ticks that others count as active
 
   struct Slot {
-    std::uint64_t proposed;  // when
+    std::uint64_t proposed;  // the tick
     bool has_great;
   };
   std::map<SequenceNumber, Slot> open_;  // not executed yet
   std::uint64_t last_executed_ = 0, end_ = 0;
-  std::uint64_t work_ = 0;  // for which there was no recess yet: less than a tick's
+  std::uint64_t work_ = 0;  // work that has not earned a recess yet; less than one tick's worth
   std::optional<std::uint64_t> others_asked_;
 };
 

@@ -8,7 +8,7 @@
 namespace breakwater {
 
 // Each name is what metrics, traces and tests print.
-// clang-format off: it has no stable opinion of this list.
+// clang-format off: it does not format this list consistently.
 #define BREAKWATER_REJECT_REASONS(X) \
   /* gate: before any signature is checked */ \
   X(malformed) X(oversized) X(unknown_sender) X(sender_mismatch) X(wrong_cluster) X(wrong_kind) \

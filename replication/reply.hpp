@@ -16,8 +16,8 @@ enum class ReplyStatus : std::uint8_t {
   redirected = 4,     // another replica orders requests: `leader`, if known; not an outcome
 };
 
-// One replica's answer to one request. Channel-authenticated; the signature lets it become part of a receipt and
-// is present when the replica still holds its reply statement of that slot.
+// One replica's answer to one request. The channel authenticates it. With a signature, it can become part of a receipt.
+// The signature is present if the replica still holds its reply statement for that slot.
 struct Reply {
   ReplicaId replica;
   ClientId client;

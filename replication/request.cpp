@@ -5,7 +5,7 @@
 namespace breakwater {
 
 namespace {
-constexpr std::uint32_t kHasNonce = 0x8000'0000;  // in the count
+constexpr std::uint32_t kHasNonce = 0x8000'0000;  // a flag in the count field
 }
 
 Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce) {

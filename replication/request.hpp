@@ -18,8 +18,8 @@ inline constexpr std::size_t kMaxRequestBodyBytes = 256 * 1024;
 inline constexpr std::size_t kMaxRequestsPerBatch = 512;
 inline constexpr std::size_t kMaxBatchBytes = 1024 * 1024;
 
-// One signed request of one or more commands. `body` is the canonical layout of encode_commands(); `digest` is its
-// digest, recomputed by whoever decoded it.
+// One signed request with one or more commands. `body` has the canonical layout of encode_commands(). `digest` is the
+// digest of `body`; the decoder recomputes it.
 // `signature` covers the request's statement (crypto/statement.hpp: `request_statement`).
 struct Request {
   ClientId client;
@@ -33,16 +33,16 @@ struct Request {
 };
 using RequestPtr = std::shared_ptr<const Request>;
 
-// The canonical body of a list of commands, and back. Layout: count u32 | each command a blob. With a nonce the highest
-// bit of the count is set, and the nonce, u64 and not 0, follows it. Decoding refuses an empty list, an oversized
-// command or list, and left-over bytes. The nonce tells a request from any other that its client sends under the same
-// number by mistake, as after its counter was restored from a copy: with equal commands too, the second is
-// `number_reused` and not a repetition.
+// These encode and decode the canonical body of a list of commands. Layout: count u32 | each command as a blob. If
+// there is a nonce, the highest bit of the count is set, and the nonce (u64, not 0) follows the count. Decoding refuses
+// an empty list, an oversized command or list, and left-over bytes. A client may use one number twice by mistake, for
+// example after its counter was restored from a copy. The nonce tells the two requests apart: even with equal commands,
+// the second gets `number_reused` and is not treated as a repetition.
 Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0);
 std::optional<std::vector<ByteView>> decode_commands(ByteView body);
-std::uint64_t nonce_of(ByteView body);  // of a body that decodes; 0 when it has none
+std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
 
-// What tells a request from all others of the group.
+// Identifies a request within the group.
 using RequestKey = std::pair<ClientId, RequestNumber>;
 
 // The content of one slot: the requests in order and the time that the primary proposes for them.
@@ -53,22 +53,22 @@ struct Batch {
   std::vector<RequestPtr> requests;
   Bytes encoded;
   Digest digest;
-  std::vector<RequestKey> keys;  // of the requests, sorted: looked for in every open slot when a request arrives
+  std::vector<RequestKey> keys;  // of the requests; sorted, because each new request is looked up in every open slot
 };
 using BatchPtr = std::shared_ptr<const Batch>;
 
 // The digest that stands for a null request (OSDI '99, section 4.4): a slot that executes nothing.
 inline constexpr Digest kNullDigest{};
 
-// What it takes to order and execute a request, in bytes: its own, and as many as one costs without any.
+// The cost of ordering and executing a request, in bytes: the size of its body plus this fixed cost.
 inline constexpr std::uint64_t kLeastRequestWork = 4096;
 inline std::uint64_t work_of(const Request& request) { return kLeastRequestWork + request.body.size(); }
 
-// What tells whether there is room for a request, before its body costs anything.
+// Enough of a request to decide whether there is room for it, before any work is spent on its body.
 struct RequestHead {
   ClientId client;
   RequestNumber number;
-  std::uint64_t work;  // work_of() it
+  std::uint64_t work;  // work_of() the request
 
   RequestHead(ClientId from, RequestNumber n, std::size_t body_bytes)
       : client(from), number(n), work(kLeastRequestWork + body_bytes) {}

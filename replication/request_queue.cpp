@@ -7,7 +7,7 @@ namespace breakwater {
 
 // --- room
 
-// Not once it is proposed: then it is decided soon.
+// A proposed request is never replaced, because it will be decided soon.
 bool RequestQueue::is_replaced_by(const Waiting& held, const RequestHead& request) const {
   return is_great(*held.request) && !is_great(request) && is_unproposed({request.client, request.number});
 }
@@ -23,9 +23,10 @@ bool RequestQueue::has_place_for(const RequestHead& request) const {
   return !is_window_full(request) && waiting_.size() < kMaxWaitingRequests && work_ + request.work <= kMaxWaitingWork;
 }
 
-// Which one goes when there is no place for `request`: the highest number of its own client and kind when that window
-// is full, else of the client that would hold most, a great one if it has any. Nothing: `request` is that one itself,
-// or all are proposed. `gets_in`: that was asked before, and a great one takes the places of several.
+// Chooses the request to drop when there is no room for `request`. If the window of its client and kind is full, that
+// is the highest number in the window. Otherwise it is the highest number of the client that would hold most, large
+// requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed. `gets_in` means
+// that `request` has already won a place: a large request may displace several others.
 std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& request, bool gets_in) const {
   const bool great = is_great(request);
   const auto own = per_client_.find(request.client);
@@ -68,7 +69,7 @@ std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
   if (const auto held = waiting_.find({request->client, request->number}); held != waiting_.end()) displace(held);
   while (!has_place_for(*request)) {
     const std::optional<Key> loser = loser_to(*request, !displaced.empty());
-    if (!loser) break;  // one more than there is room for, until something is proposed
+    if (!loser) break;  // the queue holds one request too many until something is proposed
     displace(waiting_.find(*loser));
   }
   const Key key{request->client, request->number};
@@ -176,8 +177,8 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
 
 // --- late requests
 
-// Calls `look` with each request that is next of its client and kind, waits for a proposal and is armed: with its
-// client, when it was armed, and whether it stands in the great ones' line.
+// Calls `look` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
+// client, the timer's start, and whether the request is in the line for large requests.
 template <class Look>
 void RequestQueue::see_next(const Look& look) const {
   for (const auto& [client, held] : per_client_) {
@@ -216,9 +217,10 @@ std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_
   return clients;
 }
 
-// A correct primary takes a client's lower numbers first. One that lies can take so few at a time that the last one
-// waits for ever: so turns excuse it for some time-outs and no longer. Of great requests a window is served in a minute
-// or two: there turns of the client's own excuse it as long as it has them, and those of others for as long as above.
+// A correct primary takes a client's lower numbers first. A lying primary can take so few at a time that the last
+// request waits for ever. So the client's turns excuse a delay for only kMostTimeouts. A window of large requests takes
+// a minute or two to serve. For those, the client's own turns excuse a delay without limit, and the turns of other
+// clients excuse it for kMostTimeouts.
 bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
   constexpr std::uint64_t kMostTimeouts = 8;
   const bool great = stands_with_great(*request.request);
@@ -256,7 +258,7 @@ RequestQueue::Sums RequestQueue::sums_of(ClientId client, const OfClient& held) 
   return sums;
 }
 
-// Then the client stands in the lines where it belongs.
+// Applies the change, then puts the client into the lines where it belongs.
 template <class Change>
 void RequestQueue::change(ClientId client, const Change& make) {
   OfClient& held = per_client_[client];
@@ -275,8 +277,8 @@ void RequestQueue::change(ClientId client, const Change& make) {
   put(few_first_, has_usual && has_few(client, held.work()));
 }
 
-// Who takes long is expected to do so again, a little less with each slot in which it does not. Until it leaves the
-// great ones' line, it had that line's turns.
+// A client whose commands took long is expected to do so again. The estimate falls a little with each slot in which
+// they do not. When the client leaves the line for large requests, that line's last turn counts as its own.
 void RequestQueue::took(ClientId client, std::uint64_t extra_work) {
   const auto known = expected_work_.find(client);
   const std::uint64_t before = known == expected_work_.end() ? 0 : known->second;
@@ -298,7 +300,7 @@ std::uint64_t RequestQueue::took(const Execution& execution) {
   std::uint64_t in_all = 0;
   for (const auto& [client, work] : extra_work) {
     took(client, work);
-    if (work >= kLong) in_all += work;  // the others stand in the line that has its time after these
+    if (work >= kLong) in_all += work;  // the other clients are in the line that the recess serves
   }
   return in_all;
 }
@@ -329,7 +331,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   const bool takes_great = !limits.is_recess && great_.waiting() > 0 && !is_others_turn;
   great_had_last_turn_ = takes_great;
   std::vector<RequestPtr> batch;
-  // The next one of `line`, if it fits: its work, or nothing.
+  // Takes the next request of `line` if it fits. Returns its work, or nothing.
   const auto take = [&](FairOrder<ClientId>& line, std::size_t& bytes) -> std::optional<std::uint64_t> {
     const ClientId client = *line.next();
     const OfClient& held = per_client_.at(client);
@@ -346,7 +348,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     return work_of(*request);
   };
   std::size_t bytes = 0, great_bytes = 0;
-  auto room = static_cast<std::int64_t>(2 * limits.first_for_few * kSmallRequest);  // in a short one
+  auto room = static_cast<std::int64_t>(2 * limits.first_for_few * kSmallRequest);  // in a short batch
   while (order_.waiting() > 0 && batch.size() + (takes_great ? 1 : 0) < limits.requests) {
     const bool is_full = is_short && room <= 0;
     const bool is_first = batch.size() < limits.first_for_few && bytes < limits.bytes / 2;
@@ -384,7 +386,7 @@ void RequestQueue::forget_proposals() {
 
 // --- the end of a request
 
-// The client's lowest number below `end`.
+// Returns the client's undecided request with the lowest number below `end`.
 const RequestQueue::Waiting* RequestQueue::first_undecided(ClientId client, bool of_great, RequestNumber end) const {
   for (auto it = waiting_.lower_bound({client, RequestNumber(0)});
        it != waiting_.end() && it->first.first == client && it->first.second < end; ++it) {
@@ -405,7 +407,7 @@ void RequestQueue::decided(const Key& key) {
   if (const auto it = waiting_.find(key); it != waiting_.end()) stop_waiting_for_primary(it);
 }
 
-// Only what executes for the first time is a turn: a liar can decide old requests again and again.
+// Only a first execution counts as a turn, because a liar can have old requests decided again and again.
 void RequestQueue::served(const Key& key, bool was_great, std::uint64_t now_ticks) {
   give_up_beyond(key);
   if (was_great || takes_long(key.first)) great_served_ = now_ticks;
@@ -415,9 +417,9 @@ void RequestQueue::served(const Key& key, bool was_great, std::uint64_t now_tick
   if (is_in_turn || mutant(Mutant::any_turn_excuses)) of_client->second.of(was_great).served = now_ticks;
 }
 
-// A correct client has no two numbers under way that are a window apart. One that tells the backups of a high number,
-// and keeps its window at the primary full of lower ones, would have them leave a correct primary, which has no place
-// for it.
+// A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number
+// to the backups and keep its window at the primary full of lower numbers. A correct primary would have no room for the
+// high number, and the backups would replace that primary.
 void RequestQueue::give_up_beyond(const Key& served) {
   if (served.second.value > UINT64_MAX - kSessionWindow || mutant(Mutant::given_up_is_timed)) return;
   auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});

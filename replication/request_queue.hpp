@@ -1,4 +1,4 @@
-// Requests that wait for execution, whose turn it is, and the timer of each.
+// The requests that wait for execution, with their order and their timers.
 #pragma once
 
 #include <map>
@@ -14,103 +14,109 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxWaitingRequests = 4096;  // in all: sixteen full windows, some seconds' worth
-// As of work_of(): in all, and for the great ones of one client, which has no use for a window full of them.
+inline constexpr std::size_t kMaxWaitingRequests = 4096;  // in total: sixteen full windows, a few seconds of work
+// In units of work_of(): the total limit, and the limit for one client's large requests. No client needs a full window
+// of large requests.
 inline constexpr std::uint64_t kMaxWaitingWork = std::uint64_t{32} << 20, kMaxWaitingWorkOfOne = std::uint64_t{8} << 20;
 
-// Clients take turns: who was served least goes next, with the lowest of its numbers. When there is no room, the client
-// that holds most loses its highest number. So the lowest number of each client always has a place, and is proposed
+// Clients take turns: the client that was served least goes next, with its lowest number. When the queue is full, the
+// client that holds most loses its highest number. So each client's lowest number always has a place. It is proposed
 // after at most one request of every other client, however many requests the others have.
 //
-// For engines that time requests: a timer starts when one is relayed to the primary and stops when that (client,
-// number) is decided, with any body. Progress on other clients' requests does not reset it, or a primary could censor
-// one client. Progress on lower numbers of the same client does: a correct primary takes these first. Of great requests
-// a group may manage a few in a second, whoever sent them: so any progress on them gives the others time.
+// For engines that time requests: a timer starts when a request is relayed to the primary. It stops when that (client,
+// number) is decided, with any body. Progress on other clients' requests does not reset the timer, or a primary could
+// censor one client. Progress on lower numbers of the same client does, because a correct primary takes these first. A
+// group may manage only a few large requests per second in total. So progress on any large request gives all other
+// large requests more time.
 //
-// A client may tell replicas different things, so as to have a correct primary left for what it never had a place for.
-// So great requests take no place of small ones: each kind has its turns and its window. And of two bodies under one
-// number a small one takes the place of a great one.
+// A client may send different requests to different replicas, so that the backups blame a correct primary for a request
+// that it never had room for. To prevent this, large requests do not take the places of small ones: each kind has its
+// own turns and its own window. And if two bodies have the same number, a small body replaces a large one.
 //
-// One thread. Bounded: at most kMaxWaitingRequests and kMaxWaitingWork in all, and for each client and kind its window,
-// which ends at kSessionWindow requests or at kMaxWaitingWorkOfOne.
+// One thread. The total is bounded by kMaxWaitingRequests and kMaxWaitingWork. The window of each client and kind is
+// bounded by kSessionWindow requests and by kMaxWaitingWorkOfOne.
 class RequestQueue {
  public:
   using Key = RequestKey;
-  // Work that waits: so little for a client that waits for answers before it goes on, so much in all for others that
-  // may be in its way. Who had more has not few for some batches: a window full of requests may be answered at one
-  // blow, and the next ones come one by one.
+  // Amounts of waiting work. A client with at most kFew is small ("has few"): it waits for answers before it sends
+  // more. The other clients may delay it once they have kMany together. A client that had more than kFew does not count
+  // as small for the next few batches: its whole window may be answered at once and then refill one request at a time.
   static constexpr std::uint64_t kFew = 20 * kLeastRequestWork, kMany = 64 * kLeastRequestWork;
 
-  // Why `request` is not admitted, or nothing.
+  // Returns why `request` is not admitted, or nothing.
   std::optional<RejectReason> refusal(const RequestHead& request) const;
-  // The caller guarantees that refusal() had nothing to say. Returns those that lost their places to this one.
+  // The caller guarantees that refusal() returned nothing. Returns the requests that were dropped to make room.
   std::vector<RequestPtr> add(RequestPtr request);
 
   void arm(const Key& key, std::uint64_t now_ticks);  // no effect when armed: a retransmission does not arm again
-  void arm_all(std::uint64_t now_ticks);              // on entering a view, for what waits
+  void arm_all(std::uint64_t now_ticks);              // on entering a view, for all waiting requests
   void disarm_all();
 
-  // For a backup: the primary is to hear of this request, or of all that wait.
+  // For a backup: these mark one request, or all waiting requests, to be relayed to the primary.
   void relay(const Key& key);
   void relay_all();
-  // A relay may be lost. So of each client the lowest number that waits, each time that its timer has run for `ticks`.
+  // A relay may be lost. So this marks each client's lowest waiting number again, once every `ticks` of its timer.
   void relay_again(std::uint64_t now_ticks, std::uint64_t ticks);
-  // Clients take turns, with great ones and with others apart: behind each great one of forty clients a small one would
-  // wait for seconds. Its timer starts, if none runs: a primary is not late with what it has not heard of. Null: there
-  // is none, or the primary has been told of enough that it has not proposed yet. Votes would wait behind more of them.
+  // Returns the next request to relay. Clients take turns, separately for large and small requests: otherwise a small
+  // request would wait for seconds behind the large requests of forty clients. Starts the request's timer unless it is
+  // running: a primary cannot be late with a request before it hears of it. Returns null if there is nothing to relay,
+  // or if enough relayed requests still wait for a proposal. More relays would delay votes.
   RequestPtr take_relay(bool great, std::uint64_t now_ticks);
 
-  // Of the requests that are next of their client and wait for a proposal of this view:
-  // when the one was armed that has waited longest, of those that are not great;
+  // The next three functions look at each client's next request that waits for a proposal in this view.
+  // Returns the earliest start of a timer, ignoring large requests.
   std::optional<std::uint64_t> oldest_unproposed() const;
-  // since when a client has waited for a turn: that request was armed, or a lower one of its client served, later;
+  // Returns when the longest wait for a turn began. A wait begins when the request's timer starts, and again when a
+  // lower number of its client is served.
   std::optional<std::uint64_t> longest_without_turn() const;
-  // whose was armed at `tick` or before, in either line.
+  // Returns the clients in the chosen line whose timer started at or before `tick`.
   std::vector<ClientId> waiting_since(std::uint64_t tick, bool with_great) const;
-  // One was armed at `tick` or before, proposed or not.
+  // Whether the timer of any request, proposed or not, started at or before `tick`.
   bool has_waited_since(std::uint64_t tick) const { return !armed_.empty() && armed_.begin()->first <= tick; }
-  // A request was armed this long ago, and since then no lower number of its client was served either.
+  // Whether a request's timer has run this long, and no lower number of its client was served in that time.
   bool is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
 
-  // One whose bytes take a slot's time. These stand in a line of their own, and hold up no others of their client.
+  // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own line and do
+  // not hold up their client's other requests.
   static bool is_great(const RequestHead& request) { return request.work > kLeastRequestWork + kGreatRequest; }
 
   struct BatchLimits {
     std::size_t requests;
-    std::size_t bytes;              // of great ones, and of the others; one of each kind always fits
-    std::size_t first_for_few = 0;  // places for clients that have few, which cost them no turn at the others
-    bool is_recess = false;         // nothing of the great ones' line
+    std::size_t bytes;              // for large and small requests separately; one of each kind always fits
+    std::size_t first_for_few = 0;  // places for small clients; using one does not cost a normal turn
+    bool is_recess = false;         // take nothing from the line for large requests
   };
-  // A primary's next batch of requests not yet proposed in this view, marked proposed: the great ones last. When there
-  // are places for clients that have few, the others are no more work than twice as many small requests.
+  // Returns a primary's next batch of requests not yet proposed in this view, and marks them as proposed. Large
+  // requests come last. If places are reserved for small clients, the other requests are limited to the work of twice
+  // that many small requests.
   std::vector<RequestPtr> take_batch(const BatchLimits& limits);
   bool has_few(ClientId client) const;
-  bool do_others_have_many() const { return sums_.work_of_busy >= kMany; }  // than those who have few; all together
+  bool do_others_have_many() const { return sums_.work_of_busy >= kMany; }  // all clients but the small ones
   std::size_t unproposed() const { return sums_.unproposed; }
-  std::size_t unproposed_great() const { return sums_.unproposed_great; }    // what stands in the great ones' line
-  std::size_t unproposed_of_few() const { return sums_.unproposed_of_few; }  // of clients that have few, but great ones
+  std::size_t unproposed_great() const { return sums_.unproposed_great; }    // all in the line for large requests
+  std::size_t unproposed_of_few() const { return sums_.unproposed_of_few; }  // small requests of small clients
   bool is_unproposed(const Key& key) const;
-  void mark_proposed(const Key& key);  // seen in an accepted proposal: nothing to propose again in this view
+  void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view
 
-  // Its slot is decided: nothing of it waits for a primary any more. It stays until it is executed, since only from
-  // then on the client's session tells that a repetition is one.
+  // The request's slot is decided, so the request no longer waits for a primary. It stays in the queue until it
+  // executes, because only then can the client's session recognise a repetition.
   void decided(const Key& key);
   void executed(const Key& key);
-  // A request executed for the first time: its client had a turn, and the line of great ones went on if it was one.
-  // What that client asked a window above it, it has given up: no timer runs for that.
+  // A request executed for the first time. This counts as a turn for its client and, if the request was large, for the
+  // line of large requests. The client has given up its requests a window or more above this one, so their timers stop.
   void served(const Key& key, bool was_great, std::uint64_t now_ticks);
-  // Numbers of the client up to `last` will not execute any more: whoever orders requests takes none of them.
+  // The client's numbers up to `last` will never execute: no primary or leader accepts them.
   void spent(ClientId client, RequestNumber last);
-  // What the client's commands in one slot took beyond the usual, as of work_of().
+  // Records the extra work of the client's commands in one slot, in units of work_of().
   void took(ClientId client, std::uint64_t extra_work);
-  // The same of all who had a request in it. Returns the sum of those that took long.
+  // Does the same for every client in the slot. Returns the total extra work of the clients that took long.
   std::uint64_t took(const Execution& execution);
-  // Is it in the great ones' line, by its size or for what its client did?
+  // Whether the request is in the line for large requests, because of its size or because its client takes long.
   bool stands_with_great(const Request& request) const { return is_great(request) || takes_long(request.client); }
-  // For what its commands did lately.
+  // Whether the client's recent commands took long.
   bool takes_long(ClientId client) const { return expected_work_.contains(client); }
-  // What it is charged when it is proposed.
+  // What the client is charged when the request is proposed.
   std::uint64_t cost_of(const Request& request) const;
   bool holds(const Key& key) const { return waiting_.contains(key); }
   std::vector<Key> first_of_each_client() const;
@@ -125,13 +131,13 @@ class RequestQueue {
     bool decided = false;
     bool told = false;  // relayed, and not proposed since
   };
-  // Of one client, the great ones or the others.
+  // One client's requests of one kind: large or small.
   struct OfKind {
     std::size_t waiting = 0;
-    std::uint64_t work = 0;  // of those
-    std::size_t told = 0;    // likewise
+    std::uint64_t work = 0;  // of the waiting requests
+    std::size_t told = 0;    // how many of them are relayed and not yet proposed
     std::set<RequestNumber> to_propose = {}, to_relay = {};
-    std::optional<std::uint64_t> served = {};  // when a number below all that wait executed last
+    std::optional<std::uint64_t> served = {};  // when a number below all waiting numbers last executed
   };
   struct OfClient {
     OfKind usual = {}, great = {};
@@ -141,17 +147,18 @@ class RequestQueue {
     std::size_t waiting() const { return usual.waiting + great.waiting; }
     std::uint64_t work() const { return usual.work + great.work; }
   };
-  // What one client adds to it, or what all do.
+  // Totals for one client, or for all clients.
   struct Sums {
     std::size_t unproposed = 0, unproposed_of_few = 0, unproposed_great = 0;
-    std::uint64_t work_of_busy = 0;  // clients: those that have not few
+    std::uint64_t work_of_busy = 0;  // the work of the clients that are not small
   };
   using Requests = std::map<Key, Waiting>;
   using Clients = std::map<ClientId, OfClient>;
 
   static constexpr std::size_t kGreatRequest = 8 * 1024;
-  static constexpr std::size_t kMostTold = 256;  // small ones, of all clients together; one of each always may be
-  static constexpr std::uint64_t kLong = 8 * kLeastRequestWork;  // commands, in one slot: 1,600 suites listed
+  // Limits the small requests of all clients that are relayed and not yet proposed. Each client may always have one.
+  static constexpr std::size_t kMostTold = 256;
+  static constexpr std::uint64_t kLong = 8 * kLeastRequestWork;  // extra work in one slot: 1,600 suites listed
 
   bool has_few(ClientId client, std::uint64_t work) const;
   void forget_who_had_more();
@@ -175,19 +182,19 @@ class RequestQueue {
   void erase(Requests::iterator it);
 
   Requests waiting_;
-  std::uint64_t work_ = 0;                           // of all that wait
-  Clients per_client_;                               // of those with a request that waits
-  std::map<ClientId, std::uint64_t> expected_work_;  // beyond the usual, in one slot: of those that take long
+  std::uint64_t work_ = 0;                           // of all waiting requests
+  Clients per_client_;                               // the clients with a waiting request
+  std::map<ClientId, std::uint64_t> expected_work_;  // extra work per slot, for clients that take long
   std::set<std::pair<std::uint64_t, Key>> armed_;
-  FairOrder<ClientId> order_;      // of those with a request to propose that is not great, but who takes long,
-  FairOrder<ClientId> few_first_;  // of those among them that have few,
-  FairOrder<ClientId> great_;      // and of those with a great one, or that take long
-  std::optional<std::uint64_t> great_served_;  // when one of them executed last
-  FairOrder<ClientId> relays_, great_relays_;  // of those with a request to relay
+  FairOrder<ClientId> order_;                  // clients with a small request to propose, unless they take long
+  FairOrder<ClientId> few_first_;              // the small clients among those
+  FairOrder<ClientId> great_;                  // clients that have a large request or take long
+  std::optional<std::uint64_t> great_served_;  // when a request from that line last executed
+  FairOrder<ClientId> relays_, great_relays_;  // clients with a request to relay
   Sums sums_;
-  std::map<ClientId, std::uint64_t> had_more_;  // than few lately: before which batch last
-  std::uint64_t batches_ = 0;                   // that were taken
-  bool great_had_last_turn_ = false;            // where a batch has one place
+  std::map<ClientId, std::uint64_t> had_more_;  // the last batch before which the client had more than kFew
+  std::uint64_t batches_ = 0;                   // batches taken so far
+  bool great_had_last_turn_ = false;            // matters when a batch has only one place
 };
 
 }  // namespace breakwater

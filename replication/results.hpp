@@ -1,4 +1,4 @@
-// What the commands of one request came to.
+// The results of one request's commands.
 #pragma once
 
 #include <initializer_list>
@@ -10,8 +10,8 @@
 
 namespace breakwater {
 
-// Encoded results, one per command, in order. Never changed once made, and shared by whoever holds a copy: a session
-// keeps them, and every answer gives them back. Any thread.
+// Encoded results, one per command, in order. They are immutable and all copies share them: a session keeps them, and
+// every answer returns them. Any thread.
 class Results {
  public:
   Results() : Results(std::vector<Bytes>{}) {}

@@ -73,7 +73,7 @@ void SessionTable::drop(const Place& place, Session& session, Cached& cached) {
   cached.results = Bytes();
 }
 
-// The results are about to go.
+// Call this before the results are dropped.
 void SessionTable::discount(const Place& place, Session& session, const Cached& cached) {
   if (is_long(cached.bytes)) {
     changed_long_.insert(place);
@@ -82,8 +82,9 @@ void SessionTable::discount(const Place& place, Session& session, const Cached& 
   session.cached_bytes -= cached.bytes;
 }
 
-// Each client may keep half as much as before, until half of the room is free: all sessions are looked at, which must
-// not happen for each result. It goes by the state alone, so that a replica which loads the state drops the same later.
+// Halves each client's share until half of the room is free. It frees that much because it visits all sessions, which
+// is too slow to do for each result. It depends only on the state, so a replica that loads the state later drops the
+// same results.
 void SessionTable::bound_state() {
   if (long_bytes_ <= kMaxLongBytes) return;
   for (std::size_t share = kMaxCachedBytesPerClient / 2; long_bytes_ > kMaxLongBytes / 2; share /= 2) {
@@ -139,7 +140,7 @@ const SessionTable::Cached* SessionTable::held(ClientId client, RequestNumber nu
   const auto session = sessions_.find(client);
   if (session == sessions_.end()) return nullptr;
   const auto& known = session->second.cached;
-  if (number > known.rbegin()->first) return nullptr;  // as most are that are asked for
+  if (number > known.rbegin()->first) return nullptr;  // the common case
   const auto cached = known.find(number);
   return cached == known.end() ? nullptr : &cached->second;
 }
@@ -168,8 +169,8 @@ void SessionTable::remember(ClientId client, RequestNumber number, CachedResult 
   bound_state();
 }
 
-// Until the client has no more than `most`, with its results in the state, or only `kept` numbers of it. A number may
-// be gone from the window by the time that its results have to go.
+// Drops results that only this replica holds, until the client has at most `most` bytes (including its results in the
+// state) or only `kept` such results remain. A number may have left the window before its results are dropped.
 void SessionTable::forget_here(Session& session, std::size_t most, std::size_t kept) {
   while (session.cached_bytes + session.bytes_only_here > most && session.only_here.size() > kept) {
     const auto [oldest, size] = session.only_here.front();
@@ -263,7 +264,7 @@ bool SessionTable::load_session(ClientId client, ByteView value) {
     session.cached.emplace(number, std::move(cached));
   }
   if (!in.finished() || session.cached.empty()) return false;
-  // Exactly what remember() leaves: nothing that it would have dropped, and the window's end where it belongs.
+  // Accept only what remember() can produce: no result that it would have dropped, and the correct floor.
   const auto& [highest, newest] = *session.cached.rbegin();
   const std::uint64_t end = highest.value > kSessionWindow ? highest.value - kSessionWindow : 0;
   const bool is_bounded = session.cached_bytes <= kMaxCachedBytesPerClient || session.cached_bytes == newest.bytes;
@@ -284,7 +285,7 @@ bool SessionTable::load_long_results(const Place& place, ByteView value) {
   return early_.emplace(place, Bytes(value.begin(), value.end())).second;
 }
 
-// Long results and the session that names them. False when it does not, or has them already.
+// Attaches long results to their session. Returns false if the session does not name them, or already has them.
 bool SessionTable::join(const Place& place, ByteView results) {
   Session& session = sessions_.at(place.first);
   const auto cached = session.cached.find(place.second);

@@ -14,23 +14,24 @@
 
 namespace breakwater {
 
-// Outstanding numbers a client may have: a number this far below its highest is spent, answered or not. Nothing else
-// spends a number that has not executed, or a client could not know which of its requests may still run.
+// How many outstanding numbers a client may have. A number this far below the client's highest is spent, answered or
+// not. Nothing else spends a number that has not executed. Otherwise a client could not know which of its requests may
+// still run.
 inline constexpr std::uint64_t kSessionWindow = 256;
-// Bytes of results kept for one client, as encoded. Beyond, the results of the oldest numbers are dropped, and a
-// repetition of these is answered as expired; those of the newest stay.
+// Encoded bytes of results kept for one client. Above this limit, the results of the oldest numbers are dropped, and a
+// repetition of those requests is answered as expired. The results of the newest number stay.
 inline constexpr std::size_t kMaxCachedBytesPerClient = 4 * 1024 * 1024;
-// Results longer than this lie in a leaf of their own, which is encoded, hashed and written once. All others share the
-// session's leaf, which changes with each request of its client: so it has at most 80 KiB, of which most are of
-// single bookings and have 40 bytes. Longer ones of requests that only read are no part of the state at all: a few
-// desks that list voyages would have each checkpoint write 4 MiB for each of them. A replica has them as long as it
-// runs; to the state they are dropped.
+// Results longer than this get their own leaf, which is encoded, hashed and written once. All other results share the
+// session's leaf, which changes with each request of its client. This limit keeps that leaf within 80 KiB; most results
+// are for single bookings and have 40 bytes. Long results of read-only requests are not part of the state. Otherwise
+// every checkpoint would write 4 MiB for each desk that lists voyages. A replica keeps them only while it runs, and the
+// state treats them as dropped.
 inline constexpr std::size_t kMaxSharedResultBytes = 256;
-// Long results of all clients together: those of the state, and as many again that a replica has for itself. Whoever
-// has most gives way, or a hundred desks that list voyages would take 400 MiB.
+// Limits the long results of all clients in the state. A replica may keep the same amount again outside the state. The
+// clients with most lose results first. Without this limit, a hundred desks that list voyages would take 400 MiB.
 inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
 
-// Nothing in it may differ between replicas: not the view, since a slot may be decided in different views.
+// It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.
 struct CachedResult {
   Digest request;  // of the body that executed
   SequenceNumber sequence;
@@ -39,23 +40,23 @@ struct CachedResult {
 
 enum class SessionVerdict { fresh, duplicate, number_reused, expired };
 
-// Judged when applied, so that every replica judges alike whatever it knew when it voted.
+// A request is judged when it is applied, so all replicas reach the same verdict, whatever they knew when they voted.
 // The table is part of the checkpoint. Leaf "s" + client id (u32, little-endian): floor u64 | count u32 | per cached
 // number, ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and these
 // unless they are long. Leaf "s" + client id + number (u64, big-endian): long results. Results: count u32, each a blob.
 class SessionTable {
  public:
   SessionVerdict judge(ClientId client, RequestNumber number, const Digest& request) const;
-  // What is known of an executed number that is still within the window.
+  // Returns the record of an executed number that is still within the window.
   std::optional<CachedResult> find(ClientId client, RequestNumber number) const;
   std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
-  // Up to which number the client's requests are spent for good; 0 when none is.
+  // The client's numbers up to this one are permanently spent; 0 if none is.
   RequestNumber floor(ClientId client) const;
   // The highest number of the client that executed; 0 when none did.
   RequestNumber highest(ClientId client) const;
   // The caller guarantees judge(...) == fresh.
   void remember(ClientId client, RequestNumber number, CachedResult result);
-  // Of a request that only read, with long results: nothing is lost when these are.
+  // For long results of a read-only request. They stay outside the state, because losing them does no harm.
   void remember_here(ClientId client, RequestNumber number, CachedResult result);
   static bool are_long(const Results& results);
 
@@ -70,14 +71,14 @@ class SessionTable {
   struct Cached {
     Digest request;
     SequenceNumber sequence;
-    Bytes results;          // as encoded: apart they would take many times as much. None once they were dropped
-    std::size_t bytes = 0;  // of these, in the state; 0 as well when this replica alone has them
+    Bytes results;          // encoded, which takes far less memory than a list; empty once dropped
+    std::size_t bytes = 0;  // their size in the state; also 0 if only this replica has them
   };
   struct Session {
-    RequestNumber floor;                     // numbers up to here are spent for good
+    RequestNumber floor;                     // numbers up to here are permanently spent
     std::map<RequestNumber, Cached> cached;  // above the floor; never empty
     std::size_t cached_bytes = 0;
-    std::deque<std::pair<RequestNumber, std::size_t>> only_here = {};  // and their bytes, the oldest first
+    std::deque<std::pair<RequestNumber, std::size_t>> only_here = {};  // with their sizes, oldest first
     std::size_t bytes_only_here = 0;
   };
   using Place = std::pair<ClientId, RequestNumber>;
@@ -98,7 +99,7 @@ class SessionTable {
   std::size_t long_bytes_ = 0, bytes_only_here_ = 0;  // of all sessions
   std::set<ClientId> changed_;
   std::set<Place> changed_long_;
-  std::map<Place, Bytes> early_;  // while leaves are loaded, in any order: long results whose session is to come
+  std::map<Place, Bytes> early_;  // long results that were loaded before their session; leaves load in any order
 };
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// Who pays for work, and every share that one of them may have of a replica: all in one place, each with its reason.
+// Who pays for work, and what share of a replica each payer may use. All these limits are here, each with its reason.
 #pragma once
 
 #include <compare>
@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// Who makes this replica work: a peer, or a client.
+// A peer or a client that makes this replica work.
 struct Payer {
   bool is_replica;
   std::uint32_t id;
@@ -22,15 +22,15 @@ struct Payer {
 
 // --- what arrived and waits for the processor (replication/intake.hpp)
 
-// In all. A minute's worth of requests at full speed would only grow stale; a batch body of each peer must fit.
+// Total limits. A minute of requests at full speed would only grow stale, but one batch body from each peer must fit.
 inline constexpr std::size_t kMaxWaitingInputs = 8192;
 inline constexpr std::size_t kMaxWaitingInputBytes = std::size_t{64} << 20;
-// Of one client. Sixteen of the greatest requests, or many windows of usual ones: what comes beyond it costs next to
-// nothing, and its client sends it again.
+// The limit for one client: sixteen of the largest requests, or many windows of usual ones. Refusing further input
+// costs almost nothing, and the client sends it again.
 inline constexpr std::size_t kMaxWaitingBytesOfClient = std::size_t{4} << 20;
 
 // All clients together weigh as much as one peer. While a peer floods, honest clients keep at least half of the
-// processor, and while clients flood, votes keep as much; who needs less than its share leaves the rest to others.
+// processor. While clients flood, votes keep as much. A payer that needs less than its share leaves the rest to others.
 template <>
 class FairOrder<Payer> {
  public:
@@ -51,14 +51,14 @@ class FairOrder<Payer> {
 
 // --- what peers ask for (replica/peer_service.hpp)
 
-// Bytes read and sent for all peers together in a tick of 10 ms. It takes about a tenth of a processor, so that a liar
-// that never stops asking takes no more; and a peer that lags catches up at 25 MB/s from each donor, several times
-// faster than the group goes on.
+// Bytes read and sent for all peers together in a tick of 10 ms. This takes about a tenth of a processor, even if a
+// liar never stops asking. A peer that lags catches up at 25 MB/s from each donor, several times faster than the group
+// advances.
 inline constexpr std::size_t kServicePerTick = 256 * 1024;
 // Under Raft the leader alone answers, and nobody lies. A replica that was down must catch up even with a fast group.
 // So the leader may spend more on it, and the group is slower meanwhile.
 inline constexpr std::size_t kServicePerTickOfLeader = 8 * kServicePerTick;
-// What an answer costs that gives nothing: to take the question in, to look, to send. In bytes, as above.
+// The cost of an empty answer, in bytes as above: receiving the question, looking it up and sending the answer.
 inline constexpr std::size_t kAnswerCost = 2 * 1024;
 // An honest peer has a handful of questions waiting, of 40 KB at most.
 inline constexpr std::size_t kMaxWaitingQuestions = 256;
@@ -70,7 +70,7 @@ inline constexpr std::size_t kShortAnswerBytes = 4 * 1024;
 // Bytes of longer answers, for all clients together in a tick of 10 ms. An honest client repeats a request only when
 // the answer is late or lost, and then gets the list of the largest voyage within 40 ms.
 inline constexpr std::size_t kRepeatedAnswersPerTick = 64 * 1024;
-// The full windows of four clients. When more wait, the client with most loses one, and asks again.
+// The full windows of four clients. When more requests wait, the client with the most loses one and asks again.
 inline constexpr std::size_t kMaxRepeatedRequests = 1024;
 
 // --- what was sent and is not read (net/)
@@ -81,36 +81,37 @@ inline constexpr std::size_t kMaxUnreadByClients = std::size_t{128} << 20;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
 
-// Whether `bytes` more may wait for one receiver: never more than is left free for the others (Choudhury & Hahne,
-// "Dynamic queue length thresholds for shared-memory packet switches", 1998). One that never reads gets half of the
-// room, two of them a third each: something is always left for those who read.
+// Whether `bytes` more may wait for one receiver. A receiver never holds more than remains free for the others
+// (Choudhury & Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). One receiver that
+// never reads gets half of the room, and two get a third each. So receivers that do read always find room.
 constexpr bool may_wait(std::size_t room, std::size_t bytes, std::size_t waiting_for_it, std::size_t waiting_in_all) {
   const std::size_t taken = waiting_in_all + bytes;
   return taken <= room && waiting_for_it + bytes <= room - taken;
 }
 
-// --- what arrived of messages that are not complete (net/zmq_door.hpp)
+// --- partly received messages (net/zmq_door.hpp)
 
-// In all, over a port. The key that holds most loses a connection first. A peer's message has up to 16 MiB.
+// The total for one port. The key that holds most loses a connection first. A peer's message has up to 16 MiB.
 inline constexpr std::size_t kMaxUnfinished = std::size_t{96} << 20;
-// Pieces of 8 KiB that ZeroMQ reads of one connection before this program takes them. Between replicas, and at a
-// client, that is a whole batch. A replica has thousands of clients' connections, so each of those gets less.
+// How many pieces of 8 KiB ZeroMQ reads ahead on one connection. Between replicas, and at a client, that is a whole
+// batch. A replica has thousands of client connections, so each of those gets less.
 inline constexpr int kPiecesAheadOfPeer = 128, kPiecesAheadOfClient = 8;
 
 // --- what clients send (net/zmq_door.hpp)
 
-// Bytes a second that are read of one client, and of all together: to take them in and to decrypt them costs processor
-// time before anybody can say what they are worth. Beyond that they wait at the client, and nothing is lost. A hundred
-// of the greatest requests a second, from one client, are about what a group orders.
+// Bytes per second that a replica reads from one client, and from all clients together. Receiving and decrypting bytes
+// costs processor time before the replica knows whether they are useful. Further bytes wait at the client, and nothing
+// is lost. One client may send a hundred of the largest requests per second, about as many as a group can order.
 inline constexpr std::uint64_t kReadOfClientPerS = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kReadOfClientsPerS = std::uint64_t{64} << 20;
 // A read of fewer bytes counts as this many: its system calls cost as much.
 inline constexpr std::size_t kLeastReadBytes = 2048;
-// What they may be ahead of that, all together. One client alone gets half of it: a window of the greatest requests.
+// The burst that all clients together may send above that rate. A single client gets half of it, which is a window of
+// the largest requests.
 inline constexpr std::uint64_t kReadAhead = std::uint64_t{128} << 20;
-// Frames of one client that serve nobody, since they are refused or ask again: in a second, and at once. An honest one
-// repeats a full window of requests a few times in a second. What others do is not held against it: there is no bound
-// for all.
+// How many wasted (refused or repeated) frames one client may send per second, and in a burst. An honest client repeats
+// a full window of requests a few times per second. There is no total limit, so a client never pays for the waste of
+// others.
 inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
 
 // --- connections to a port (replication/connections.hpp)
@@ -118,16 +119,16 @@ inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
 struct ConnectionRoom {
   std::size_t all;
   std::size_t strangers;  // those whose handshake is not done
-  std::size_t of_one;     // of one key
+  std::size_t of_one;     // per key
 };
 // A client's processes share its key. A connection takes some 50 KB.
 inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64};
-// Each peer needs one; after a crash the old one may look alive for a while.
+// Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
-// Steps of handshakes at one port in a second (net/handshake_queue.hpp). Two let a client in. Each takes up to 0.1 ms,
-// so strangers get a fifth of a processor at most.
+// Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps. Each takes up to 0.1 ms,
+// so strangers get at most a fifth of a processor.
 inline constexpr int kHandshakeStepsPerS = 2000;
-// Descriptors that clients never get: for the peers, both ways, the store and the log.
+// File descriptors that clients never get. They are reserved for the peers (both directions), the store and the log.
 inline constexpr std::size_t kDescriptorsKept = 512;
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// How long votes are on their way.
+// Measures how long votes travel.
 #pragma once
 
 #include <algorithm>
@@ -10,8 +10,9 @@
 
 namespace breakwater {
 
-// A primary's measure: how long a slot took to be decided that was opened while no other one was, less what its
-// requests may cost on a busy machine. In ticks; the quickest of a few seconds. One thread.
+// A primary measures the time to decide a slot that it opened while no other slot was open. It subtracts what the
+// slot's requests may cost on a busy machine, and keeps the shortest time of the last few seconds. Time is in ticks.
+// One thread.
 class SlotTimes {
  public:
   void opened_alone(SequenceNumber slot, std::size_t requests) { timed_ = {slot, now_ + requests / kRequestsPerTick}; }
@@ -24,14 +25,14 @@ class SlotTimes {
   void tick() {
     if (++now_ % kPeriod == 0) last_ = std::exchange(current_, std::nullopt);
   }
-  // Nothing while none is known: then the next one should be opened alone.
+  // Returns nothing if there is no measurement. The next slot should then be opened alone.
   std::optional<std::uint64_t> quickest() const {
     return last_ && current_ ? std::min(*last_, *current_) : last_ ? last_ : current_;
   }
 
  private:
   static constexpr std::uint64_t kPeriod = 256;
-  static constexpr std::size_t kRequestsPerTick = 8;  // at the least
+  static constexpr std::size_t kRequestsPerTick = 8;  // a low estimate
   struct Timed {
     SequenceNumber slot;
     std::uint64_t begins;

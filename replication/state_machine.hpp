@@ -18,13 +18,14 @@ enum class ClientRole : std::uint8_t { desk = 0, operator_role = 1, coordinator 
 // what it costs to list one suite: some 2,000 instructions from the state to the client's socket. Every command
 // costs kWorkPerCommand; a few cost more, and say how much.
 //
-// kMaxExtraWork bounds what all commands of one client in one slot cost beyond that; of an operator, who opens voyages,
-// those of one request. Execution cannot be interrupted, so this is how long a desk may keep a replica from its votes:
-// some 10 ms. It is no less because the largest voyage must be shown in one piece (booking/limits.hpp).
+// kMaxExtraWork bounds the extra cost of all commands of one client in one slot. For an operator, who opens voyages,
+// the bound applies to each request. Execution cannot be interrupted, so a desk may keep a replica from voting for this
+// long: about 10 ms. The bound cannot be lower, because the largest voyage must be shown in one piece
+// (booking/limits.hpp).
 inline constexpr std::uint64_t kWorkPerCommand = 16;
 inline constexpr std::uint64_t kMaxExtraWork = 20'000;
 
-// Settings of the group that the service goes by. They decide results, so every replica must have the same.
+// The group's settings for the service. They affect results, so they must be equal on all replicas.
 struct ServiceRules {
   std::uint64_t max_hold_seconds = 7 * 24 * 3600;
   std::uint64_t max_holds_per_client = 100;
@@ -36,7 +37,7 @@ struct CommandContext {
   ClientId client;
   ClientRole role;
   AgreedTime now;  // never runs backwards between calls
-  // What is left of kMaxExtraWork. A command that needs more must be refused without doing it.
+  // What is left of kMaxExtraWork. A command that needs more must be refused before it does the work.
   std::uint64_t extra_work_left = kMaxExtraWork;
   ServiceRules rules = {};
 };
@@ -55,7 +56,7 @@ class StateMachine {
   // Applies one command. Hostile bytes give a "malformed" result, never a throw.
   virtual Applied apply(ByteView command, const CommandContext& context) = 0;
 
-  // What apply() would cost beyond kWorkPerCommand, told without doing it.
+  // Returns what apply() would cost beyond kWorkPerCommand, without doing the work.
   virtual std::uint64_t extra_work(ByteView command, const CommandContext& context) const = 0;
 
   // True for a command that changes nothing, whatever the state.
@@ -72,7 +73,7 @@ class StateMachine {
 
   // Restores one leaf into an empty state machine (in any order). False when the bytes do not decode.
   virtual bool load_leaf(ByteView key, ByteView value) = 0;
-  // Back to the empty state.
+  // Resets to the empty state.
   virtual void clear() = 0;
 };
 

@@ -1,6 +1,6 @@
-// Messages of state transfer: a replica that needs the state of a checkpoint asks for parts of its Merkle tree, and
-// whoever still holds that checkpoint answers. The same for every engine. They promise nothing: the channel alone says
-// who sent them, and whoever asked checks each part against the root that it knows to be right.
+// The messages of state transfer, for every engine. A replica that needs a checkpoint's state asks for parts of its
+// Merkle tree, and any peer that still holds the checkpoint answers. The messages promise nothing, and only the channel
+// identifies their sender. The asker checks each part against a root that it trusts.
 #pragma once
 
 #include "replication/bytes.hpp"
@@ -23,7 +23,7 @@ class TransferMessage : public Message {
   ReplicaId sender_;
 
  public:
-  std::uint64_t id;  // the asker's; an answer repeats it
+  std::uint64_t id;  // chosen by the asker; the answer repeats it
   SequenceNumber checkpoint;
 };
 
@@ -48,8 +48,8 @@ class StateRequest final : public TransferMessage {
   std::vector<Want> wants;
 };
 
-// Some of what was asked for, in its order: as much as a chunk holds. `held` is false when the sender does not have
-// that checkpoint (any more).
+// As many of the requested parts as fit in one chunk, in the requested order. `held` is false if the sender does not
+// have that checkpoint (any more).
 class StateAnswer final : public TransferMessage {
  public:
   struct Leaf {

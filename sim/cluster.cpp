@@ -13,11 +13,11 @@ namespace breakwater::sim {
 
 namespace {
 constexpr std::uint32_t kLyingClients = 2;
-constexpr std::size_t kHeldInputs = 4096;  // of a paused process: what its sockets keep
+constexpr std::size_t kHeldInputs = 4096;  // how many inputs the sockets of a paused process buffer
 constexpr std::size_t kOldMessages = 256;
 }  // namespace
 
-// Stands between a replica and the network; where a crash between persist and send happens.
+// Sits between a replica and the network. It simulates a crash between persisting and sending.
 class Cluster::NodeOutlet final : public Outlet {
  public:
   NodeOutlet(Cluster& world, std::uint32_t place) : world_(world), place_(place) {}
@@ -67,7 +67,7 @@ class Cluster::NodeOutlet final : public Outlet {
   std::uint32_t place_;
 };
 
-// A disk whose owner may die: what is committed after its death never happened.
+// The disk of a replica that may crash. Transactions after the crash are discarded.
 class Cluster::NodeDisk final : public Disk {
  public:
   NodeDisk(Cluster& world, std::uint32_t id) : world_(world), id_(id) {}
@@ -110,7 +110,7 @@ class Cluster::NodeDisk final : public Disk {
     if (node.commit_fault == FaultKind::disk_full) return node.disk->set_full(true);
     node.dying = true;
     if (node.commit_fault != FaultKind::sync_error) return;
-    if (node.disk->commit(records)) tell(node, records);  // a full one took nothing of it
+    if (node.disk->commit(records)) tell(node, records);  // a full disk stored nothing
   }
   void tell(const Node& node, std::span<const Record> records) const {
     if (world_.observer_ == nullptr || world_.is_byzantine(node.id.value)) return;
@@ -211,7 +211,7 @@ bool Cluster::start(Node& node) {
   return true;
 }
 
-// What a process does before it trusts its store (node/store_guard.hpp), over the simulated disk.
+// Checks the simulated disk as a real process checks its store at startup (node/store_guard.hpp).
 std::expected<Store, StoreError> Cluster::open_checked(Node& node) {
   const auto check = check_content(*node.disk);
   if (!check) return std::unexpected(check.error());
@@ -264,7 +264,7 @@ void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& m
   add_to_hash(*message, from, to);
   if (costly_liar_ && is_byzantine(nodes_[to].id.value)) costly_liar_->hear(message);
   if (sent_++ % 8 == 0) {
-    // Half of them stay for good, so that they grow old.
+    // Half of the old messages are kept forever, so that they grow old.
     if (old_.size() < kOldMessages) old_.push_back({from, to, message});
     else old_[kOldMessages / 2 + sent_ / 8 % (kOldMessages / 2)] = {from, to, message};
   }
@@ -288,7 +288,7 @@ void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint3
 void Cluster::schedule(std::uint32_t from, std::uint32_t to, const MessagePtr& message, std::uint64_t when_ms,
                        const OnCost& on_cost) {
   at(when_ms, [this, from = nodes_[from].id, to, message, on_cost] {
-    const std::size_t bytes = nodes_[to].processor ? message_bytes(*message) : 0;  // its memory is what counts them
+    const std::size_t bytes = nodes_[to].processor ? message_bytes(*message) : 0;  // only for the memory model
     arrive(
         to, Payer::of(from), bytes,
         [this, from, to, message, on_cost] {
@@ -299,7 +299,7 @@ void Cluster::schedule(std::uint32_t from, std::uint32_t to, const MessagePtr& m
   });
 }
 
-// Would this vote, with those under way to the same place and the receiver's own, make a quorum there?
+// Whether this vote completes a quorum at the receiver, counting the votes in transit and the receiver's own vote.
 bool Cluster::completes_quorum(std::uint32_t to, const Message& message) {
   const std::optional<VoteKey> vote = protocol_->vote(message);
   if (!vote) return false;
@@ -312,7 +312,7 @@ void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint
   schedule(from.value, to.value, message, now_ms_ + delay_ms, on_cost);
 }
 
-// Something reaches a process: now, or when its pause is over.
+// Delivers an input to a process now, or at the end of its pause.
 void Cluster::arrive(std::uint32_t place, const Payer& payer, std::size_t bytes, std::function<void()> input,
                      MessagePtr message) {
   Node& node = nodes_[place];
@@ -357,7 +357,7 @@ void Cluster::tick_all() {
     if (!node.processor) {
       tick(node);
     } else {
-      node.tick_is_due = true;  // ticks that it misses are one
+      node.tick_is_due = true;  // missed ticks are merged into one
       serve(node);
     }
   }
@@ -541,7 +541,7 @@ void Cluster::on_reply(const Reply& reply) {
   open_calls_.erase(it);
 }
 
-// Another request had its number: it has not run, and never will.
+// Another request has used this call's number. The call has not run under that number, and never will.
 void Cluster::ask_under_next_number(Call& call) {
   open_calls_.erase({call.client, call.number});
   const auto commands = decode_commands(call.request->body);

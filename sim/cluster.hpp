@@ -35,33 +35,33 @@ class Cluster {
  public:
   static constexpr std::uint64_t kTickMs = 10;
   static constexpr std::uint64_t kEpochUs = 1'700'000'000'000'000;  // what the wall clocks read at time zero
-  static constexpr std::uint32_t kDesks = 16;                       // correct ones; two liars come after them
+  static constexpr std::uint32_t kDesks = 16;                       // correct desks; two lying desks come after them
 
   explicit Cluster(ClusterOptions options);
   ~Cluster();
 
-  // --- clients: client 0 is the operator, 1..16 are desks. A client sends to the primary it believes in, to all after
-  // 300 ms, and again every 600 ms, until f+1 replicas agree.
+  // --- clients: client 0 is the operator, 1..16 are desks. A client first sends to the replica that it thinks is the
+  // primary. It sends to all replicas after 300 ms, and again every 600 ms, until f+1 replicas agree.
   struct Call {
     ClientId client;
     RequestNumber number;
     booking::Command command;
     RequestPtr request;
-    std::optional<booking::Result> result;  // once f+1 replicas agree; of a command for the service
-    std::optional<Bytes> result_bytes;      // likewise, as it was told
+    std::optional<booking::Result> result;  // for a booking command; set once f+1 replicas agree
+    std::optional<Bytes> result_bytes;      // the result as received; set once f+1 replicas agree
     SequenceNumber sequence;
     std::map<ReplicaId, Reply> replies;
     std::uint64_t submitted_ms = 0, last_sent_ms = 0;
-    std::size_t asked_after = 0;  // answers that clients had when it was submitted
+    std::size_t asked_after = 0;  // how many answers all clients had when this call was submitted
     bool broadcast = false;
   };
-  // Submits under the client's next number; the index names the call from then on.
+  // Submits under the client's next number. Returns an index that identifies the call.
   std::size_t submit(std::uint32_t client, booking::Command command);
   std::size_t submit(std::uint32_t client, const GroupCommand& command);
   const Call& call(std::size_t index) const { return *calls_[index]; }
   std::size_t calls() const { return calls_.size(); }
   bool all_answered() const;
-  std::uint64_t longest_wait_ms() const;  // of those that have no answer yet
+  std::uint64_t longest_wait_ms() const;  // among the unanswered calls
   // Called with the processor time that an input took at its receiver, in nanoseconds; only where processors are
   // modelled.
   using OnCost = std::function<void(std::uint64_t ns)>;
@@ -77,18 +77,18 @@ class Cluster {
   }
   RequestPtr make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
                                  std::uint64_t nonce = 0);
-  // Its counter is restored from an old copy: the client's next request has the number after `last`. The caller
-  // guarantees that it waits for no answer.
+  // Restores the client's counter from an old copy: its next request has the number after `last`. The caller guarantees
+  // that the client is not waiting for an answer.
   void restore_counter(std::uint32_t client, std::uint64_t last) { next_number_[ClientId(client)] = last; }
 
   // --- time
   std::uint64_t now_ms() const { return now_ms_; }
   void run_for(std::uint64_t ms);
-  // Until the condition holds; false when `limit_ms` of virtual time pass first.
+  // Runs until the condition holds. Returns false if `limit_ms` of virtual time pass first.
   bool run_until(const std::function<bool()>& condition, std::uint64_t limit_ms);
 
   // --- faults
-  // Decides per message whether the network carries it; replaces the filter before. Null: everything.
+  // A filter decides which messages the network carries. It replaces the previous filter. Null lets all messages pass.
   using Filter = std::function<bool(ReplicaId from, ReplicaId to, const Message& message)>;
   void filter(Filter filter) { filter_ = std::move(filter); }
   void partition(std::vector<std::vector<std::uint32_t>> sides);
@@ -102,7 +102,7 @@ class Cluster {
   void crash_before_send(std::uint32_t replica, std::uint64_t k);
   // The replica dies with its k-th transaction from now, which is lost.
   void crash_at_commit(std::uint32_t replica, std::uint64_t k);
-  // What a replica asked of its disk and its network until now, whether it was granted or not.
+  // How many transactions and sends a replica has attempted, including those that failed.
   std::uint64_t commits(std::uint32_t replica) const { return nodes_[replica].commits; }
   std::uint64_t sends(std::uint32_t replica) const { return nodes_[replica].sends; }
   void skew_clock(std::uint32_t replica, std::int64_t us);
@@ -111,19 +111,19 @@ class Cluster {
   // (with an empty store when the replica is down), and commands that carry the group to where it counts.
   void readmit(std::uint32_t replica) { apply({now_ms_, FaultKind::readmit, replica, 0, 0}); }
   bool is_rejoining() const { return rejoin_.has_value(); }
-  // Tests only: a replica that lost its store comes back as if it had not, with the key that it had.
+  // Tests only: restarts a replica that lost its store with its old key, as if nothing had happened.
   void restart_forgetful(std::uint32_t replica);
-  // One fault of a plan, now. What has no effect (a crash of what is down) is not counted.
+  // Applies one fault of a plan now. A fault without effect, such as crashing a replica that is down, is not counted.
   void apply(const FaultEvent& fault);
-  // Whoever can start again does; partitions, losses and clocks are mended; pending crashes are called off.
+  // Restarts every replica that can start. Ends partitions and message loss, fixes clocks, and cancels pending crashes.
   void end_faults();
   const FaultCounts& faults() const { return counts_; }
-  // Stays down for good: its store is lost or damaged.
+  // Whether the replica stays down because its store is lost or damaged.
   bool is_lost(std::uint32_t place) const { return nodes_[place].lost; }
   // Injects a message as if `from` had sent it over its authenticated channel.
   void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1, OnCost on_cost = nullptr);
 
-  // --- looking
+  // --- inspection
   bool is_up(std::uint32_t replica) const { return nodes_[replica].replica != nullptr; }
   Replica& replica(std::uint32_t id) { return *nodes_[id].replica; }
   EngineStatus status(std::uint32_t id) const { return nodes_[id].replica->status(); }
@@ -131,7 +131,7 @@ class Cluster {
   MemoryDisk& disk(std::uint32_t id) { return *nodes_[id].disk; }
   StandInSigner& signer(std::uint32_t id) { return *nodes_[id].signer; }
   const StandInCrypto& crypto() const { return crypto_; }
-  // Of a PBFT group only.
+  // For PBFT groups only.
   const pbft::Config& config(std::uint32_t id) const { return protocol_->pbft_config(ReplicaId(id)); }
   const Quorums& quorums() const { return protocol_->quorums(); }
   GroupRules group_rules() const {
@@ -147,19 +147,19 @@ class Cluster {
   std::vector<pbft::Conviction> convictions(std::uint32_t id) const;
   // One line per message sent and fault, when tracing is on.
   std::function<void(const std::string&)> trace;
-  // The same for machines: each message when it is sent (from, to, name), to whom it goes one by one.
+  // The trace for programs: called once per recipient when a message is sent.
   std::function<void(std::uint64_t now_ms, std::uint32_t from, std::uint32_t to, const Message&)> on_send;
-  // Tests only. What waited during a replica's pause is taken in the order of these numbers, not as it came; null
-  // stands for what is no message of another replica.
+  // Tests only. After a pause, a replica takes its waiting inputs in the order of these numbers, not in arrival order.
+  // The argument is null for an input that is not a message from another replica.
   std::function<int(const Message*)> order_after_pause;
-  // Each transaction that is durable, as its disk got it.
+  // Called with each durable transaction, in the form that the disk received.
   std::function<void(std::uint32_t replica, std::span<const Record> sealed)> on_commit;
-  // Must outlive the cluster. Replicas that are up already are told of at once.
+  // The observer must outlive the cluster. It is told at once about the replicas that are already up.
   void observe(Observer& observer);
   // A digest of everything that was sent, in order: equal for equal runs.
   std::uint64_t trace_hash() const { return trace_hash_; }
 
-  // --- oracles: what must hold of the correct replicas (up or down) now; empty when it does.
+  // --- oracles: checks the invariants of the correct replicas, up or down. The result is empty if they all hold.
   std::string violation() const;
   bool is_byzantine(std::uint32_t id) const {
     return options_.byzantine.contains(id) || options_.twins.contains(id) || options_.costly_liar == id;
@@ -197,18 +197,18 @@ class Cluster {
     bool dying = false;
     bool has_input = false;                // not settled yet
     std::unique_ptr<Processor> processor;  // null: nothing takes time
-    bool is_to_serve = false;              // later, when the processor is free
+    bool is_to_serve = false;              // input will be served when the processor is free
     bool tick_is_due = false;              // the processor was busy
     std::int64_t clock_skew_us = 0;
     std::optional<std::uint64_t> frozen_at_us;
     std::uint64_t paused_until_ms = 0;
     struct Held {
       std::function<void()> input;
-      MessagePtr message;  // if it is one
+      MessagePtr message;  // null if the input is not a message
     };
     std::vector<Held> held;  // what arrived during the pause
     bool lost = false;
-    Incarnation earliest, incarnation;  // those of whose keys it has them
+    Incarnation earliest, incarnation;  // the range of incarnations whose keys it has
   };
 
   void at(std::uint64_t ms, std::function<void()> act);
@@ -218,7 +218,7 @@ class Cluster {
   void took_input(Node& node);
   void note_fault(Node& node, const Payer& payer, RejectReason reason);
   void end_round();
-  void settle(Node& node);  // runs the replica's effects; buries it if it died meanwhile
+  void settle(Node& node);  // runs the replica's effects; removes the replica if it died meanwhile
   void arrive(std::uint32_t place, const Payer& payer, std::size_t bytes, std::function<void()> input,
               MessagePtr message = nullptr);
   void take_in(Node& node, const Payer& payer, std::size_t bytes, std::function<void()> input);
@@ -284,15 +284,15 @@ class Cluster {
   };
   std::vector<Sent> old_;  // some messages of the past, for replays
   std::uint64_t sent_ = 0;
-  std::map<std::pair<std::uint32_t, VoteKey>, std::set<ReplicaId>> votes_;  // who voted for what at whom
+  std::map<std::pair<std::uint32_t, VoteKey>, std::set<ReplicaId>> votes_;  // the voters, by receiver and vote
   std::size_t answered_ = 0;
   std::uint64_t lies_ = 0;
-  std::string unnoticed_damage_;  // of a store whose replica started nevertheless; empty when there is none
+  std::string unnoticed_damage_;  // reports a replica that started on a damaged store; otherwise empty
   std::vector<std::unique_ptr<Call>> calls_;
   std::map<std::pair<ClientId, RequestNumber>, Call*> open_calls_;
   std::map<ClientId, std::uint64_t> next_number_;
   std::map<ReplicaId, ViewNumber> claimed_views_;
-  ReplicaId believed_leader_;  // of an engine that redirects
+  ReplicaId believed_leader_;  // used if the engine redirects clients
   struct Rejoin {
     std::uint32_t place;
     std::size_t call;                   // the readmission

@@ -1,4 +1,4 @@
-// How the faults of a plan befall a simulated world.
+// Applies the faults of a plan to a simulated world.
 #include <algorithm>
 
 #include "crypto/batch.hpp"
@@ -103,7 +103,7 @@ std::uint64_t Cluster::wall_clock_us(const Node& node) const {
   return kEpochUs + now_ms_ * 1000 + static_cast<std::uint64_t>(node.clock_skew_us);
 }
 
-// What queued up comes first, in order; the ticks it missed are one.
+// The queued inputs come first, in order. The missed ticks are merged into one.
 void Cluster::resume(Node& node) {
   node.paused_until_ms = 0;
   std::multimap<int, Node::Held> held;  // equal keys keep their order
@@ -116,8 +116,8 @@ void Cluster::resume(Node& node) {
   }
 }
 
-// While a replica is down, a bit of one stored value changes, or the record vanishes. It must notice at its start: it
-// stays down, or starts without the slots that it need not remember.
+// Flips a bit of one stored value, or removes the record, while the replica is down. The replica must notice this at
+// startup. It then stays down, or starts without the slots that it does not need to remember.
 void Cluster::flip_bit(Node& node, std::uint64_t which) {
   const auto chosen = node.disk->key_at(which % std::max<std::size_t>(1, node.disk->size()));
   if (!chosen) return;
@@ -162,7 +162,7 @@ void Cluster::replay_old(std::uint64_t how_many) {
   }
 }
 
-// Two desks that no correct client shares a key with. They can harm themselves alone, whatever they try to take.
+// The two lying desks share no key with a correct client. Whatever they try, they can harm only themselves.
 void Cluster::lie_as_client(std::uint64_t how) {
   const auto client = static_cast<std::uint32_t>(kDesks + 1 + lies_ % 2);
   const std::uint64_t number = 1 + lies_++ / 2;
@@ -178,12 +178,12 @@ void Cluster::lie_as_client(std::uint64_t how) {
       case 3: {
         Request forged = *reserve(number, 930'000);
         forged.client = ClientId(1);  // another desk's name under its own signature
-        // Where requests are unsigned, the channel alone says whose they are.
+        // If requests are unsigned, only the channel identifies the client.
         const ClientId channel(options_.engine == Engines::raft ? client : 1);
         send_request(std::make_shared<const Request>(std::move(forged)), ReplicaId(id), channel);
         break;
       }
-      case 4: {  // what belongs to others
+      case 4: {  // try to take what belongs to other clients
         const auto take = [&](std::uint64_t k, const booking::Command& command) {
           send_request(make_signed_request(client, number + k, command), ReplicaId(id));
         };
@@ -199,8 +199,8 @@ void Cluster::lie_as_client(std::uint64_t how) {
   took_effect(FaultKind::lying_client);
 }
 
-// Anyone in the group may pass on what another signed; here a liar passes on what nobody signed: proposals,
-// view-changes, and prepares said to be commits.
+// Any replica may forward what another replica signed. Here a liar forwards forgeries: proposals, view-changes, and
+// prepares that are labelled as commits.
 void Cluster::impersonate(std::uint64_t how) {
   if (options_.byzantine.empty() || options_.engine != Engines::pbft) return;
   const ReplicaId liar(options_.byzantine.begin()->first);
@@ -215,7 +215,7 @@ void Cluster::impersonate(std::uint64_t how) {
     const EngineStatus status = node.replica->status();
     const Signatory primary = config(0).signatory(config(0).primary_of(status.view));
     if (how % 3 == 0) {
-      // Two of them for one slot: who believes both accuses an innocent.
+      // Forge two proposals for one slot. A replica that believed both would accuse an innocent replica.
       for (std::uint64_t k = 0; k < 2; ++k) {
         const auto request = make_signed_request(kDesks + 1, 500'000 + lies_++, booking::Cancel{950'000 + k});
         const BatchPtr batch = make_batch(AgreedTime(wall_clock_us(node)), {request});

@@ -10,7 +10,7 @@ void Cluster::take_in(Node& node, const Payer& payer, std::size_t bytes, std::fu
   serve(node);
 }
 
-// What waits is served now if the processor is free, else as soon as it is.
+// Serves the waiting input as soon as the processor is free.
 void Cluster::serve(Node& node) {
   Processor& processor = *node.processor;
   if (node.replica != nullptr && node.tick_is_due && !processor.is_busy(now_ns())) tick(node);

@@ -28,7 +28,7 @@ void Cluster::begin_readmission(Node& node) {
   rejoin_ = Rejoin{node.place, submit(0, command), std::nullopt, {}};
 }
 
-// Its configuration and its keys are changed, and it starts.
+// Updates the replica's configuration and keys, and starts the replica.
 void Cluster::start_readmitted(const Era& era) {
   Node& node = nodes_[rejoin_->place];
   rejoin_->era = era;
@@ -59,7 +59,7 @@ void Cluster::drive_rejoin() {
   }
   const Node& node = nodes_[rejoin_->place];
   const SequenceNumber effective = rejoin_->era->effective;
-  if (node.lost) return rejoin_.reset();  // again
+  if (node.lost) return rejoin_.reset();  // it lost its store again
   if (node.replica != nullptr && node.replica->status().stable_checkpoint >= effective) {
     took_effect(FaultKind::readmit);
     return rejoin_.reset();

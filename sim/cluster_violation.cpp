@@ -1,4 +1,4 @@
-// What must hold of the correct replicas of a cluster, judged from their stores.
+// Checks the invariants of a cluster's correct replicas by reading their stores.
 #include <map>
 #include <set>
 
@@ -7,7 +7,7 @@
 
 namespace breakwater::sim {
 
-// Agreement: no two correct replicas decide different batches for one slot; each record is sound; no gaps.
+// Agreement: no two correct replicas decide different batches for one slot. Also checks for invalid records and gaps.
 std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Digest>& decided) const {
   std::string problem;
   std::optional<SequenceNumber> previous;
@@ -60,7 +60,7 @@ std::string Cluster::violation() const {
     }
     if (nodes_[id].store != nullptr && options_.engine == Engines::pbft) {
       for (const pbft::Conviction& conviction : convictions(id)) {
-        if (!is_byzantine(conviction.accused.value)) return "an innocent is convicted: " + conviction.why;
+        if (!is_byzantine(conviction.accused.value)) return "an innocent replica is convicted: " + conviction.why;
       }
     }
   }

@@ -13,9 +13,9 @@ namespace {
 
 using pbft::MessageKind;
 
-constexpr std::size_t kBytesPerTick = 40'000;  // 4 MB a second, to each
-constexpr std::size_t kMostPerTick = 400;      // messages, likewise: it has to make them
-constexpr std::uint32_t kTriesPercent = 20;    // at random; else what is worst
+constexpr std::size_t kBytesPerTick = 40'000;  // 4 MB a second, to each replica
+constexpr std::size_t kMostPerTick = 400;      // messages to each replica; the liar has to build them
+constexpr std::uint32_t kTriesPercent = 20;    // random choices; the rest use the costliest attack
 constexpr std::uint32_t kClient = Cluster::kDesks + 2;
 constexpr std::size_t kSizes[] = {1, 16, 256};
 constexpr std::size_t kCommandKinds = std::variant_size_v<booking::Command>;
@@ -58,7 +58,7 @@ void CostlyLiar::hear(const MessagePtr& message) {
   }
 }
 
-// Genuine certificates out of what others signed: nobody can refuse these unread.
+// Builds genuine certificates from the votes of others. A replica cannot reject them without reading them.
 void CostlyLiar::gather(const pbft::Prepare& vote) {
   pbft::PreparedCertificate& certificate = certificates_[vote.sequence()];
   if (certificate.prepares.entries.empty() || certificate.digest() != vote.digest() ||
@@ -92,7 +92,7 @@ void CostlyLiar::act() {
 void CostlyLiar::say(Arm& arm) {
   const MessagePtr message = make(arm);
   ++arm.said;
-  arm.bytes += message == nullptr ? 1000 : message_bytes(*message);  // what it cannot say yet is worth little
+  arm.bytes += message == nullptr ? 1000 : message_bytes(*message);  // a message that it cannot build yet scores low
   if (message == nullptr) return;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) {
     if (ReplicaId(id) == self_) continue;
@@ -151,7 +151,7 @@ MessagePtr CostlyLiar::make_status(const Arm& arm) {
   return status;
 }
 
-// One of this kind that the message table allows; null while it knows too little to make one.
+// Builds a message of this kind that the message table allows. Returns null while the liar knows too little for that.
 MessagePtr CostlyLiar::make(const Arm& arm) {
   const auto kind = static_cast<MessageKind>(arm.kind);
   const SequenceNumber n = highest_.plus(random_.below(8));
@@ -183,7 +183,7 @@ MessagePtr CostlyLiar::make(const Arm& arm) {
     case MessageKind::proof:
       return std::make_shared<pbft::Proof>(self_, sign(arm, StatementKind::commit, view_, n, digest),
                                            sign(arm, StatementKind::commit, view_, n, {}), Bytes{});
-    default: {  // of these it can only repeat what others made
+    default: {  // for these kinds, it can only repeat the messages of others
       const auto heard = heard_.find(kind);
       return heard == heard_.end() ? nullptr : heard->second;
     }

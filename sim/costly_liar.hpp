@@ -1,4 +1,4 @@
-// An adversary that is told no attack: it searches for one.
+// An adversary that has no fixed attack, but searches for one.
 #pragma once
 
 #include <array>
@@ -14,20 +14,21 @@ namespace breakwater::sim {
 
 class Cluster;
 
-// One replica that is correct but for what it says besides, and one client. They try every kind of message and of
-// command there is, of every size, signed well or badly, learn what each costs those who get it beside what it costs
-// themselves, and say most often what costs most. In what they send and compute they are no richer than a replica.
-// Deterministic; one thread; the world must outlive it.
+// Controls one client, and one replica that is correct except for the extra messages that it sends. The two try every
+// kind of message and command, in every size, with valid and invalid signatures. They compare the receivers' cost with
+// their own, and send the costliest kinds most often. They have no more bandwidth or processor time than a replica.
+// Deterministic; one thread; the world must outlive the liar.
 class CostlyLiar {
  public:
   CostlyLiar(Cluster& world, ReplicaId self, std::uint64_t seed);
 
-  // A message that it sent or got.
+  // Called with each message that the liar's replica sends or receives.
   void hear(const MessagePtr& message);
-  // Once a tick.
+  // Called once per tick.
   void act();
 
-  // What it found, the worst first: in words, with the processor time that one byte costs the others, in nanoseconds.
+  // Describes an attack, and the processor time that one byte of it costs the others, in nanoseconds. Findings are
+  // listed worst first.
   struct Finding {
     std::string what;
     double ns_per_byte;
@@ -36,11 +37,11 @@ class CostlyLiar {
   std::vector<Finding> findings() const;
 
  private:
-  // One way to be a burden.
+  // One way to cause work for the others.
   struct Arm {
     bool is_command;
-    std::size_t kind;  // a pbft::MessageKind, or a place in booking::Command
-    std::size_t size;  // how much is in it: votes, certificates, requests, commands
+    std::size_t kind;  // a pbft::MessageKind, or an index into booking::Command
+    std::size_t size;  // the number of votes, certificates, requests or commands
     bool signed_well;
     std::uint64_t said = 0, cost_ns = 0, bytes = 0;
 
@@ -65,7 +66,7 @@ class CostlyLiar {
   ViewNumber view_;
   SequenceNumber highest_{1};
   std::uint64_t next_view_ = 1, next_number_ = 1;
-  std::map<SequenceNumber, pbft::PreparedCertificate> certificates_;  // complete or not, of the latest slots
+  std::map<SequenceNumber, pbft::PreparedCertificate> certificates_;  // for the latest slots; may be incomplete
   std::map<pbft::MessageKind, MessagePtr> heard_;                     // the last of each kind
   std::vector<RequestPtr> requests_;
 };

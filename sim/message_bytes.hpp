@@ -1,4 +1,4 @@
-// How long a message is on the wire, nearly: what its sender pays for it, and its receiver.
+// The approximate size of a message on the wire. Both the sender and the receiver pay for this size.
 #pragma once
 
 #include "replication/engine.hpp"

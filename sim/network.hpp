@@ -14,13 +14,13 @@ namespace breakwater::sim {
 
 struct NetworkOptions {
   std::uint64_t min_delay_ms = 1, max_delay_ms = 4;
-  std::uint32_t tail_percent = 0;  // of messages, which take up to tail_ms more
+  std::uint32_t tail_percent = 0;  // this share of the messages takes up to tail_ms longer
   std::uint64_t tail_ms = 0;
   std::uint32_t drop_percent = 0, duplicate_percent = 0;
 };
 
-// Decides what becomes of each message between two places. One thread. Every delay is drawn from `random`, which must
-// outlive it, as must `counts`.
+// Decides what happens to each message between two places. Every delay is drawn from `random`. `random` and `counts`
+// must outlive the network. One thread.
 class Network {
  public:
   using Link = std::pair<std::uint32_t, std::uint32_t>;  // from, to
@@ -28,7 +28,8 @@ class Network {
   Network(NetworkOptions options, Random& random, FaultCounts& counts)
       : options_(options), random_(random), counts_(counts) {}
 
-  // When the copies of a message sent now arrive: none when it is lost. Cut links lose it, clogged ones keep it.
+  // Returns the arrival time of each copy of a message that is sent now. The list is empty if the message is lost. A
+  // cut link loses the message; a clogged link delays it.
   std::vector<std::uint64_t> arrivals(Link link, std::uint64_t now_ms);
 
   void cut(Link link) { cut_.insert(link); }

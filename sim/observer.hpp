@@ -1,4 +1,4 @@
-// What a simulated world tells while it runs.
+// The events that a simulated world reports while it runs.
 #pragma once
 
 #include "pbft/evidence.hpp"
@@ -6,29 +6,29 @@
 
 namespace breakwater::sim {
 
-// Of correct replicas only, at the moment when it happens. `id` names the replica.
+// Receives each event when it happens, from correct replicas only. `id` identifies the replica.
 class Observer {
  public:
   virtual ~Observer() = default;
   virtual void started(ReplicaId id, SequenceNumber executed) = 0;
   virtual void began_anew(ReplicaId id, Incarnation incarnation) = 0;  // with an empty store, as this incarnation
-  virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;   // a snapshot: its state is that after the slot
-  // It left the process, for `to` or for all.
+  virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;   // a snapshot of the state after this slot
+  // The replica sent a message to `to`, or to all replicas.
   virtual void has_said(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
   virtual void has_signed(ReplicaId, const Statement&) {}  // with an answer to a client
-  virtual void wrote(ReplicaId, const Record&) {}          // in a transaction that is durable; the value unsealed
-  // A start applied an archived slot again: it may be the first that is seen of it.
+  virtual void wrote(ReplicaId, const Record&) {}          // in a durable transaction; the value is unsealed
+  // The replica applied an archived slot again at startup. The observer may not have seen this slot before.
   virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}
   virtual void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) = 0;
   virtual void convicted(ReplicaId, const pbft::Conviction&) {}
   virtual void ticked(ReplicaId id, const Replica& replica) = 0;
-  // Of clients, correct ones and liars: what they signed.
+  // A client, correct or lying, signed this request.
   virtual void submitted(const Request& request) = 0;
-  // An answer that needed no slot: the state of the replica that gives it, after what it has executed. Of liars too:
-  // what they read is true, whatever they then say.
+  // A replica answered a read from its current state, without a slot. This is also called for liars: they read the true
+  // state, even if they then lie about it.
   virtual void has_read(ReplicaId, SequenceNumber, const Request&, const std::vector<Bytes>&) {}
-  // f+1 replicas told a correct client the same (under crash faults: one did). `asked_after`: how many of its calls'
-  // answers this world's clients had when it asked.
+  // f+1 replicas gave a correct client the same answer (under crash faults, one replica is enough). `asked_after` is
+  // the number of answers that all clients had received when this client asked.
   virtual void answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) = 0;
 };
 

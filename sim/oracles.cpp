@@ -35,7 +35,7 @@ bool Oracles::is_executed(SequenceNumber sequence) const {
 
 void Oracles::started(ReplicaId id, SequenceNumber executed) { executed_[id] = executed; }
 
-// Of its state nothing is left; the group's own properties go on.
+// The replica has lost all its state. The properties of the group still apply.
 void Oracles::began_anew(ReplicaId id, Incarnation) { views_.erase(id); }
 
 void Oracles::installed(ReplicaId id, SequenceNumber sequence) {
@@ -46,7 +46,7 @@ void Oracles::installed(ReplicaId id, SequenceNumber sequence) {
 void Oracles::agree(ReplicaId id, SequenceNumber sequence, const Digest& digest) {
   const auto [held, is_new] = decided_.try_emplace(sequence, digest);
   if (!is_new && held->second != digest) {
-    violated("agreement", text_of(id) + " decided another batch than others in " + text_of(sequence));
+    violated("agreement", text_of(id) + " disagrees with others on the batch of " + text_of(sequence));
   }
 }
 
@@ -63,7 +63,7 @@ void Oracles::executed(ReplicaId id, const Committed& slot, const std::vector<Ap
   note_execution(id, slot, answers);
 }
 
-// Its transaction was whole although the process died of it: clients may be answered from it.
+// The slot's transaction was complete, although the process died during it. Clients may get answers from this slot.
 void Oracles::replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   note_execution(id, slot, answers);
 }
@@ -74,12 +74,13 @@ void Oracles::note_execution(ReplicaId id, const Committed& slot, const std::vec
   if (is_first) {
     note_first_execution(slot, answers);
   } else if (held->second != digest_of(answers)) {
-    violated("agreement", text_of(id) + " has other results than others in " + text_of(slot.sequence));
+    violated("agreement", text_of(id) + " disagrees with others on the results of " + text_of(slot.sequence));
   }
 }
 
-// Validity: only what a client signed. Exactly once, each number. No suite to two bookings. Nothing written by who lost
-// the lease, or in an epoch that is over. Nobody's booking changed by another client.
+// Checks that a client signed each request (validity), and that each request number executes exactly once. Also checks
+// that no suite goes to two bookings, that no client writes with a lost lease or in a past epoch, and that no client
+// changes another client's booking.
 void Oracles::note_first_execution(const Committed& slot, const std::vector<Application::Answer>& answers) {
   if (slot.batch != nullptr && slot.batch->time > now_) now_ = slot.batch->time;
   occupancy_.at_time(now_);
@@ -125,7 +126,7 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
 
 void Oracles::ticked(ReplicaId id, const Replica& replica) {
   const EngineStatus status = replica.status();
-  if (!replica.is_paused()) {  // else what it knows is not on disk, and nobody was told of it
+  if (!replica.is_paused()) {  // a paused replica has not yet stored or announced what it knows
     if (status.view < views_[id])
       violated("views-grow", text_of(id) + " went back to view " + std::to_string(status.view.value));
     views_[id] = status.view;
@@ -145,8 +146,8 @@ void Oracles::has_read(ReplicaId, SequenceNumber sequence, const Request& reques
   if (results.size() == 1) reads_[{request.client, request.number}].emplace(sequence, results[0]);
 }
 
-// Linearizability, with the log as its witness: an answer is what the log's order makes it, and who asked after another
-// answer was given stands behind it.
+// Checks linearizability, with the log as the witness. Each answer must match the log's order. A request that was sent
+// after another request was answered must come later in the log.
 void Oracles::answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) {
   note_answer(judge_answer(request, sequence, result, asked_after));
 }
@@ -162,15 +163,15 @@ Oracles::Place Oracles::judge_answer(const Request& request, SequenceNumber sequ
   const auto executed = once_.find({request.client, request.number});
   const auto read = reads_.find({request.client, request.number});
   const bool is_read = read != reads_.end() && read->second.contains({sequence, Bytes(result.begin(), result.end())});
-  // A read stands behind everything of the slots that it saw.
+  // A read is ordered after all requests in the slots that it saw.
   Place place{sequence, is_read ? SIZE_MAX : 0};
   if (!is_read && (executed == once_.end() || executed->second.place.sequence != sequence ||
                    executed->second.results.size() != 1 || !std::ranges::equal(executed->second.results[0], result))) {
-    violated("linearizability", what + " was answered what no correct replica executed");
+    violated("linearizability", what + " got an answer that no correct replica produced");
   } else {
     if (!is_read) place = executed->second.place;
     if (asked_after > 0 && place < latest_answered_[asked_after - 1]) {
-      violated("linearizability", what + " was asked after an answer, and stands before it in " + text_of(sequence));
+      violated("linearizability", what + " was sent after an answer, but is ordered before it in " + text_of(sequence));
     }
   }
   return place;

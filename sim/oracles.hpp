@@ -1,5 +1,5 @@
-// What must hold of the correct replicas and of what clients are told, as checkers of their own: they share no rule
-// with the engine that they watch.
+// Independent checkers for the invariants of correct replicas and of the answers to clients. They share no rule with
+// the engine that they watch.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@
 
 namespace breakwater::sim {
 
-// A property that does not hold, and where it showed. The names are those of docs/testing.md.
+// A property that was violated, and where. docs/testing.md lists the names of the properties.
 struct Violation {
   std::string property;
   std::string detail;
@@ -24,17 +24,17 @@ struct Violation {
 inline std::string text_of(SequenceNumber n) { return "slot " + std::to_string(n.value); }
 inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
-// What must hold whatever the engine. Checked at every step: over each message sent, each transaction, each execution,
-// each answer and each tick. The first violation stands. One thread.
+// Checks the invariants that are common to both engines, at each sent message, transaction, execution, answer and tick.
+// It keeps the first violation. One thread.
 class Oracles : public Observer {
  public:
-  // Before the first slot: what the world's replicas go by, when it is not the defaults.
+  // Call this before the first slot if the replicas do not use the default service rules.
   void expect(const ServiceRules& service) { rights_ = audit::Rights(service); }
   const std::optional<Violation>& violation() const { return violation_; }
-  // The names of all properties that were violated, the first one and what followed from it.
+  // The names of all violated properties, including those that followed from the first violation.
   const std::set<std::string>& violated_properties() const { return violated_; }
   std::uint64_t slots() const { return results_.size(); }
-  // Slots of which correct replicas ever kept two different decisions.
+  // The slots for which correct replicas have stored two different decisions at any time.
   const std::set<SequenceNumber>& decided_twice() const { return decided_twice_; }
 
   void started(ReplicaId id, SequenceNumber executed) override;
@@ -53,7 +53,7 @@ class Oracles : public Observer {
   void agree(ReplicaId id, SequenceNumber sequence, const Digest& digest);
   const std::map<SequenceNumber, Digest>& decided() const { return decided_; }
   SequenceNumber executed_by(ReplicaId id) const;
-  // A correct replica's archive holds it.
+  // Records that a correct replica's archive holds this decision.
   void kept(SequenceNumber sequence, const Digest& digest);
   // Whether some correct replica has executed the slot.
   bool is_executed(SequenceNumber sequence) const;
@@ -62,9 +62,10 @@ class Oracles : public Observer {
     std::size_t index = 0;
     auto operator<=>(const Place&) const = default;
   };
-  // Where the answer stands, if it is true. The caller guarantees is_executed(sequence), if anybody ever executes it.
+  // Returns the place of a true answer in the agreed order. The caller guarantees is_executed(sequence), unless no
+  // replica ever executes the slot.
   Place judge_answer(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after);
-  // One more answer was given, to what stands at `place`.
+  // Records that the request at `place` was answered.
   void note_answer(const Place& place);
 
  private:
@@ -83,7 +84,7 @@ class Oracles : public Observer {
   std::map<SequenceNumber, Digest> decided_;
   std::map<SequenceNumber, Digest> kept_;
   std::set<SequenceNumber> decided_twice_;
-  std::map<SequenceNumber, Digest> results_;  // of each executed slot, over the outcomes
+  std::map<SequenceNumber, Digest> results_;  // the digest of each executed slot's outcomes
   std::map<ReplicaId, SequenceNumber> executed_;
   std::map<ReplicaId, ViewNumber> views_;
   std::set<std::pair<ClientKey, Digest>> submitted_;
@@ -93,7 +94,7 @@ class Oracles : public Observer {
   audit::Fencing fencing_;
   audit::Rights rights_;
   AgreedTime now_;
-  std::vector<Place> latest_answered_;  // by how many answers there were: the latest place among them
+  std::vector<Place> latest_answered_;  // by number of answers: the latest place among those answers
 };
 
 }  // namespace breakwater::sim

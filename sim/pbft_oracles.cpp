@@ -27,12 +27,12 @@ void PbftOracles::wrote(ReplicaId id, const Record& record) {
   if (record.table == Table::archive && record.value) archived(id, *record.value);
 }
 
-// No correct replica contradicts itself, restarts included; having asked for a view, it votes in none below.
+// A correct replica never contradicts itself, even across restarts. After asking for a view, it votes in no lower view.
 void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   const bool is_vote =
       s.kind == StatementKind::pre_prepare || s.kind == StatementKind::prepare || s.kind == StatementKind::commit;
   const bool per_slot = is_vote || s.kind == StatementKind::checkpoint || s.kind == StatementKind::reply;
-  const std::string what = text_of(id) + " said a " + std::string(name_of(s.kind)) + " for view " +
+  const std::string what = text_of(id) + " signed a " + std::string(name_of(s.kind)) + " for view " +
                            std::to_string(s.view.value) + ", " + text_of(s.sequence);
   check_era(id, s, what);
   ViewNumber& asked_for = asked_for_[s.signer];
@@ -45,7 +45,7 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
         said_.try_emplace({s.signer, kind, s.view, per_slot ? s.sequence : SequenceNumber(0)}, digest);
     return is_new || held->second == digest;
   };
-  if (!once(s.kind, s.digest)) violated("no-contradiction", what + ", and another one before");
+  if (!once(s.kind, s.digest)) violated("no-contradiction", what + ", and a different one earlier");
   if (s.kind == StatementKind::prepare || s.kind == StatementKind::commit) {
     const auto other =
         said_.find({s.signer, s.kind == StatementKind::prepare ? StatementKind::commit : StatementKind::prepare, s.view,
@@ -57,7 +57,7 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   if (s.kind == StatementKind::checkpoint) {
     const auto [held, is_new] = checkpoints_.try_emplace(s.sequence, s.digest);
     if (!is_new && held->second != s.digest) {
-      violated("checkpoint-digests", text_of(id) + " has another state than others after " + text_of(s.sequence));
+      violated("checkpoint-digests", text_of(id) + " disagrees with others on the state after " + text_of(s.sequence));
     }
   }
 }
@@ -75,7 +75,7 @@ void PbftOracles::executed(ReplicaId id, const Committed& slot, const std::vecto
   }
 }
 
-// Nobody correct speaks in an incarnation for slots that are not its own.
+// A correct replica signs in an incarnation only for the slots of that incarnation.
 void PbftOracles::check_era(ReplicaId id, const Statement& s, const std::string& what) {
   const bool for_views = s.kind == StatementKind::view_change || s.kind == StatementKind::new_view;
   const auto own = eras_.find({id, s.signer.incarnation});
@@ -110,13 +110,13 @@ void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
 
 void PbftOracles::archived(ReplicaId id, ByteView record) {
   const auto slot = pbft::decode_archived(record);
-  if (!slot) return violated("certificate-soundness", text_of(id) + " archived what does not decode");
+  if (!slot) return violated("certificate-soundness", text_of(id) + " archived a slot that does not decode");
   check_certificate(id, slot->commits);
   agree(id, slot->commits.statement.sequence, slot->commits.statement.digest);
   kept(slot->commits.statement.sequence, slot->commits.statement.digest);
   const Digest batch = slot->batch == nullptr ? kNullDigest : hash("batch", slot->batch->encoded);
   if (batch != slot->commits.statement.digest) {
-    violated("certificate-soundness", text_of(id) + " archived another batch than was certified");
+    violated("certificate-soundness", text_of(id) + " archived a batch that does not match its certificate");
   }
 }
 

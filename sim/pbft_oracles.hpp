@@ -1,4 +1,4 @@
-// What must hold of PBFT replicas besides: certificates, and that nobody correct contradicts itself.
+// The additional invariants of PBFT: certificates are valid, and no correct replica contradicts itself.
 #pragma once
 
 #include "crypto/signer.hpp"
@@ -31,11 +31,11 @@ class PbftOracles final : public Oracles {
 
   void check_era(ReplicaId id, const Statement& statement, const std::string& what);
 
-  // (signer, kind, view, sequence) to digest: what one correct replica may say once, in one incarnation. Views and
-  // sequences that a kind does not promise for are zero.
+  // Maps (signer, kind, view, sequence) to the only digest that a correct replica may sign for it in one incarnation.
+  // The view or sequence is zero if the promise of that kind of statement does not depend on it.
   std::map<std::tuple<Signatory, StatementKind, ViewNumber, SequenceNumber>, Digest> said_;
-  std::map<Signatory, ViewNumber> asked_for_;  // the highest view that each asked for: it votes in none below
-  // Where each incarnation's word begins to count, as executed by whoever executed it first.
+  std::map<Signatory, ViewNumber> asked_for_;  // each signer's highest requested view; it must not vote below that
+  // Where each incarnation's votes begin to count, according to the first replica that executed the readmission.
   std::map<std::pair<ReplicaId, Incarnation>, Era> eras_;
   std::map<SequenceNumber, Digest> checkpoints_;
 };

@@ -92,11 +92,11 @@ class PbftProtocol final : public Protocol {
   }
 
  private:
-  const Quorums quorums_;  // clients' and oracles': never weakened
+  const Quorums quorums_;  // for clients and oracles; never weakened
   const StandInCrypto& crypto_;
   const pbft::Config world_;
   std::vector<pbft::Config> configs_;
-  std::vector<std::unique_ptr<PricedChecker>> checkers_;  // where checks have a price
+  std::vector<std::unique_ptr<PricedChecker>> checkers_;  // used if checks cost processor time
   std::vector<std::unique_ptr<SignatureAuthenticator>> authenticators_;
 };
 

@@ -15,15 +15,15 @@ namespace {
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kCostlyPhaseMs = 5'000;  // such worlds are slow: they are full of messages
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
-constexpr std::uint64_t kRecollectionTicks = 30;  // in proportion, as nodes have it
-constexpr std::uint64_t kColludersEvery = 16;     // mixed seeds
-constexpr std::uint64_t kTwinPartitions = 8;      // of three others into two sides, the copies apart
+constexpr std::uint64_t kRecollectionTicks = 30;  // in the same proportion as on real nodes
+constexpr std::uint64_t kColludersEvery = 16;     // one mixed seed in this many has colluders
+constexpr std::uint64_t kTwinPartitions = 8;      // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
-constexpr std::size_t kJobs = 2;  // few, so that their candidates meet
+constexpr std::size_t kJobs = 2;  // few, so that their candidates compete
 constexpr std::uint64_t kLongestHoldSeconds = 5;
 constexpr std::uint64_t kTwinViewMs = 900;  // longer than the view-change timeout
 
-// By time; what is planned for one moment stays in the order in which it was planned.
+// Sorts by time. Events with the same time keep the order in which they were planned.
 template <class Event>
 void in_order(std::vector<Event>& events) {
   std::multimap<std::uint64_t, Event> sorted;
@@ -46,7 +46,7 @@ class Planner {
     plan_.options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
     plan_.options.whole_rounds = random_.percent(50);
     plan_.options.real_crypto = seed % 16 == 3;
-    plan_.options.service = {kLongestHoldSeconds - 1, 1};  // so that both limits are met
+    plan_.options.service = {kLongestHoldSeconds - 1, 1};  // so that both limits are reached
     const bool raft = given_.engine == Engines::raft;
     budget_ = (raft ? Quorums::crash(plan_.options.replicas) : Quorums::byzantine(plan_.options.replicas)).f;
     plan_.faults_end_ms = kFaultPhaseMs;
@@ -55,7 +55,7 @@ class Planner {
       plan_.options.log_window = random_.percent(50) ? 8 : 32;
       plan_.options.snapshot_lag = random_.percent(50) ? 8 : 256;
     } else if (seed % 2 == 0) {
-      plan_.options.log_window = 2 * plan_.options.checkpoint_interval;  // who was away soon needs the whole state
+      plan_.options.log_window = 2 * plan_.options.checkpoint_interval;  // an absent replica soon needs state transfer
     }
   }
 
@@ -110,7 +110,7 @@ class Planner {
       if (random_.percent(30))
         options += (options.empty() ? "from=" : ",from=") + std::to_string(random_.between(1, 20));
       if (!options.empty()) strategy += ":" + options;
-      // The first primaries are where a lie weighs most.
+      // A lie does the most harm when one of the first primaries tells it.
       const std::uint64_t among = random_.percent(60) ? 2 : plan_.options.replicas;
       plan_.options.byzantine[static_cast<std::uint32_t>(random_.below(among))] = strategy;
     }
@@ -178,13 +178,13 @@ class Planner {
     plan_.faults.push_back(fault);
   }
 
-  // A replica without a store is mostly readmitted some time later.
+  // A replica without a store is usually readmitted some time later.
   void readmit_after(const FaultEvent& fault) {
     if (given_.engine == Engines::raft || !readmissions_.percent(60)) return;
     plan_.faults.push_back({fault.at_ms + readmissions_.between(300, 4000), FaultKind::readmit, fault.place, 0, 0});
   }
 
-  // A healthy one that changes its keys counts among the f for a while: nobody counts its view-changes.
+  // A healthy replica that changes its keys is one of the f for a while, because its view-changes are not counted.
   void change_keys() {
     const auto place = static_cast<std::uint32_t>(readmissions_.below(plan_.options.replicas));
     if (given_.engine == Engines::raft || budget_ == 0 || plan_.options.byzantine.contains(place)) return;
@@ -192,15 +192,15 @@ class Planner {
     plan_.faults.push_back({readmissions_.below(kFaultPhaseMs / 2), FaultKind::readmit, place, 0, 0});
   }
 
-  // The fault, and mostly its end some time later.
+  // Plans the fault, and usually also its end some time later.
   void with(const FaultEvent& fault, FaultKind end, std::uint64_t soonest_ms, std::uint64_t latest_ms) {
     plan_.faults.push_back(fault);
     if (!random_.percent(85)) return;
     plan_.faults.push_back({fault.at_ms + random_.between(soonest_ms, latest_ms), end, fault.place, 0, 0});
   }
 
-  // The others are parted now and then, so that each half hears its own story, and meet again: who then finds itself on
-  // the wrong side takes over the state of the right one.
+  // Now and then the correct replicas are partitioned, so that each half sees only its own story. When the partition
+  // ends, a replica on the wrong side takes over the state of the right side.
   void collude() {
     ClusterOptions& o = plan_.options;
     plan_.is_beyond_budget = true;
@@ -233,17 +233,17 @@ class Planner {
       with({random_.below(kFaultPhaseMs), FaultKind::crash, any(), 0, 0}, FaultKind::restart, 100, 4000);
   }
 
-  // Nothing else is wrong in such a world: a client that is not served in time was starved.
+  // Such a world has no other faults. So if a client is not served in time, the liar starved it.
   void costly() {
     plan_.options.has_processor = true;
-    plan_.options.whole_rounds = true;  // as the production loop: one transaction for all that came
+    plan_.options.whole_rounds = true;  // as in the production loop: one transaction for all waiting input
     plan_.options.costly_liar = any();
     plan_.faults_end_ms = kCostlyPhaseMs;
   }
 
   void twins() {
     ClusterOptions& o = plan_.options;
-    o.recollection_ticks = 0;  // or each copy would notice what the other one said
+    o.recollection_ticks = 0;  // otherwise each copy would notice what the other copy sent
     std::uint64_t index = o.seed - 1;
     const bool exhaustive = o.replicas == 4 && index < 4 * 4096;
     const std::uint64_t phases = exhaustive ? kTwinViews : random_.between(4, 10);
@@ -252,7 +252,7 @@ class Planner {
     for (std::uint64_t phase = 0; phase < phases; ++phase, index /= kTwinPartitions) {
       std::uint64_t sides = random_.next();
       if (exhaustive) {
-        // The three others by the index's digits; the first copy here, the second there.
+        // The two copies are on opposite sides. The digits of the index give the sides of the three other replicas.
         sides = 1u << o.replicas;
         std::uint64_t digit = index % kTwinPartitions;
         for (std::uint32_t id = 0; id < o.replicas; ++id) {
@@ -273,7 +273,7 @@ class Planner {
     while (times.size() + 1 < given_.commands) {
       const std::uint64_t at_ms = random_.below(plan_.faults_end_ms);
       times.insert(at_ms);
-      if (plan_.is_beyond_budget) times.insert(at_ms);  // colluders tell two orders of two requests
+      if (plan_.is_beyond_budget) times.insert(at_ms);  // colluders need two requests to make two orders
     }
     for (const std::uint64_t at_ms : times) {
       at_ms_ = at_ms;
@@ -283,11 +283,11 @@ class Planner {
     }
   }
 
-  // Mostly one that may, sometimes any.
+  // Usually picks a coordinator, sometimes any desk.
   std::uint32_t controller() {
     return random_.percent(85) ? client_up_to(kCoordinators) : client_up_to(Cluster::kDesks);
   }
-  // Mostly always the same for one booking, so that it is its owner.
+  // Usually picks the same desk for the same booking, so that the desk owns the booking.
   std::uint32_t desk_of(const booking::Command& command) {
     const booking::BookingNumber number = std::visit(
         [](const auto& c) -> booking::BookingNumber {
@@ -316,8 +316,8 @@ class Planner {
     }
   }
 
-  // What the job's lease will be, if nothing comes in between: so that of the tokens that follow some are good, some
-  // stale.
+  // Also predicts the job's lease, assuming that nothing interferes. Later commands can then use both valid and stale
+  // tokens.
   booking::Command acquire(std::size_t job) {
     const std::uint64_t seconds = random_.between(1, 5);
     if (!runs(job)) leases_[job] = {leases_[job].token + 1, at_ms_ + seconds * 1000};
@@ -360,12 +360,12 @@ class Planner {
   std::uint32_t any() { return static_cast<std::uint32_t>(random_.below(plan_.options.replicas)); }
 
   Random random_;
-  Random readmissions_;  // apart, so that worlds without them are what they were before there were any
+  Random readmissions_;  // separate, so that it does not change the worlds that have no readmissions
   PlanOptions given_;
   Plan plan_;
-  std::uint32_t budget_ = 0;  // replicas that may still be made faulty for good
+  std::uint32_t budget_ = 0;  // how many more replicas may be made permanently faulty
   bool brutal_ = false;
-  std::uint64_t at_ms_ = 0;  // of the command that is being planned
+  std::uint64_t at_ms_ = 0;  // the time of the command that is being planned
   struct Lease {
     booking::Token token = 0;
     std::uint64_t ends_ms = 0;

@@ -1,12 +1,11 @@
-// Signature checks of one simulated replica, at their price.
+// Checks signatures for one simulated replica, and charges processor time for each check.
 #pragma once
 
 #include "sim/stand_in_crypto.hpp"
 
 namespace breakwater::sim {
 
-// Remembers what held, as the production checker does, since that is what a liar would like to make useless. One
-// thread.
+// Caches valid signatures as the production checker does, because a liar would try to defeat that cache. One thread.
 class PricedChecker final : public SignatureChecker {
  public:
   explicit PricedChecker(const StandInCrypto& crypto) : crypto_(crypto) {}

@@ -13,7 +13,7 @@ namespace breakwater::sim {
 std::optional<Violation> ProofJudge::run() {
   Disks disks;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
-  // Liars who broke agreement leave nothing behind: the victims' stores have to show it.
+  // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
   if (plan_.is_beyond_budget) std::erase_if(disks, [&](const auto& d) { return world_.is_byzantine(d.first); });
   std::string problem = objection(examine(disks), std::nullopt);
   if (!problem.empty()) return Violation{"proofs", problem};
@@ -54,22 +54,22 @@ std::string ProofJudge::objection(const audit::Report& report, std::optional<std
   }
   for (const audit::Damage& damage : report.damage) {
     const std::uint32_t id = damage.replica.value;
-    if (id != altered && !may_lack_its_store(id)) return "the audit finds fault with a sound store: " + damage.what;
+    if (id != altered && !may_lack_its_store(id)) return "the audit reports damage in a sound store: " + damage.what;
   }
   if (!decided_twice_.empty()) {
     if (!altered && !report.violated()) {
       return "slot " + std::to_string(decided_twice_.begin()->value) +
-             " was decided twice, and the audit does not say so";
+             " was decided twice, but the audit does not report it";
     }
     return report.verdict == audit::Verdict::safe ? "the audit says safe, though a slot was decided twice" : "";
   }
-  if (report.violated() && !plan_.is_beyond_budget) return "the audit says violated, though nothing was";
+  if (report.violated() && !plan_.is_beyond_budget) return "the audit says violated, though there was no violation";
   const bool is_missed = altered && !report.accused.contains(ReplicaId(*altered));
-  if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe, and cannot know";
+  if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe without enough evidence";
   return "";
 }
 
-// What became of it, in words.
+// Damages, wipes or replaces the store. Returns a description of the change.
 std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks) {
   std::vector<Bytes> slots;
   (void)disk.scan(Table::archive, {}, [&](ByteView key, ByteView) {
@@ -94,8 +94,8 @@ std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& d
   const Bytes& slot = slots[which];
   const std::string name = to_hex(slot);
   if (how == 3 && which > 0 && which + 1 < slots.size()) {
-    // As the store's own head has it, too: only the slots around it tell. Where a state was taken over there are none;
-    // and a fault of this world may have left no head.
+    // Erase the slot and update the store's head to match, so that only the neighbouring slots reveal the gap. This
+    // does not work after a state transfer (the neighbours are missing), or if a fault has destroyed the head.
     auto store = Store::open_any(disk);
     const Record erased{Table::archive, slot, std::nullopt};
     if (store && taken_over(*store)->empty()) BW_ASSERT(store->commit({&erased, 1}));
@@ -112,8 +112,8 @@ std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& d
   return "ends before slot " + name;
 }
 
-// Whole, and wrong in all that it says: keys of its maker's own for everybody else, slots that these keys decided, and
-// a desk's signature as proof against the replica of the desk's number.
+// Builds a store that is intact but entirely false. It holds invented keys for the other replicas, slots that these
+// keys decided, and a desk's signature as "proof" against the replica that has the desk's number.
 MemoryDisk ProofJudge::invention(std::uint32_t id) const {
   const Roster& roster = world_.roster();
   const pbft::Config& config = world_.config(0);

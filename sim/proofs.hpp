@@ -1,4 +1,4 @@
-// What an auditor makes of a world when it is over, and whether it is true.
+// Audits a world after its run, and checks that the audit's findings are true.
 #pragma once
 
 #include <map>
@@ -11,10 +11,11 @@
 
 namespace breakwater::sim {
 
-// Audits the stores that the world leaves, as they are and with one of them damaged, missing, or replaced by what a
-// liar made up; and compares what it finds with what is known of the world. It must accuse liars only, find fault with
-// no sound store, call nothing "safe" that a store at hand contradicts, or that a damaged one may contradict, and call
-// nothing "violated" while the group kept its promises. The world is left as it is.
+// Audits the world's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares the
+// findings with what really happened. Does not change the world. The audit must not:
+// - accuse a correct replica, or report damage in an intact store;
+// - say "safe" if an available store contradicts that, or a damaged store might;
+// - say "violated" if the group kept its promises.
 class ProofJudge {
  public:
   // `decided_twice`: slots for which correct replicas ever archived certificates of two batches.

@@ -1,4 +1,4 @@
-// What differs between the engines in a simulated world. Everything else of it is the same for all.
+// The parts of a simulated world that depend on the engine. All other parts are shared.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ namespace breakwater::sim {
 // What a vote is for: kind, view or term, sequence, digest.
 using VoteKey = std::tuple<std::uint8_t, std::uint64_t, std::uint64_t, Digest>;
 
-// One of a world; what it was made from must outlive it.
+// Each world has one Protocol. The objects that it was built from must outlive it.
 class Protocol {
  public:
   virtual ~Protocol() = default;
@@ -41,7 +41,7 @@ class Protocol {
   virtual const pbft::Config& pbft_config(ReplicaId id) const;
 };
 
-// Who knows which incarnations: each replica by itself, and the world, which knows what clients were told.
+// The known incarnations. Each replica has its own roster. The world's roster holds what the clients were told.
 struct Rosters {
   Roster world;
   std::vector<Roster> replicas;

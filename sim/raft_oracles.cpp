@@ -22,7 +22,7 @@ void RaftOracles::has_said(ReplicaId id, std::optional<ReplicaId> to, const Mess
   if (m->kind() == raft::MessageKind::append_entries || m->kind() == raft::MessageKind::install_snapshot) {
     check_leader(id, m->term);
   }
-  // Whom a correct replica follows leads, though it be a liar that this oracle does not hear.
+  // A replica counts as a leader if a correct replica follows it, even if it is a liar that this oracle cannot see.
   const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(m);
   if (result != nullptr && result->success && to) leads(*to, m->term);
 }
@@ -50,7 +50,7 @@ void RaftOracles::leads(ReplicaId id, ViewNumber term) {
     violated("election-safety", text_of(id) + " and " + text_of(held->second) + " both lead in " + text_of(term));
 }
 
-// Election safety: one leader a term. Leader completeness: it has every entry that was committed in an earlier term.
+// Election safety: a term has one leader. Leader completeness: the leader has every entry committed in earlier terms.
 void RaftOracles::check_leader(ReplicaId id, ViewNumber term) {
   leads(id, term);
   if (!led_.emplace(id, term).second) return;
@@ -85,8 +85,8 @@ void RaftOracles::wrote(ReplicaId id, const Record& record) {
   check_entry(id, n, {entry->term, digest_of(*entry)});
 }
 
-// Leader completeness again, of leaders that lie: who follows one that lacks a committed entry gives it up too. A tick
-// later it is clear that no snapshot took the entry's place.
+// Checks leader completeness for lying leaders. If the leader lacks a committed entry, its followers drop the entry
+// too. The check waits one tick, to be sure that no snapshot replaced the entry.
 void RaftOracles::note_loss(ReplicaId id, SequenceNumber n) {
   const auto committed = committed_terms_.find(n);
   const auto own = logs_[id].find(n);
@@ -108,20 +108,20 @@ void RaftOracles::ticked(ReplicaId id, const Replica& replica) {
   given_up_.erase(first, last);
 }
 
-// Log matching: entries of one index and term decide the same, and so do all before them.
+// Log matching: entries with the same index and term are equal, and so are all entries before them.
 void RaftOracles::check_entry(ReplicaId id, SequenceNumber n, const Held& entry) {
   auto& log = logs_[id];
   log[n] = entry;
   const auto [same, is_new] = entries_.try_emplace({n, entry.term}, entry.digest);
   if (!is_new && same->second != entry.digest) {
     violated("log-matching",
-             text_of(id) + " holds another entry than others for " + text_of(n) + " in " + text_of(entry.term));
+             text_of(id) + " disagrees with others on the entry for " + text_of(n) + " in " + text_of(entry.term));
   }
   const auto previous = n.value > 1 ? log.find(SequenceNumber(n.value - 1)) : log.end();
   if (previous == log.end()) return;
   const auto [before, first_seen] = before_.try_emplace({n, entry.term}, previous->second.term);
   if (!first_seen && before->second != previous->second.term) {
-    violated("log-matching", text_of(id) + " holds another entry than others before " + text_of(n));
+    violated("log-matching", text_of(id) + " disagrees with others on the entry before " + text_of(n));
   }
 }
 

@@ -1,19 +1,19 @@
-// What must hold of Raft replicas besides: the properties of the dissertation's figure 3.2.
+// The additional invariants of Raft: the properties in figure 3.2 of the dissertation.
 #pragma once
 
 #include "sim/oracles.hpp"
 
 namespace breakwater::sim {
 
-// State-machine safety is what every engine owes (`agreement`); election safety, log matching and leader completeness
-// are checked here, over what correct replicas send and write. One thread.
+// Checks election safety, log matching and leader completeness on what correct replicas send and write. State-machine
+// safety is checked for every engine, as `agreement`. One thread.
 class RaftOracles final : public Oracles {
  public:
   void has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
   void wrote(ReplicaId id, const Record& record) override;
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void ticked(ReplicaId id, const Replica& replica) override;
-  // One replica's word is an outcome: it may come before any correct replica executed the slot.
+  // A client accepts one replica's answer. So an answer may arrive before any correct replica has executed the slot.
   void answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) override;
 
  private:
@@ -31,14 +31,14 @@ class RaftOracles final : public Oracles {
   void note_loss(ReplicaId id, SequenceNumber n);
   void check_entry(ReplicaId id, SequenceNumber n, const Held& entry);
 
-  std::map<ViewNumber, ReplicaId> leaders_;                   // liars too: whom correct replicas follow
-  std::set<std::pair<ReplicaId, ViewNumber>> led_;            // by a correct leader, and judged
-  std::map<ReplicaId, ViewNumber> terms_;                     // of what each said last
+  std::map<ViewNumber, ReplicaId> leaders_;                   // includes liars that correct replicas follow
+  std::set<std::pair<ReplicaId, ViewNumber>> led_;            // correct leaders that were already checked
+  std::map<ReplicaId, ViewNumber> terms_;                     // the term of each replica's last message
   std::map<SequenceNumber, ViewNumber> committed_by_;         // the term in which it was committed, or a later one
   std::map<SequenceNumber, ViewNumber> committed_terms_;      // the terms of committed entries
   std::set<std::pair<ReplicaId, SequenceNumber>> given_up_;   // committed entries that left a log since the last tick
   std::map<ReplicaId, std::map<SequenceNumber, Held>> logs_;  // what each journal holds
-  // Of (index, term): what is decided there, and the term of the entry before, where it was seen.
+  // By (index, term): the entry's digest, and the term of the previous entry if it was seen.
   std::map<std::pair<SequenceNumber, ViewNumber>, Digest> entries_;
   std::map<std::pair<SequenceNumber, ViewNumber>, ViewNumber> before_;
   std::multimap<SequenceNumber, Told> told_;  // answers of slots that no correct replica has executed

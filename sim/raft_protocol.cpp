@@ -78,7 +78,7 @@ class RaftProtocol final : public Protocol {
   }
 
  private:
-  const Quorums quorums_;  // clients' and oracles': never weakened
+  const Quorums quorums_;  // for clients and oracles; never weakened
   std::vector<raft::Config> configs_;
   ChannelAuthenticator authenticator_;
 };

@@ -1,4 +1,4 @@
-// The one source of chance in a simulated world.
+// The only source of randomness in a simulated world.
 #pragma once
 
 #include "replication/random.hpp"

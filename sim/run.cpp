@@ -11,9 +11,9 @@ namespace breakwater::sim {
 
 namespace {
 
-constexpr std::uint64_t kTransferMs = 5000;  // for who has to catch up, beyond the view changes
-constexpr std::uint64_t kAuditedEvery = 4;   // worlds
-constexpr std::uint64_t kElections = 10;     // of a healed Raft group, before one succeeds
+constexpr std::uint64_t kTransferMs = 5000;  // time to catch up, in addition to the view changes
+constexpr std::uint64_t kAuditedEvery = 4;   // one world in this many is audited
+constexpr std::uint64_t kElections = 10;     // how many elections a healed Raft group may need
 constexpr std::uint64_t kServedWithinMs = 3000;
 
 class Run {
@@ -50,7 +50,7 @@ class Run {
                                          [this](ReplicaId id) { return world_.is_byzantine(id.value); });
   }
 
-  // How long the world may take, once it is healed, until everybody is answered.
+  // How long the healed world may take to answer every request.
   std::uint64_t patience_ms() const {
     const ClusterOptions& o = plan_.options;
     const std::uint64_t ticks = o.engine == Engines::raft ? kElections * 2 * o.election_timeout_ticks
@@ -68,8 +68,8 @@ class Run {
     return !found_;
   }
 
-  // One liar and one client may cost each correct replica half of its time, and the group a view when the liar leads
-  // it.
+  // One liar and one client may take half of each correct replica's time. If the liar is the primary, they may also
+  // cost the group one view.
   void judge_service() {
     if (world_.longest_wait_ms() <= kServedWithinMs) return;
     std::string detail = "a request waits for " + std::to_string(world_.longest_wait_ms()) + " ms\n" + standing();
@@ -98,7 +98,7 @@ class Run {
     judge_stores();
   }
 
-  // An audit costs as much as a tenth of a world. Where liars can do harm it is never left out.
+  // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited.
   bool is_audited() const { return plan_.is_beyond_budget || plan_.options.seed % kAuditedEvery == 0; }
 
   void after_faults() {
@@ -112,13 +112,13 @@ class Run {
     while (!is_settled() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
     if (!found_ && world_.is_rejoining())
-      found_ = Violation{"liveness", "a readmitted replica does not come to vote\n" + standing()};
+      found_ = Violation{"liveness", "a readmitted replica does not start voting\n" + standing()};
     if (!found_ && !world_.all_answered())
       found_ = Violation{"liveness", "not every request is answered\n" + standing()};
     while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * Cluster::kTickMs)) {
     }
     if (!found_ && !converged())
-      found_ = Violation{"liveness", "the correct replicas do not come to one state\n" + standing()};
+      found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + standing()};
     if (!found_) judge_stores();
   }
 

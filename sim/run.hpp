@@ -1,4 +1,4 @@
-// Runs a plan: safety while faults last, then liveness on what is left.
+// Runs a plan. Checks safety during the faults, and then the liveness of the remaining replicas.
 #pragma once
 
 #include "sim/oracles.hpp"
@@ -16,13 +16,13 @@ struct Outcome {
   std::uint64_t trace_hash = 0;
 };
 
-// `prepare` sees the world before anything happens in it: to attach a trace. Stops at the first violation.
+// `prepare` is called before the world starts, so that it can attach a trace. The run stops at the first violation.
 Outcome run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);
 
 // A plan with fewer faults, liars and commands that still violates `property`. Tries at most `attempts` runs.
 Plan shrink(Plan plan, const std::string& property, std::size_t attempts);
 
-// The plan in words, a line each.
+// Describes the plan as lines of text.
 std::vector<std::string> describe(const Plan& plan);
 
 }  // namespace breakwater::sim

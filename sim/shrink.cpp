@@ -1,4 +1,4 @@
-// Shrinking a failing plan: what is left is what matters.
+// Shrinks a failing plan to the parts that cause the failure.
 #include <algorithm>
 
 #include "sim/run.hpp"
@@ -80,7 +80,7 @@ std::vector<std::string> describe(const Plan& plan) {
     lines.push_back("replica " + std::to_string(id) + " plays " + strategy);
   for (const std::uint32_t id : o.twins) lines.push_back("replica " + std::to_string(id) + " runs twice");
   for (const FaultEvent& fault : plan.faults) lines.push_back(describe(fault));
-  lines.push_back(std::to_string(plan.commands.size()) + " commands; all heals at " +
+  lines.push_back(std::to_string(plan.commands.size()) + " commands; all faults end at " +
                   std::to_string(plan.faults_end_ms) + " ms");
   return lines;
 }

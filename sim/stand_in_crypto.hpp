@@ -1,4 +1,4 @@
-// The signatures of a simulated world: a fast stand-in for Ed25519 that cannot be forged inside it, or the real thing.
+// The signatures of a simulated world: real Ed25519, or a fast stand-in that cannot be forged inside the simulation.
 #pragma once
 
 #include <map>
@@ -12,11 +12,11 @@
 
 namespace breakwater::sim {
 
-// Signs and checks for everyone. Stand-in signatures are digests: nothing but sign() makes one, and an adversary has a
-// signer of its own name only. One thread.
+// Signs and checks for everyone. Stand-in signatures are digests. Only sign() creates them, and an adversary's signer
+// signs only in its own name. One thread.
 class StandInCrypto final : public SignatureChecker {
  public:
-  // `real`: Ed25519 with keys that follow from the cluster's id and the signer's name.
+  // If `real` is true, uses Ed25519 with keys derived from the cluster's id and the signer's name.
   explicit StandInCrypto(Digest cluster, bool real = false) : cluster_(cluster), real_(real) {}
 
   // Signs as anybody; hand each party a StandInSigner of its own.
@@ -41,7 +41,7 @@ class StandInCrypto final : public SignatureChecker {
     }
     return s.signature == sign(s.statement);
   }
-  // How often anybody asked whether a signature holds.
+  // The number of signature checks so far.
   std::uint64_t checks() const { return checks_; }
   // Processor time of the checks and signatures that were charged for (sim/priced_checker.hpp), in nanoseconds.
   std::uint64_t work_ns() const { return work_ns_; }
@@ -71,13 +71,13 @@ class StandInSigner final : public Signer {
  public:
   StandInSigner(const StandInCrypto& crypto, Signatory identity)
       : crypto_(crypto), identity_(identity), earliest_(identity.incarnation) {}
-  // It has the keys of these incarnations from now on.
+  // Gives the signer the keys of these incarnations.
   void take_keys(Incarnation earliest, Incarnation latest) {
     earliest_ = earliest;
     identity_.incarnation = latest;
   }
   Signature sign(const Statement& statement) override {
-    // Signing as another would be forging: an adversary's bug, not its power.
+    // An adversary cannot forge signatures. If it tries to sign as someone else, it has a bug.
     const Signatory& signer = statement.signer;
     if (signer.role != identity_.role || signer.id != identity_.id || signer.incarnation < earliest_ ||
         signer.incarnation > identity_.incarnation) {

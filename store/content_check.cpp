@@ -45,7 +45,7 @@ std::vector<std::string> ContentCheck::problems() const {
     }
     if (!table.complete) {
       lines.push_back("table " + name + " holds " + std::to_string(table.records) +
-                      " records that are not the ones which its head counts");
+                      " records that do not match the store's head");
     }
   }
   return lines;

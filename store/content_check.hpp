@@ -1,4 +1,4 @@
-// Is all there that a store's head says, and nothing else, and every value whole?
+// Checks that a store holds exactly the records that its head describes, and that no value is damaged.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ struct TableCheck {
   static constexpr std::size_t kKeysKept = 16;
 
   std::uint64_t records = 0, bytes = 0;  // keys and sealed values
-  std::uint64_t damaged = 0;             // values whose checksum does not hold
+  std::uint64_t damaged = 0;             // values with a wrong checksum
   std::vector<Bytes> damaged_keys;       // the first kKeysKept of them
   bool complete = true;                  // the stored checksums add up to what the head says
   bool sound() const { return damaged == 0 && complete; }
@@ -28,7 +28,7 @@ struct ContentCheck {
   const TableCheck& of(Table table) const { return tables[static_cast<std::size_t>(table)]; }
 };
 
-// Told of every record of a store, once, in any order. One thread.
+// Pass it every record of a store once, in any order. One thread.
 class ContentChecker {
  public:
   void add(Table table, ByteView key, ByteView sealed);
@@ -39,7 +39,7 @@ class ContentChecker {
   std::array<TableDigest, kTableCount> digests_;
 };
 
-// The error is the disk's own.
+// An error comes from the disk itself.
 std::expected<ContentCheck, StoreError> check_content(const Disk& disk);
 
 void encode(Writer& out, const ContentCheck& check);

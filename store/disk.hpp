@@ -1,5 +1,5 @@
-// What durability needs of a disk: ordered tables and synced transactions. LMDB in production
-// (store/lmdb_disk.hpp), memory in the simulator.
+// The interface of a durable disk: ordered tables and synced transactions. Production uses LMDB (store/lmdb_disk.hpp);
+// the simulator uses memory.
 #pragma once
 
 #include <expected>
@@ -13,20 +13,20 @@
 
 namespace breakwater {
 
-// A failure of the environment, in one line that names the file and the mend.
+// A failure of the environment, in one line that names the file and the fix.
 struct StoreError {
   std::string message;
-  // Of a commit: the disk is full, or the store as large as it may be. Nothing was changed and nothing synced; the same
-  // transaction may be tried again, and no other before it.
+  // A commit found the disk full, or the store at its maximum size. Nothing was changed or synced. The caller may retry
+  // the same transaction, but must not try a different one first.
   bool no_room = false;
 };
 
-// A table as it was at one moment, for reading it piece by piece while commits go on. Whoever holds many of them, or
-// one for long, makes the disk keep what later commits replace.
+// A snapshot of a table, which can be read piece by piece while commits continue. Holding many snapshots, or one for a
+// long time, makes the disk keep the data that later commits replace.
 class FrozenTable {
  public:
   virtual ~FrozenTable() = default;
-  // As Disk::scan. False: the disk grew when the table had changed already, and this shows nothing any more.
+  // Like Disk::scan. Returns false if the snapshot is lost, because the disk grew after the table had changed.
   virtual std::expected<bool, StoreError> scan(
       ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
 };
@@ -35,29 +35,30 @@ class FrozenTable {
 class Disk {
  public:
   virtual ~Disk() = default;
-  // All or nothing, and synced when it returns. Whether there is room shows before anything is written. After any other
-  // error nothing more may be committed: fail-stop.
+  // Atomic, and synced when it returns. A lack of room is detected before anything is written. After any other error,
+  // the caller must commit nothing more (fail-stop).
   virtual std::expected<void, StoreError> commit(std::span<const Record> records) = 0;
-  // False after a commit that found no room, as long as the same one would find none again. Costs the same whatever was
-  // to be written.
+  // Returns false after a commit found no room, for as long as a retry would fail too. The cost does not depend on the
+  // size of that commit.
   virtual bool may_have_room() { return true; }
   virtual std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const = 0;
-  // In key order from `from` on; `visit` returns false to stop. The views die with the call.
+  // Visits records in key order, starting at `from`. `visit` returns false to stop. The views are valid only during the
+  // call.
   virtual std::expected<void, StoreError> scan(
       Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
-  // What a commit of `records` would replace or erase: the record, and the value that is under its key. The caller
-  // guarantees that they are sorted by table and key.
+  // Finds the values that a commit of `records` would replace or erase, and passes on each one with its record. The
+  // caller guarantees that `records` is sorted by table and key.
   virtual std::expected<void, StoreError> find_replaced(
       std::span<const Record> records,
       const std::function<void(const Record& record, ByteView before)>& visit) const = 0;
   virtual std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const = 0;
-  // Space that a table takes, nearly.
+  // The approximate space that a table takes.
   virtual std::uint64_t bytes_in(Table table) const = 0;
-  // Little is left beside the store: what is not needed should go.
+  // True when the disk has little free space, so that unneeded data should be deleted.
   virtual bool is_short() const { return false; }
-  // What the last commit left. Must not outlive the disk.
+  // A snapshot of the table as of the last commit. It must not outlive the disk.
   virtual std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) = 0;
-  // For messages: the directory, or what stands for it.
+  // The directory, or a name in its place, for use in messages.
   virtual std::string where() const = 0;
 };
 

@@ -20,14 +20,14 @@ FileRoom::FileRoom(int file)
 int FileRoom::cut_at_hole(std::size_t used) {
   if (used >= bytes_) return 0;
   const off_t hole = ::lseek(file_, static_cast<off_t>(used), SEEK_HOLE);
-  if (hole < 0 || static_cast<std::size_t>(hole) >= bytes_) return 0;  // or this file system knows of none
+  if (hole < 0 || static_cast<std::size_t>(hole) >= bytes_) return 0;  // no hole, or the file system reports none
   if (::ftruncate(file_, hole) != 0) return errno;
   bytes_ = static_cast<std::size_t>(hole);
   return 0;
 }
 
 std::expected<bool, int> FileRoom::reach(std::size_t bytes) {
-  // In steps: XFS wants as much free space as is asked for, even if the file has all of it.
+  // Allocate in steps: XFS needs as much free space as we ask for, even if the file already has all of it.
   while (without_holes_ < bytes_) {
     const std::size_t step = std::min(kStep, bytes_ - without_holes_);
     const std::expected<bool, int> filled = take(without_holes_, step);
@@ -51,8 +51,8 @@ std::expected<bool, int> FileRoom::take(std::size_t from, std::size_t bytes) {
   return true;
 }
 
-// The space first, then zeros into it: a later write into space that was only set aside would cost the file system as
-// much as one that extends the file. Where the file system sets nothing aside, the zeros take the space.
+// Reserves the space, then fills it with zeros. A later write into space that is only reserved would cost as much as a
+// write that extends the file. If the file system cannot reserve space, the zeros allocate it.
 std::expected<bool, int> FileRoom::take_step() {
   static const std::vector<char> zeros(kStep);
   const std::expected<bool, int> taken = take(bytes_, kStep);
@@ -71,7 +71,7 @@ std::expected<bool, int> FileRoom::take_step() {
 int take_room_for_lock_file(const std::filesystem::path& file) {
   constexpr off_t kLockFileBytes = 8192;  // with LMDB's usual 126 readers
   struct stat found{};
-  if (::lstat(file.c_str(), &found) == 0 && found.st_blocks > 0) return 0;  // to close it would drop its locks
+  if (::lstat(file.c_str(), &found) == 0 && found.st_blocks > 0) return 0;  // closing it would drop its locks
   const int lock = ::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
   const int error = lock < 0 ? errno : ::posix_fallocate(lock, 0, kLockFileBytes);
   if (lock >= 0) ::close(lock);

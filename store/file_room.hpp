@@ -1,4 +1,4 @@
-// Space for a file, taken before it is needed.
+// Reserves space for a file before it is needed.
 #pragma once
 
 #include <cstddef>
@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-// The file is kept longer than what it holds, filled with zeros: whoever writes within its length needs no more space,
-// and a full disk shows here, before anything is written that counts. One thread.
+// Keeps the file longer than its content, padded with zeros. A write within that length needs no more space, so this
+// class detects a full disk before any real data is written. One thread.
 class FileRoom {
  public:
   static constexpr std::size_t kStep = std::size_t{1} << 20;
@@ -17,11 +17,11 @@ class FileRoom {
   // `file` must stay open as long as this lives.
   explicit FileRoom(int file);
   std::size_t bytes() const { return bytes_; }
-  // Cuts the file off at its first hole from `used` on, where it holds nothing: a length that was never taken would
-  // have to be filled. Returns 0 or an errno.
+  // Truncates the file at the first hole at or after `used`, where its content ends. Otherwise we would have to fill
+  // all of the unallocated length. Returns 0 or an errno.
   int cut_at_hole(std::size_t used);
-  // Makes the file at least this long, a step at a time. False: the disk, or its user's quota, is full, and some of the
-  // steps may have been taken. An error is the errno of anything else.
+  // Makes the file at least this long, a step at a time. Returns false if the disk or the user's quota is full; some
+  // steps may have succeeded. For any other failure, the error is the errno.
   std::expected<bool, int> reach(std::size_t bytes);
 
  private:
@@ -30,11 +30,11 @@ class FileRoom {
 
   int file_ = -1;
   std::size_t bytes_ = 0;
-  std::size_t without_holes_ = 0;  // up to here; where a copy left out zeros, nothing is taken yet
+  std::size_t without_holes_ = 0;  // allocated up to here; a sparse copy may have holes after that
 };
 
-// LMDB writes its lock file through a map, which ends the process on a full disk. This takes the space of a new one
-// first. Returns 0, or ENOSPC; LMDB reports any other failure.
+// LMDB writes its lock file through a memory map, which kills the process if the disk is full. This function allocates
+// the space for a new lock file first. Returns 0 or ENOSPC; LMDB reports any other failure.
 int take_room_for_lock_file(const std::filesystem::path& file);
 
 }  // namespace breakwater

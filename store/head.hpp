@@ -1,4 +1,4 @@
-// The head of a store: in a few bytes, how many transactions it has taken and all that they left in each table.
+// The head of a store: a few bytes that count its transactions and summarize the content of each table.
 #pragma once
 
 #include <array>
@@ -7,12 +7,13 @@
 
 namespace breakwater {
 
-// A table's content as a set: how many records, and the sum of their checksums (store/layout.hpp), which cover table,
-// key and value. A record that is missing, added or altered changes it, whatever the order in which they came. Guards
-// against damage, as the checksums do, not against a forger.
+// Summarizes a table as the number of records and the sum of their checksums (store/layout.hpp), which cover table, key
+// and value. A missing, added or altered record changes the digest; the order of the writes does not. Like the
+// checksums, it detects damage but not forgery.
 class TableDigest {
  public:
-  // `sealed`: a sealed value; at least its checksum. What is shorter is damaged, and counts as a record without one.
+  // `sealed` is a sealed value, or at least its checksum. A shorter value is damaged, and counts as a record without a
+  // checksum.
   void add(ByteView sealed);
   void remove(ByteView sealed);
   std::uint64_t records() const { return records_; }
@@ -29,9 +30,9 @@ class TableDigest {
 void encode(Writer& out, const TableDigest& digest);
 TableDigest decode_table_digest(Reader& in);
 
-// Part of every transaction, under head_key() in Table::meta, which its own digest leaves out.
+// Every transaction writes the head under head_key() in Table::meta. The digest of that table leaves the head out.
 struct StoreHead {
-  std::uint64_t transactions = 0;  // dense: one more in each
+  std::uint64_t transactions = 0;  // each transaction adds exactly one
   std::array<TableDigest, kTableCount> tables;
 
   TableDigest& of(Table table) { return tables[static_cast<std::size_t>(table)]; }

@@ -1,4 +1,4 @@
-// A file that looks larger than it is.
+// Detects a file that looks much larger than it is.
 #pragma once
 
 #include <filesystem>
@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// A store's file that is long and takes next to nothing on its disk: no replica leaves one, and whoever reads the holes
-// in it is busy for hours. The error names the file; nothing when it is as it should be, or not there.
+// Returns an error that names the file if it is long but takes almost no disk space. No replica writes such a file, and
+// reading its holes would take hours. Returns nothing if the file is normal or does not exist.
 std::optional<StoreError> hollow(const std::filesystem::path& data_file);
 
 }  // namespace breakwater

@@ -12,7 +12,8 @@ namespace {
 using namespace lmdb;
 
 constexpr std::uint16_t kFreeListFlags = 0x08;  // MDB_INTEGERKEY
-// MDB_NOSUBDIR: LMDB keeps there how the file was made (store/lmdb_disk.cpp makes it under another name first).
+// MDB_NOSUBDIR. LMDB uses these flags to record how the file was created, and store/lmdb_disk.cpp first creates it
+// under another name.
 constexpr std::uint16_t kMadeAsFile = 0x4000;
 
 class Walk {
@@ -73,7 +74,7 @@ class Walk {
     }
     if (counted.branches != tree.branch_pages || counted.leaves != tree.leaf_pages ||
         counted.overflow != tree.overflow_pages || counted.entries != tree.entries) {
-      return "the tree of " + name + " does not have the pages and entries that it is said to have";
+      return "the tree of " + name + " does not have the recorded number of pages and entries";
     }
     return std::nullopt;
   }
@@ -84,7 +85,7 @@ class Walk {
     if (!page) return page.error();
     if (auto fault = use(number, 1)) return fault;
     if (page->is_leaf != (depth == 1)) return fault_at(number, "it is at the wrong depth of its tree");
-    // LMDB asserts as much of branches; in the free list one child is enough.
+    // LMDB asserts the same for branch pages. In the free list, one child is enough.
     if (page->nodes.empty() || (!page->is_leaf && keys == kFlat && page->nodes.size() < 2)) {
       return fault_at(number, "it holds too few nodes");
     }
@@ -112,7 +113,7 @@ class Walk {
     const Node* before = nullptr;
     for (std::size_t i = page.is_leaf ? 0 : 1; i < page.nodes.size(); ++i) {
       const ByteView key = page.nodes[i].key;
-      if (keys == kNumbers && key.size() != sizeof(std::uint64_t)) return fault_at(page.number, "a key's size is none");
+      if (keys == kNumbers && key.size() != sizeof(std::uint64_t)) return fault_at(page.number, "a key has a bad size");
       if (before != nullptr && !less(keys, before->key, key)) return fault_at(page.number, "its keys are out of order");
       if ((bounds.from && less(keys, key, *bounds.from)) || (bounds.below && !less(keys, key, *bounds.below))) {
         return fault_at(page.number, "its keys belong elsewhere in the tree");
@@ -134,7 +135,7 @@ class Walk {
     const std::string name(as_text(node.key));
     const std::optional<Table> table = table_of(name);
     if (node.flags != Node::kIsTree || node.data.size() != Tree::kSize || !table) {
-      return "the file has a table '" + to_hex(node.key) + "', which is none of this program's";
+      return "the file has a table '" + to_hex(node.key) + "', which this program does not use";
     }
     Reader in(node.data);
     return walk(read_tree(in), name, kFlat, [&](const Node& record) -> std::optional<Fault> {
@@ -174,7 +175,7 @@ class Walk {
   ContentChecker content_;
 };
 
-// The head in the tree of a meta page; nothing when there is none yet.
+// Returns the head from the tree of a meta page, or nothing if no head exists yet.
 std::expected<std::optional<StoreHead>, Fault> head_of(const PageFile& file, const Meta& meta) {
   const auto table = file.find(meta, meta.main, as_bytes(name_of(Table::meta)));
   if (!table) return std::unexpected(table.error());
@@ -193,20 +194,20 @@ std::expected<std::optional<StoreHead>, Fault> head_of(const PageFile& file, con
   return head;
 }
 
-// LMDB goes on from the meta page with the higher number, whichever that is.
+// LMDB always continues from the meta page with the higher transaction number.
 std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content, bool after_failed_write) {
   const Meta& newest = file.newest();
   const Meta& older = file.older();
-  if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // as LMDB makes a file
+  if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // a new, empty LMDB file
   if (newest.transaction != older.transaction + 1) {
-    return "the meta pages are of transactions " + std::to_string(newest.transaction) + " and " +
+    return "the meta pages belong to transactions " + std::to_string(newest.transaction) + " and " +
            std::to_string(older.transaction) + ", which do not follow each other";
   }
   if (after_failed_write && !mutant(Mutant::failed_write_condemns)) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return "the state before the last transaction: " + before.error();
   if (!content.head) return *before ? std::optional<Fault>("the last transaction left no head") : std::nullopt;
-  // The same head twice: a transaction of the disk's own, which changed no record (store/lmdb_disk.cpp).
+  // The heads are equal after an internal transaction that changed no record (store/lmdb_disk.cpp).
   const std::uint64_t earlier = *before ? (*before)->transactions : 0;
   if (content.head->transactions != earlier + 1 && content.head != *before) {
     return "the newest meta page has transaction " + std::to_string(content.head->transactions) +
@@ -234,7 +235,7 @@ FileCheck check_file(ByteView bytes, bool after_failed_write) {
   Walk walk(*file, meta, check);
   check.fault = walk.run();
   check.content = walk.content();
-  // What was not read to its end is not missing: the fault stands for it.
+  // After a fault, the unread records do not count as missing. Only the fault is reported.
   if (!check.fault) check.fault = disputed(*file, check.content, after_failed_write);
   return check;
 }

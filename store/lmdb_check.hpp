@@ -1,4 +1,4 @@
-// Is a store's file sound, page by page? Reads bytes only, and never crashes on them.
+// Checks a store's file page by page. It reads only raw bytes, and no input can crash it.
 #pragma once
 
 #include "store/content_check.hpp"
@@ -7,9 +7,9 @@
 namespace breakwater {
 
 struct FileCheck {
-  std::uint64_t pages = 0, free_pages = 0;  // of 1 to LMDB's last page
-  std::uint64_t transaction = 0;            // LMDB's
-  std::optional<std::string> fault;         // of the pages, if any: then the content was not read to its end
+  std::uint64_t pages = 0, free_pages = 0;  // up to LMDB's last page
+  std::uint64_t transaction = 0;            // LMDB's transaction number
+  std::optional<std::string> fault;         // a fault in the pages; if set, the content was only partly read
   ContentCheck content;
   std::uint64_t bytes_read = 0;
 
@@ -17,18 +17,18 @@ struct FileCheck {
   std::vector<std::string> problems() const;
 };
 
-// Walks every tree of the newest transaction, and insists that
-// - each page is whole, says what it is, and has its keys in order and within its parent's;
-// - each tree has the pages, entries and depth that it is said to have;
+// Walks every tree of the newest transaction, and checks that
+// - each page is intact, has the right header, and has its keys in order and within its parent's range;
+// - each tree has the recorded depth and the recorded number of pages and entries;
 // - each page of the file is in exactly one place: one tree, or the free list;
-// - the content is what the store's head says (store/content_check.hpp);
-// - the other meta page is of the transaction before, by its number and by the head of its own tree: a damaged number
-//   would otherwise bring back a state in which the last promise had not been made.
-// What lies in free pages, beyond the last page, or between the nodes of a page is not looked at: nobody reads it.
+// - the content matches the store's head (store/content_check.hpp);
+// - the other meta page belongs to the previous transaction, according to both its number and the head in its tree.
+//   Otherwise a damaged number could bring back a state from before the last promise.
+// The check skips bytes that are never read: in free pages, after the last page, and between the nodes of a page.
 //
-// `after_failed_write`: a write of this store is known to have failed (store/salvage.hpp). When that was the write of a
-// meta page, LMDB puts the old number back over the new trees, so that nobody reads them. Then the number of the other
-// meta page is all that is asked of it.
+// `after_failed_write` means that a write to this store is known to have failed (store/salvage.hpp). If the write of a
+// meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So with this flag,
+// only the number of the other meta page is checked.
 FileCheck check_file(ByteView file, bool after_failed_write = false);
 
 void encode(Writer& out, const FileCheck& check);

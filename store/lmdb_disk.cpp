@@ -22,25 +22,25 @@ namespace breakwater {
 
 namespace {
 
-// A commit that overwrites costs the file system half of one that extends the file: at least so much is kept beyond
-// LMDB's last page.
+// The file keeps at least this much space after LMDB's last page. A commit that overwrites costs the file system half
+// as much as one that extends the file.
 constexpr std::size_t kRoomAhead = std::size_t{4} << 20;
 
-// How much of its store a process keeps mapped (store/mapped_pages.hpp), looked at every so many commits.
+// How much of its store a process keeps mapped (store/mapped_pages.hpp), and how often it checks this.
 constexpr std::size_t kMostMappedBytes = std::size_t{64} << 20;
 constexpr std::size_t kCommitsBetweenLooks = 64;
 
-// What a read-only disk reads at once: for longer it holds no page of its writer's.
+// A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 
-// A liar's lock file may be a link to any file of the reader's, or so long that its map takes all addresses.
+// A liar's lock file may link to any file of the reader, or be so long that its map fills the address space.
 bool may_write_lock_file(const std::filesystem::path& directory) {
   struct stat file{};
   if (::lstat((directory / "lock.mdb").c_str(), &file) != 0) return errno == ENOENT;  // LMDB makes one
   return S_ISREG(file.st_mode) && file.st_nlink == 1 && file.st_size <= (1 << 20);
 }
 
-// An empty store, whole under its name or not there at all, whenever the power fails.
+// Creates an empty store atomically: after a power failure, the file is either complete or absent.
 int make_file(const std::filesystem::path& directory) {
   const std::filesystem::path fresh = directory / "data.mdb.fresh";
   MDB_env* env = nullptr;
@@ -63,21 +63,21 @@ int make_file(const std::filesystem::path& directory) {
 struct LmdbDisk::Environment {
   std::filesystem::path directory;
   MDB_env* env = nullptr;
-  int lock_fd = -1;         // of who writes
-  int reader_lock_fd = -1;  // of who may not even write LMDB's lock file
+  int lock_fd = -1;         // held by a writer
+  int reader_lock_fd = -1;  // held by a reader that may not write LMDB's lock file
   std::array<MDB_dbi, kTableCount> tables{};
-  std::array<bool, kTableCount> present{};  // read-only openers may find a table not made yet
+  std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
   std::size_t commits = 0;
-  std::array<std::uint64_t, kTableCount> changes{};  // by commits, of each table
+  std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
-  FileRoom room;           // of data.mdb: LMDB's pages, and what is kept ahead
+  FileRoom room;           // for data.mdb: LMDB's pages and the space reserved after them
   bool tight = false;      // the disk is full: the map ends where the file does
-  std::size_t wanted = 0;  // by the last commit, at most
-  bool starved = false;    // it found no room, and there has been no more since
+  std::size_t wanted = 0;  // the most bytes that the last commit could need
+  bool starved = false;    // the last commit found no room, and none was freed since
   bool failed = false;     // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
-  std::set<Frozen*> frozen;  // alive
+  std::set<Frozen*> frozen;  // the live snapshots
 
   ~Environment() {
     if (env != nullptr) mdb_env_close(env);
@@ -93,7 +93,7 @@ struct LmdbDisk::Environment {
   std::expected<void, StoreError> open_files(bool writes);
   std::expected<void, StoreError> open_tables(bool writes);
 
-  // --- between transactions only; each returns what LMDB would
+  // --- call these only between transactions; they return LMDB status codes
   std::size_t used_bytes() const;
   std::size_t page_bytes() const;
   std::size_t bytes_there() const { return room.bytes() / page_bytes() * page_bytes(); }
@@ -123,8 +123,8 @@ struct LmdbDisk::Environment {
   }
 };
 
-// A read transaction that stays open. A new size of the map ends it, since that may move the map: then another one
-// shows the same if the table has not changed.
+// A read transaction that stays open. Resizing the map ends the transaction, because the map may move. A new
+// transaction then shows the same data, provided that the table has not changed.
 class LmdbDisk::Frozen final : public FrozenTable {
  public:
   Frozen(Environment& environment, Table table)
@@ -133,7 +133,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
   }
   ~Frozen() override {
     environment_.frozen.erase(this);
-    environment_.starved = false;  // what it held may be written over
+    environment_.starved = false;  // the pages that it pinned can be reused
   }
   int status() const { return txn_->status(); }
   void let_go() { txn_.reset(); }
@@ -154,7 +154,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
 
   Environment& environment_;
   const Table table_;
-  const std::uint64_t changes_;  // of the table, when it was frozen
+  const std::uint64_t changes_;  // the table's change count when it was frozen
   std::unique_ptr<Transaction> txn_;
 };
 
@@ -170,9 +170,12 @@ std::size_t LmdbDisk::Environment::used_bytes() const {
   return (info.me_last_pgno + 1) * page_bytes();
 }
 
-// What a transaction may add to the file, were no freed page reused: the pages of the trees on the way to each key,
-// once each; those that splits add, which leave no page emptier than a quarter; values too large for a page, on pages
-// of their own; and the list of free pages, written anew. Should it ever be more, then LMDB itself extends the file.
+// Estimates how much a transaction can add to the file if no freed page is reused. It counts
+// - the tree pages on the path to each key, once each;
+// - the pages that splits add (a split leaves each page at least a quarter full);
+// - the overflow pages of values that are too large for one page;
+// - a new copy of the list of free pages.
+// If the estimate is ever too low, LMDB extends the file itself.
 std::size_t LmdbDisk::Environment::most_bytes_of(std::span<const Record> records) const {
   struct Tree {
     std::size_t touches = 0, puts = 0, bytes = 0;
@@ -182,7 +185,7 @@ std::size_t LmdbDisk::Environment::most_bytes_of(std::span<const Record> records
   std::size_t pages = 64 + used_bytes() / page / (page / sizeof(std::size_t));
   for (const Record& record : records) {
     Tree& tree = trees[static_cast<std::size_t>(record.table)];
-    tree.touches += record.value ? 1 : 2;  // an erased key may have its page merged with the one beside
+    tree.touches += record.value ? 1 : 2;  // erasing a key may merge its page with a neighbor
     if (!record.value) continue;
     ++tree.puts;
     const std::size_t value = record.value->size();
@@ -210,7 +213,7 @@ int LmdbDisk::Environment::set_map(std::size_t bytes) {
   return status;
 }
 
-// Takes so much space beyond what is used, as far as there is any. An error of LMDB's, or of the system's.
+// Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
 int LmdbDisk::Environment::make_room(std::size_t bytes) {
   const std::expected<bool, int> there = room.reach(std::min(used_bytes() + bytes, size.max_map_bytes));
   if (!there) return there.error();
@@ -218,7 +221,8 @@ int LmdbDisk::Environment::make_room(std::size_t bytes) {
   return tight && map_bytes > bytes_there() ? set_map(bytes_there()) : 0;
 }
 
-// After MDB_MAP_FULL: 0 when the map is larger now, MDB_MAP_FULL when it cannot be. Only then: readers pay for it.
+// Returns 0 if the map has grown, or MDB_MAP_FULL if it cannot grow. Call it only after MDB_MAP_FULL, because growing
+// is costly for readers.
 int LmdbDisk::Environment::grow() {
   const std::size_t most = tight ? bytes_there() : size.max_map_bytes;
   return map_bytes >= most ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, most));
@@ -236,7 +240,7 @@ int LmdbDisk::Environment::write(std::span<const Record> records) {
       status = cursor.open_in(record.table);
       if (status == 0) status = cursor->put(key, value);
     } else {
-      cursor.close();  // where it stands may go
+      cursor.close();  // its record may be deleted
       status = mdb_del(txn.get(), tables[static_cast<std::size_t>(record.table)], &key, nullptr);
       if (status == MDB_NOTFOUND) status = 0;
     }
@@ -248,7 +252,7 @@ int LmdbDisk::Environment::write(std::span<const Record> records) {
   return 0;
 }
 
-// A transaction that leaves every record as it is: LMDB writes its older meta page, whatever was there.
+// Commits a transaction that changes no record. This makes LMDB overwrite its older meta page.
 int LmdbDisk::Environment::write_nothing() {
   Transaction txn(env, 0);
   const MDB_dbi table = tables[static_cast<std::size_t>(Table::staging)];
@@ -260,7 +264,7 @@ int LmdbDisk::Environment::write_nothing() {
   return status == 0 ? txn.commit() : status;
 }
 
-// How many processes had died in a transaction: LMDB keeps for them what they were reading.
+// Clears and counts the readers that died in a transaction. Until then, LMDB keeps the pages that they were reading.
 int LmdbDisk::Environment::reap_readers() const {
   int dead = 0;
   if (!mutant(Mutant::dead_readers_stay)) mdb_reader_check(env, &dead);
@@ -285,7 +289,7 @@ std::uint64_t LmdbDisk::bytes_in(Table table) const {
   return (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) * std::uint64_t{stat.ms_psize};
 }
 
-// A thirty-second of the file system is left, or less.
+// True when less than 1/32 of the file system is free.
 bool LmdbDisk::is_short() const {
   struct statvfs disk{};
   return ::statvfs(environment_->directory.c_str(), &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
@@ -329,19 +333,19 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   if (e->salvaged) {
     const int status = e->write_nothing();
     if (status == 0) end_doubt(directory);
-    else if (status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));  // marked as it is
+    else if (status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));  // the mark stays
   }
   return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
 }
 
-// The lock is on the directory itself, so that nothing but LMDB's two files lives in it.
+// We lock the directory itself, so that it contains only LMDB's two files.
 bool LmdbDisk::Environment::lock_directory(int& fd, int kind) const {
   fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   return fd >= 0 && ::flock(fd, kind | LOCK_NB) == 0;
 }
 
 int LmdbDisk::Environment::open_environment(bool writes, unsigned flags) {
-  if (env != nullptr) mdb_env_close(std::exchange(env, nullptr));  // one that failed to open
+  if (env != nullptr) mdb_env_close(std::exchange(env, nullptr));  // left from a failed attempt
   int status = mdb_env_create(&env);
   if (status == 0) status = mdb_env_set_maxdbs(env, 16);
   const std::size_t bytes = writes ? std::min(size.initial_map_bytes, size.max_map_bytes) : reader_map_bytes(directory);
@@ -356,8 +360,8 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   if (!writes && !may_write_lock_file(directory)) status = EACCES;
   if (status == 0) status = take_room_for_lock_file(directory / "lock.mdb");
   if (status == 0) status = open_environment(writes, flags);
-  // LMDB's own lock file must be written, also by who only reads. Where that may not be, as in a copy that is kept
-  // read-only, the lock on the directory keeps writers out.
+  // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
+  // writers out instead.
   if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
     status = open_environment(writes, flags | MDB_NOLOCK);
   }
@@ -402,13 +406,13 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   int status = e.make_room(e.wanted);
   if (status == 0) status = e.write(records);
   while (status == MDB_MAP_FULL) {
-    // Before anything was written. There is no transaction now.
+    // Nothing has been written yet, and no transaction is open.
     status = e.grow();
     if (status != 0) break;
     status = e.write(records);
   }
   if (status == MDB_MAP_FULL && !e.frozen.empty()) {
-    status = e.set_map(e.map_bytes);  // what they hold of the past may be written over then
+    status = e.set_map(e.map_bytes);  // this releases the old pages that the snapshots pin
     if (status == 0) status = e.write(records);
   }
   e.starved = status == MDB_MAP_FULL;
@@ -427,8 +431,8 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   return std::unexpected(std::move(failure));
 }
 
-// A transaction that did not fit is not tried again before the file is longer, or a reader gone. What goes wrong here,
-// the commit meets again.
+// A transaction that did not fit is retried only after the file has grown or a reader has left. Errors are not reported
+// here, because the commit will hit them again.
 bool LmdbDisk::may_have_room() {
   Environment& e = *environment_;
   if (!e.starved) return true;
@@ -452,7 +456,7 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
                                                const std::function<bool(ByteView key, ByteView value)>& visit) const {
   if (environment_->lock_fd >= 0) return scan_at_once(table, from, visit);
   std::vector<std::pair<Bytes, Bytes>> piece;
-  std::optional<Bytes> last;  // what was read before
+  std::optional<Bytes> last;  // the last key of the previous piece
   do {
     bool goes_on = !last;
     std::size_t bytes = 0;
@@ -465,7 +469,7 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     if (!read) return read;
     if (!goes_on) {
       return std::unexpected(StoreError{where() + ": its replica has dropped " + std::string(name_of(table)) + "/" +
-                                        to_hex(*last) + " while what follows it was to be read; try again"});
+                                        to_hex(*last) + " before the next records could be read; try again"});
     }
     for (const auto& [key, value] : piece) {
       if (!visit(key, value)) return {};
@@ -495,7 +499,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::scan(
   while (status == 0 && visit(bytes_of(key), bytes_of(value))) {
     const ByteView previous = bytes_of(key);
     status = cursor.move(key, value, MDB_NEXT);
-    if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // or a reader may never end
+    if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // prevents an endless scan
       return std::unexpected(StoreError{directory.string() + " is damaged: the keys of " + std::string(name_of(table)) +
                                         " are out of order"});
     }

@@ -12,27 +12,29 @@ namespace breakwater {
 
 enum class OpenMode { read_write, read_only };
 
-// How large a store is, and may become.
+// The initial and the maximum size of a store.
 struct StoreSize {
   std::size_t initial_map_bytes = std::size_t{1} << 30;
   std::size_t max_map_bytes = std::size_t{1} << 40;
 };
 
-// One environment per process and directory, never across fork. LMDB's default (synced) durability: no NOSYNC,
-// MAPASYNC, WRITEMAP or NOMETASYNC. The map is address space: it starts at its initial size and is grown between
-// transactions when it fills, up to its maximum. Space on the disk is taken ahead of each transaction, as much as that
-// can need. On a full disk the map shrinks to what the file has, so that LMDB itself refuses, before it writes, what
-// does not fit; the commit then finds no room. Any other failure of a commit marks the store as doubtful
-// (store/salvage.hpp). Pages that were read are let go of now and then, so that a process does not grow with its store.
-// A second read-write opener of one directory is refused (an advisory lock on the directory held
-// for life).
+// Use one environment per process and directory, and never across fork. Durability is LMDB's default (synced): no
+// NOSYNC, MAPASYNC, WRITEMAP or NOMETASYNC. A writer holds an advisory lock on the directory for its lifetime, so a
+// second writer is refused.
 //
-// What a reader in another process holds cannot be written over. So a read-only disk reads piece by piece, in
-// transactions of its own that end before the caller sees what was read, and a writer looks for readers that died.
+// The map is only address space. It starts at its initial size. When it is full, it grows between transactions, up to
+// its maximum. Pages that were read are released periodically, so that a process does not grow with its store.
+//
+// Before each transaction, we reserve as much disk space as it can need. On a full disk, the map shrinks to the size of
+// the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports no
+// room. Any other failure of a commit marks the store as doubtful (store/salvage.hpp).
+//
+// LMDB cannot reuse pages that a reader in another process holds. So a read-only disk reads piece by piece, and ends
+// each transaction before the caller sees the data. A writer also looks for readers that have died.
 class LmdbDisk final : public Disk {
  public:
-  // Judges the file before LMDB opens it, under the store's lock, and after what the disk really holds was copied where
-  // a write had failed. An error keeps the store closed.
+  // Checks the file before LMDB opens it. It runs under the store's lock, and after the salvage that follows a failed
+  // write. An error keeps the store closed.
   using Judge = std::function<std::expected<void, StoreError>()>;
   static std::expected<std::unique_ptr<LmdbDisk>, StoreError> open(const std::filesystem::path& directory,
                                                                    OpenMode mode, StoreSize size = {},
@@ -42,8 +44,8 @@ class LmdbDisk final : public Disk {
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
   bool may_have_room() override;
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
-  // Of a read-only disk an error, too, when the record is gone behind which it would go on: then its writer has
-  // overtaken the caller.
+  // A read-only disk also returns an error if the record at which the scan would resume is gone. In that case the
+  // writer has overtaken the caller.
   std::expected<void, StoreError> scan(Table table, ByteView from,
                                        const std::function<bool(ByteView key, ByteView value)>& visit) const override;
   std::expected<void, StoreError> find_replaced(
@@ -54,7 +56,7 @@ class LmdbDisk final : public Disk {
   bool is_short() const override;
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override;
-  // What was copied at opening, after a failed sync.
+  // Describes the copy that was made at opening, if a sync had failed.
   const std::optional<Salvaged>& salvaged() const;
 
  private:

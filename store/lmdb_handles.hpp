@@ -1,4 +1,4 @@
-// LMDB's transactions and cursors as objects that end with their scope. For store/lmdb_disk.cpp; one thread each.
+// Scoped wrappers for LMDB's transactions and cursors, used by store/lmdb_disk.cpp. One thread each.
 #pragma once
 
 #include <lmdb.h>
@@ -39,8 +39,8 @@ class Transaction {
   int status_;
 };
 
-// The map of a process that only reads: the file, and room for its writer to go on. LMDB would take the size that the
-// file names, and a few files of a liar would use up all addresses of the process.
+// The map size for a reader: the file, plus room for the writer to extend it. By default LMDB uses the size recorded in
+// the file, so a few files from a liar could fill the address space.
 inline std::size_t reader_map_bytes(const std::filesystem::path& directory) {
   std::error_code failure;
   const std::uintmax_t length = std::filesystem::file_size(directory / "data.mdb", failure);
@@ -76,7 +76,8 @@ class Cursor {
   int status_;
 };
 
-// A cursor in one table at a time: LMDB finds the next of sorted keys from where it is, mostly in the same page.
+// A cursor in one table at a time. For sorted keys, LMDB searches from the current position, and usually finds the next
+// key in the same page.
 class TableCursor {
  public:
   TableCursor(MDB_txn* txn, const std::array<MDB_dbi, kTableCount>& tables) : txn_(txn), tables_(tables) {}

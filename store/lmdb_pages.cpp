@@ -36,10 +36,11 @@ std::expected<Meta, Fault> read_meta(ByteView file, std::uint64_t number, std::s
   if (file.size() < (number + 1) * page_bytes) return std::unexpected(fault_at(number, "the file ends before it"));
   const ByteView page = file.subspan(number * page_bytes, page_bytes);
   const Header header = read_header(page);
-  if (header.flags != kMeta || header.number != number) return std::unexpected(fault_at(number, "it is no meta page"));
+  if (header.flags != kMeta || header.number != number)
+    return std::unexpected(fault_at(number, "it is not a meta page"));
   Reader in(page.subspan(kHeaderBytes));
   if (in.u32() != kMagic || in.u32() != kVersion) {
-    return std::unexpected(fault_at(number, "it is not of LMDB 0.9"));
+    return std::unexpected(fault_at(number, "it is not in the format of LMDB 0.9"));
   }
   in.u64();  // the address of a fixed map: not used
   const std::uint64_t map_bytes = in.u64();
@@ -50,7 +51,7 @@ std::expected<Meta, Fault> read_meta(ByteView file, std::uint64_t number, std::s
   meta.transaction = in.u64();
   meta.page_bytes = meta.free.pad;
   if (meta.page_bytes < 512 || meta.page_bytes > 32768 || (meta.page_bytes & (meta.page_bytes - 1)) != 0) {
-    return std::unexpected(fault_at(number, "its page size is none"));
+    return std::unexpected(fault_at(number, "its page size is invalid"));
   }
   if (meta.last_page < 1 || meta.last_page >= kNoPage / meta.page_bytes - 1 ||
       map_bytes / meta.page_bytes < meta.last_page + 1) {
@@ -59,7 +60,7 @@ std::expected<Meta, Fault> read_meta(ByteView file, std::uint64_t number, std::s
   return meta;
 }
 
-// Where the nodes lie, checked: from `upper` on, one after the other, to the end of the page.
+// Checks that the nodes follow each other without gaps, from `upper` to the end of the page.
 std::optional<Fault> untiled(const std::vector<std::uint16_t>& size_at, std::size_t upper, std::size_t page_bytes,
                              std::size_t nodes) {
   std::size_t at = upper, seen = 0;
@@ -90,12 +91,12 @@ Tree read_tree(Reader& in) {
 
 std::expected<PageFile, Fault> PageFile::open(ByteView file) {
   PageFile pages(file);
-  // The second meta page lies where the first one's page size says.
+  // The page size in the first meta page gives the offset of the second.
   Reader in(file);
   in.raw(kHeaderBytes + 24);
   const std::uint32_t page_bytes = in.u32();
   if (in.failed() || page_bytes < 512 || page_bytes > 32768) {
-    return std::unexpected(fault_at(0, "it is no meta page of LMDB"));
+    return std::unexpected(fault_at(0, "it is not an LMDB meta page"));
   }
   for (std::uint64_t number : {0, 1}) {
     const auto meta = read_meta(file, number, page_bytes);
@@ -104,7 +105,7 @@ std::expected<PageFile, Fault> PageFile::open(ByteView file) {
     pages.metas_[number] = *meta;
   }
   pages.newest_ = pages.metas_[1].transaction > pages.metas_[0].transaction ? 1 : 0;
-  // LMDB takes the higher number, and then the page by its last bit. It must not read a tree that was never checked.
+  // LMDB picks the meta page by the last bit of the higher transaction number. It must not read an unchecked tree.
   if (static_cast<int>(pages.newest().transaction % 2) != pages.newest_) {
     return std::unexpected("the meta pages are in the wrong order: the newest transaction belongs on the other one");
   }
@@ -127,7 +128,7 @@ std::expected<Page, Fault> PageFile::page(const Meta& meta, std::uint64_t number
   const auto wrong = [number](const char* what) { return std::unexpected(fault_at(number, what)); };
   const Header header = read_header(*bytes);
   if (header.number != number) return wrong("it carries another page's number");
-  if (header.flags != kBranch && header.flags != kLeaf) return wrong("it is no page of a tree");
+  if (header.flags != kBranch && header.flags != kLeaf) return wrong("it is not a tree page");
   if (header.lower < kHeaderBytes || header.lower % 2 != 0 || header.upper % 2 != 0 || header.lower > header.upper ||
       header.upper > bytes->size()) {
     return wrong("its bounds make no sense");
@@ -153,7 +154,7 @@ std::expected<Page, Fault> PageFile::page(const Meta& meta, std::uint64_t number
       node.child = lo | std::uint64_t{hi} << 16 | std::uint64_t{flags} << 32;
     }
     if (in.failed()) return wrong("a node ends outside it");
-    if (key_bytes > kMaxKeyBytes || (key_bytes == 0 && (page.is_leaf || i != 0))) return wrong("a key's size is none");
+    if (key_bytes > kMaxKeyBytes || (key_bytes == 0 && (page.is_leaf || i != 0))) return wrong("a key has a bad size");
     if (page.is_leaf && flags > Node::kIsTree) return wrong("a node is of an unknown kind");
     size_at[at / 2] = static_cast<std::uint16_t>(even(size));
     page.nodes.push_back(node);

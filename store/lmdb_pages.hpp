@@ -1,15 +1,15 @@
-// LMDB's file read by its bytes alone, read-only and with every bound checked: for looking at a file that may be
-// damaged, where LMDB itself would follow a bad pointer. Format of LMDB 0.9 on 64-bit little-endian machines, as this
-// program writes it: no duplicate keys, no MDB_INTEGERKEY but in the free list, no sub-pages.
+// Reads LMDB's file as raw bytes, and checks every bound. Use it on a file that may be damaged, where LMDB itself would
+// follow a bad pointer. It supports LMDB 0.9 on 64-bit little-endian machines, as this program uses it: no duplicate
+// keys, no sub-pages, and MDB_INTEGERKEY only in the free list.
 //
-// Page: number u64, pad u16, flags u16; then lower u16 and upper u16 (branch, leaf), or the count of pages u32
-// (overflow); 16 bytes in all. A branch or leaf goes on with the offsets (u16) of its nodes, up to `lower`; the nodes
-// fill [upper, page size) without a gap, each of an even size.
-// Node: lo u16, hi u16, flags u16, key size u16, key, data. In a leaf, lo and hi are the data's size, and the flags say
-// whether it lies in overflow pages (then the data is their first number) or is a table's root. In a branch, lo, hi and
-// flags are the child's page number; the first key of a branch means nothing.
-// Pages 0 and 1 are the two meta pages: transaction n writes page n modulo 2. A free-list record: the transaction that
-// freed the pages, and their count and numbers (u64, descending).
+// Page: number u64, pad u16, flags u16; then lower u16 and upper u16 (branch, leaf), or the page count u32 (overflow);
+// 16 bytes in total. A branch or leaf continues with the offsets (u16) of its nodes, up to `lower`. The nodes fill
+// [upper, page size) without a gap, and each has an even size.
+// Node: lo u16, hi u16, flags u16, key size u16, key, data. In a leaf, lo and hi give the size of the data. The flags
+// say whether the value is a table's root, or is in overflow pages (then the data is the first page number). In a
+// branch, lo, hi and flags give the child's page number, and the first key is unused.
+// Pages 0 and 1 are the meta pages: transaction n writes page n modulo 2. A free-list record holds the transaction that
+// freed the pages, their count, and their numbers (u64, descending).
 #pragma once
 
 #include <expected>
@@ -41,16 +41,16 @@ struct Meta {
 };
 
 struct Node {
-  std::uint16_t flags;  // of a leaf's node
+  std::uint16_t flags;  // only in a leaf
   ByteView key;
-  ByteView data;             // of a leaf's node, in the page
-  std::uint32_t data_bytes;  // of the value, wherever it lies
-  std::uint64_t child;       // of a branch's node
+  ByteView data;             // only in a leaf; points into the page
+  std::uint32_t data_bytes;  // the size of the value, wherever it is stored
+  std::uint64_t child;       // only in a branch
 
   static constexpr std::uint16_t kInOverflow = 1, kIsTree = 2;
 };
 
-// A branch or leaf whose nodes tile it.
+// A branch or leaf page whose nodes neither overlap nor leave gaps.
 struct Page {
   std::uint64_t number;
   bool is_leaf;
@@ -60,20 +60,20 @@ struct Page {
 // What is wrong, in one line.
 using Fault = std::string;
 
-// The bytes must outlive it, and what it returns.
+// The bytes must outlive this object and everything that it returns.
 class PageFile {
  public:
-  // Reads both meta pages. A fault in either is one of the file.
+  // Reads both meta pages. A fault in either page makes the whole file faulty.
   static std::expected<PageFile, Fault> open(ByteView file);
 
-  // By LMDB's own rule: the higher transaction.
+  // The meta page with the higher transaction number, as LMDB chooses it.
   const Meta& newest() const { return metas_[newest_]; }
   const Meta& older() const { return metas_[1 - newest_]; }
 
   std::expected<Page, Fault> page(const Meta& meta, std::uint64_t number) const;
-  // The value of a leaf's node; `pages` tells how many pages it lies in, 0 for none of its own.
+  // Returns the value of a leaf node. `pages` receives the number of its overflow pages, which may be 0.
   std::expected<ByteView, Fault> value(const Meta& meta, const Node& node, std::uint64_t* pages = nullptr) const;
-  // One key of a tree whose keys order as bytes; nothing when absent. The keys beside the way are not checked.
+  // Looks up a key in a tree that is ordered by bytes. Returns nothing if it is absent. Other keys are not checked.
   std::expected<std::optional<Node>, Fault> find(const Meta& meta, const Tree& tree, ByteView key) const;
 
  private:

@@ -21,7 +21,8 @@ std::size_t mapped_bytes() {
   return of_files * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
 }
 
-// The device is not compared: some file systems tell another one here. Another file's mapping would take no harm.
+// We do not compare the device, because some file systems report a different one here. Releasing the mapping of another
+// file by mistake is harmless.
 void release(int file) {
   struct stat held{};
   if (::fstat(file, &held) != 0) return;
@@ -34,7 +35,7 @@ void release(int file) {
         std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR " %4s %*x %*s %" SCNu64, &from, &to, mode, &inode);
     // A private mapping would lose what was written to it.
     if (read == 4 && inode == held.st_ino && mode[3] == 's') {
-      // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel tells of it as a number
+      // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel reports the address as a number
       (void)::madvise(reinterpret_cast<void*>(from), to - from, MADV_DONTNEED);
     }
   }

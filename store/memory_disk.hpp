@@ -27,7 +27,7 @@ class MemoryDisk final : public Disk {
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override { return "memory"; }
 
-  // The k-th commit from now on (0: the next) fails, and all after it.
+  // Makes the k-th commit from now (0 is the next) and all later commits fail.
   void fail_commit(std::uint64_t k) { commits_left_ = k; }
   // While it is full, commits find no room.
   void set_full(bool full) { full_ = full; }
@@ -35,22 +35,22 @@ class MemoryDisk final : public Disk {
   void set_short(bool is_short) { short_ = is_short; }
   // Flips the bits of `mask` in one byte of a stored value. False when there is no such byte.
   bool damage(Table table, ByteView key, std::size_t byte_index, std::uint8_t mask);
-  // A stored record vanishes.
+  // Makes a stored record disappear.
   void lose(Table table, ByteView key) { rows(table).erase(Bytes(key.begin(), key.end())); }
-  void wipe();  // a new disk in its place, with room
-  // The k-th stored value of all, tables in order; for choosing one. Nothing beyond the last.
+  void wipe();  // acts like a new, empty disk that has room
+  // Returns the key of the k-th stored value, counted across the tables in order. Returns nothing if k is too large.
   std::optional<std::pair<Table, Bytes>> key_at(std::size_t k) const;
   std::size_t size() const;
 
  private:
-  // Values are shared with frozen ones for good, so that a write after a freeze() copies a table's keys alone.
+  // Values are always shared with snapshots, so that a write after freeze() copies only the table's keys.
   using Rows = std::map<Bytes, std::shared_ptr<const Bytes>>;
   class Frozen;
   const Rows& rows(Table table) const { return *tables_[static_cast<std::size_t>(table)]; }
   Rows& rows(Table table);
   static void visit_rows(const Rows& rows, ByteView from,
                          const std::function<bool(ByteView key, ByteView value)>& visit);
-  std::array<std::shared_ptr<Rows>, kTableCount> tables_;  // shared with frozen ones until the next write
+  std::array<std::shared_ptr<Rows>, kTableCount> tables_;  // shared with snapshots until the next write
   std::optional<std::uint64_t> commits_left_;
   bool full_ = false, short_ = false;
 };

@@ -1,4 +1,4 @@
-// Mending a damaged store: only what its replica need not remember.
+// Repairs a damaged store, if the damage affects only data that the replica may forget.
 #pragma once
 
 #include "store/content_check.hpp"
@@ -6,15 +6,15 @@
 
 namespace breakwater {
 
-// The last of the archive's damaged slots, when the archive up to there can be dropped and nothing else is amiss: those
-// slots are decided, their outcome is in the checkpoint's leaves, other replicas hold them, and no promise is in them.
-// They must lie below the checkpoint: its own slot goes with its state to whoever needs that. Nothing when anything
-// else is damaged, or a record is missing: then the replica must not start. Where the stored checksums add up to the
-// head's, a damaged value is all that there is.
+// Returns the last damaged slot of the archive, if dropping the archive up to that slot repairs the store. This is safe
+// because those slots are decided, the checkpoint holds their outcome, other replicas have them, and they contain no
+// promise. They must be below the checkpoint, because the checkpoint's own slot is sent along with its state. Returns
+// nothing if anything else is damaged or a record is missing; then the replica must not start. If the stored checksums
+// add up to the sum in the head, no record is missing, and only values are damaged.
 std::optional<SequenceNumber> droppable_archive(const ContentCheck& check, SequenceNumber checkpoint);
 
-// Drops the archive up to there, in transactions of a bounded size: whoever dies meanwhile finds the rest damaged, and
-// drops it. The archive stays without a gap.
+// Drops the archive up to `last`, in transactions of a bounded size. After a crash, the next start finds the remaining
+// damage and drops the rest. The archive never has a gap.
 std::expected<void, StoreError> drop_archive(Store& store, SequenceNumber last);
 
 // The checkpoint whose leaves the store holds; 0 when there is none yet.

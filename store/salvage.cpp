@@ -41,8 +41,8 @@ bool sync_directory(const fs::path& path) {
   return directory.good() && ::fsync(directory.fd()) == 0;
 }
 
-// Past the page cache where the file system can; else the cache is told to forget the file, which it does for pages
-// that no process has mapped.
+// Bypasses the page cache if the file system supports that. Otherwise it asks the cache to drop the file, which works
+// for pages that no process has mapped.
 std::unique_ptr<File> open_past_cache(const fs::path& path) {
   auto direct = std::make_unique<File>(path, O_RDONLY | O_DIRECT);
   if (direct->good()) return direct;
@@ -72,7 +72,7 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
   return done;
 }
 
-// False: a write of some process failed, and this is the first that is told.
+// Returns false if a write by any process has failed, and this process is the first to learn of it.
 bool syncs(const fs::path& path) {
   const File file(path, O_RDWR);
   return !file.good() || ::fdatasync(file.fd()) == 0;
@@ -81,7 +81,7 @@ bool syncs(const fs::path& path) {
 }  // namespace
 
 fs::path doubt_mark(const fs::path& directory) {
-  const fs::path whole = (directory / "").parent_path();  // without a slash at its end
+  const fs::path whole = (directory / "").parent_path();  // without a trailing slash
   return whole.string() + ".doubtful";
 }
 
@@ -97,7 +97,7 @@ bool mark_doubtful(const fs::path& directory) {
 std::expected<std::optional<Salvaged>, StoreError> salvage_if_doubtful(const fs::path& directory) {
   const fs::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh", mark = doubt_mark(directory);
   std::error_code ignored;
-  fs::remove(fresh, ignored);                           // of a copy that was not finished
+  fs::remove(fresh, ignored);                           // left by an unfinished copy
   if (!fs::exists(data, ignored)) return std::nullopt;  // the mark stays: its disk may not be mounted
   if (!fs::exists(mark, ignored)) {
     if (syncs(data)) return std::nullopt;

@@ -7,7 +7,7 @@ namespace breakwater {
 
 namespace {
 const Bytes kImportedKey = to_bytes("imported");  // sequence u64, term u64
-const Bytes kJoinedKey = to_bytes("joined");      // nothing
+const Bytes kJoinedKey = to_bytes("joined");      // the value is empty
 constexpr std::size_t kRecordsPerTransaction = 1000;
 }  // namespace
 

@@ -19,7 +19,7 @@ StoreError damaged(const std::string& where, Table table, ByteView key) {
           " is damaged; restore this replica's store, or remove the replica from service"};
 }
 
-// Visits sealed values and passes on what they hold; stops at the first damaged one.
+// Unseals each value and passes it on. Stops at the first damaged value.
 struct Unsealing {
   const std::string where;
   Table table;
@@ -34,7 +34,7 @@ struct Unsealing {
   }
 };
 
-// Into the disk's order; of several words on one key the last stays.
+// Sorts the records into the disk's order. If several records have the same key, only the last one is kept.
 void put_in_order(std::vector<Record>& records) {
   std::array<std::vector<Record*>, kTableCount> tables;
   for (Record& record : records) tables[static_cast<std::size_t>(record.table)].push_back(&record);
@@ -42,7 +42,7 @@ void put_in_order(std::vector<Record>& records) {
   ordered.reserve(records.size() + 1);  // and the head
   const auto place = [](const Record* record) { return std::pair(as_text(record->key), record); };
   for (auto& table : tables) {
-    // A checkpoint's leaves, the many, are.
+    // Most records are the leaves of a checkpoint, and those are already sorted.
     if (!std::ranges::is_sorted(table, {}, place)) std::ranges::sort(table, {}, place);
     for (std::size_t i = 0; i < table.size(); ++i) {
       if (i + 1 == table.size() || table[i]->key != table[i + 1]->key) ordered.push_back(std::move(*table[i]));
@@ -62,7 +62,7 @@ bool is_same_rule(const Rules::value_type& kept, const Rules::value_type& given)
   return kept.first == given.first && (is_shortened ? given.second.starts_with(kept.second) : kept == given);
 }
 
-// What `kept` has and `given` has not, the other way round too; the first few of it.
+// Lists the first few rules in which `kept` and `given` differ.
 std::string difference(const Rules& kept, const Rules& given) {
   constexpr std::size_t kShown = 5;
   std::vector<std::string> parts;
@@ -121,7 +121,7 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
       if (*last) {
         return std::unexpected(StoreError{disk.where() +
                                           " holds data but no identity: an import into it was cut short, or it is "
-                                          "foreign; move it away, and do again what was to fill it"});
+                                          "foreign; move it away, and repeat the command that was filling it"});
       }
     }
     Store store(disk);
@@ -163,7 +163,7 @@ std::expected<void, StoreError> Store::claim(std::vector<Record> besides) {
   const auto present = disk_->get(Table::meta, kIdentityKey);
   if (!present) return std::unexpected(present.error());
   if (*present)
-    return std::unexpected(StoreError{where() + " was claimed by another process meanwhile; stop that one"});
+    return std::unexpected(StoreError{where() + " was claimed by another process meanwhile; stop that process"});
   identity_.rules.clear();
   return write_identity(std::move(besides));
 }
@@ -204,8 +204,8 @@ std::expected<void, StoreError> Store::commit_sealed(std::vector<Record>& record
   return done;
 }
 
-// What the record replaces goes by the checksum that was stored with it, checked or not: had it been damaged since the
-// start, the digest would come out wrong, and the next start would find it.
+// A replaced value is subtracted using its stored checksum, which is not verified here. If that was damaged since the
+// start, the digest becomes wrong, and the next start detects it.
 std::expected<void, StoreError> Store::count(std::span<const Record> records, StoreHead& head) const {
   for (const Record& record : records) {
     if (record.value) head.of(record.table).add(*record.value);

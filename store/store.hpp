@@ -11,11 +11,11 @@
 
 namespace breakwater {
 
-// By which slots are judged and executed, as cluster.toml has it: "max_hold_seconds", "600". After a restart the last
-// slots are executed again, and must come out as before.
+// The settings from cluster.toml that decide how slots are checked and executed, such as "max_hold_seconds" = "600". A
+// restart executes the last slots again, and they must give the same results.
 using Rules = std::map<std::string, std::string>;
 
-// Whose store this is. Written once, checked at every opening.
+// Identifies the owner of a store. It is written once, and checked at every opening.
 struct StoreIdentity {
   Digest cluster;
   ReplicaId replica;
@@ -24,12 +24,12 @@ struct StoreIdentity {
   auto operator<=>(const StoreIdentity&) const = default;
 };
 
-// What a table of a store held at one moment. Must not outlive the disk.
+// A snapshot of one table of a store. It must not outlive the disk.
 class FrozenRecords {
  public:
   FrozenRecords(std::unique_ptr<FrozenTable> frozen, Table table, std::string where)
       : frozen_(std::move(frozen)), table_(table), where_(std::move(where)) {}
-  // As Store::scan. False: see FrozenTable.
+  // Like Store::scan. FrozenTable explains when it returns false.
   std::expected<bool, StoreError> scan(ByteView from,
                                        const std::function<bool(ByteView key, ByteView value)>& visit) const;
 
@@ -42,30 +42,30 @@ class FrozenRecords {
 // One thread. `disk` must outlive it; nobody else may write to it meanwhile.
 class Store {
  public:
-  // Opens a store for `identity`: an empty one is not touched until claim(); a used one must be its own and of a known
-  // format. The error says whose store it is and what to do.
-  // `earliest`: a store of that incarnation up to identity.incarnation is its own; it stays the earlier one's, since
-  // the later one continues it.
+  // Opens a store for `identity`. An empty store is not written until claim(). A used store must belong to `identity`
+  // and have a known format. The error says whose store it is and what to do.
+  // A store of any incarnation from `earliest` to identity.incarnation is accepted. It keeps its recorded incarnation,
+  // because the later incarnation only continues it.
   static std::expected<Store, StoreError> open(Disk& disk, const StoreIdentity& identity,
                                                std::optional<Incarnation> earliest = std::nullopt);
-  // For offline readers: whatever store this is.
+  // Opens a store of any owner, for offline readers.
   static std::expected<Store, StoreError> open_any(Disk& disk);
 
   const StoreIdentity& identity() const { return identity_; }
   const StoreHead& head() const { return head_; }
   bool was_empty() const { return was_empty_; }
-  // Writes the identity into an empty store, without the rules. A replica does so once it knows that it may start from
-  // nothing. `besides`: in the same transaction. An error as of commit().
+  // Writes the identity into an empty store, without the rules. A replica calls this once it knows that it may start
+  // empty. `besides` is written in the same transaction. The errors are those of commit().
   std::expected<void, StoreError> claim(std::vector<Record> besides = {});
-  // The rules too, once it is known that the group goes by the same. No effect on a store that has some.
+  // Saves the rules, once the group is known to use the same ones. Does nothing if the store already has rules.
   std::expected<void, StoreError> keep_rules(const Rules& rules);
   std::string where() const { return disk_->where(); }
 
-  // Seals and commits, synced, with the head that counts what changed. Within one transaction the last word on a key
-  // counts. An error means fail-stop, but for one: see StoreError::no_room.
+  // Seals the records, commits them with the updated head, and syncs. If several records have the same key, the last
+  // one wins. Every error means fail-stop, except StoreError::no_room.
   std::expected<void, StoreError> commit(std::span<const Record> records);
-  // The same, of records that are sealed already (store/layout.hpp). They are put in the disk's order, and stay the
-  // caller's.
+  // Like commit(), for records that are already sealed (store/layout.hpp). It sorts them into the disk's order; the
+  // caller still owns them.
   std::expected<void, StoreError> commit_sealed(std::vector<Record>& records);
   bool may_have_room() { return disk_->may_have_room(); }  // see Disk
   std::uint64_t bytes_in(Table table) const { return disk_->bytes_in(table); }
@@ -74,12 +74,12 @@ class Store {
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const;
   std::expected<void, StoreError> scan(Table table, ByteView from,
                                        const std::function<bool(ByteView key, ByteView value)>& visit) const;
-  // The keys alone, whether their values are whole or not.
+  // Visits only the keys, including those of damaged values.
   std::expected<void, StoreError> scan_keys(Table table, const std::function<bool(ByteView key)>& visit) const {
     return disk_->scan(table, {}, [&](ByteView key, ByteView) { return visit(key); });
   }
   std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const { return disk_->last_key(table); }
-  // What the last commit left.
+  // Returns a snapshot of the table as of the last commit.
   std::expected<FrozenRecords, StoreError> freeze(Table table);
 
  private:
@@ -88,7 +88,7 @@ class Store {
   std::expected<void, StoreError> count(std::span<const Record> records, StoreHead& head) const;
   Disk* disk_;
   StoreIdentity identity_{};
-  StoreHead head_;  // of the last transaction
+  StoreHead head_;  // as of the last transaction
   bool was_empty_ = false;
 };
 

@@ -9,7 +9,7 @@ namespace {
 
 const std::string kListedVoyage = "Leviathan";
 
-// A voyage with so many suites that listing it takes long: 260 KB.
+// Opens a voyage with so many suites that its listing is slow and has 260 KB.
 void open_large_voyage(const Harbor& harbor) {
   HarborClient client(harbor, "operator");
   client.client().greet();
@@ -25,10 +25,10 @@ Bytes lists_of_it(std::size_t how_many) {
   const booking::Show show{kListedVoyage, std::nullopt, std::nullopt};
   return encode_commands(std::vector<Bytes>(how_many, booking::encode(show)));
 }
-// As many as a request holds. Two are as much as one client may list in a slot (kMaxExtraWork); the others are refused.
+// Fills a request with listings. A client may run two of them per slot (kMaxExtraWork); the others are refused.
 Bytes many_lists() { return lists_of_it(kMaxCommandsPerRequest); }
 
-// 64 of them at once, and as many again every few seconds; no answer is read.
+// Sends 64 requests full of listings at once, and then kPerS per second. Reads no answer.
 class HeavyRequests final : public LiveAttack {
  public:
   HeavyRequests(const Harbor& harbor, const std::string& desk)
@@ -55,12 +55,12 @@ class HeavyRequests final : public LiveAttack {
   Ed25519Signer signer_;
   HarborClient desk_;
   const Bytes body_ = many_lists();
-  RequestNumber next_{1};  // that of the opening
+  RequestNumber next_{1};  // the number of the opening request
   std::uint64_t at_once_ = 64;
   Pace pace_{kPerS};
 };
 
-// One request, executed once, whose cached answer of 520 KB is asked for again and again.
+// Repeats one request again and again. The request executes once, and its cached answer has 520 KB.
 class RepeatedRequest final : public LiveAttack {
  public:
   RepeatedRequest(const Harbor& harbor, const std::string& desk, bool reads)
@@ -81,7 +81,7 @@ class RepeatedRequest final : public LiveAttack {
 
  private:
   HarborClient desk_;
-  const bool reads_;  // its answers
+  const bool reads_;  // whether the desk reads its answers
   Bytes request_;
   Pace pace_;
 };

@@ -1,4 +1,4 @@
-// Desks that ask too much of a replica's sockets and queues.
+// Desks that overload a replica's sockets and queues.
 #include <deque>
 
 #include "bench/live/attack_desks.hpp"
@@ -7,7 +7,7 @@ namespace breakwater {
 
 namespace {
 
-// Unsigned questions, so many that a replica always has one more to read (docs/threat-model.md).
+// Sends so many unsigned questions that a replica always has another to read (docs/threat-model.md).
 class Questions final : public LiveAttack {
  public:
   Questions(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), desk_(deaf(harbor), desk) {}
@@ -28,7 +28,7 @@ class Questions final : public LiveAttack {
   Pace pace_{kBytesPerS / static_cast<double>(question_.size())};
 };
 
-// Each has as many requests in flight as its window holds.
+// Each desk has as many requests in flight as its window holds.
 class FullWindows final : public LiveAttack {
  public:
   FullWindows(const Harbor& harbor, const DeskNames& names, const FullWindow& window)
@@ -92,7 +92,7 @@ class FullWindows final : public LiveAttack {
     else send(desk.client, replicas().front(), asked->second);
   }
 
-  // As any client does: what was lost would take up the window for ever.
+  // Repeats requests as any client does. Otherwise a lost request would occupy the window forever.
   void repeat_all() {
     next_repetition_ = Client::Clock::now() + window_.repetition;
     for (const auto& desk : desks_) {
@@ -105,7 +105,7 @@ class FullWindows final : public LiveAttack {
     const auto* reply = answer ? std::get_if<Reply>(&*answer) : nullptr;
     if (reply == nullptr) return;
     if (reply->status == ReplyStatus::overloaded) {
-      if (window_.tells_all) return;  // another may have room
+      if (window_.tells_all) return;  // another replica may have room
       waiting_.push_back({Client::Clock::now() + window_.pause, &desk, reply->number});
     } else {
       desk.asked.erase(reply->number);

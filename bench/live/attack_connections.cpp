@@ -1,4 +1,4 @@
-// Connections without end: of one client, whose key is admitted, and of strangers, who have none.
+// Connection floods, from one client with an admitted key or from strangers without a key.
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -12,8 +12,8 @@ namespace breakwater {
 
 namespace {
 
-// One more to each replica again and again; all stay open. Those that a replica closes come back after a while: what
-// many handshakes cost is the question of another attack.
+// Keeps opening connections to each replica, and closes none. If a replica closes a connection, the desk waits a while
+// before it reconnects, because another attack measures the cost of many handshakes.
 class Connections final : public LiveAttack {
  public:
   Connections(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), harbor_(harbor), name_(desk) {
@@ -28,7 +28,7 @@ class Connections final : public LiveAttack {
       send_to_all(*open_.back(), question_);
     }
     if (++turns_ % kTurnsPerRound != 0) return;
-    for (std::size_t first = 0; first < open_.size(); first += kPerThread) {  // handshakes go on, and begin again
+    for (std::size_t first = 0; first < open_.size(); first += kPerThread) {  // continue or restart the handshakes
       std::vector<ClientTransport*> transports;
       for (std::size_t i = first; i < std::min(first + kPerThread, open_.size()); ++i) {
         transports.push_back(&open_[i]->transport());
@@ -41,8 +41,8 @@ class Connections final : public LiveAttack {
   static constexpr double kPerS = 500;  // to each replica
   static constexpr std::uint64_t kTurnsPerRound = 10;
   static constexpr int kReconnectMs = 10000;
-  static constexpr std::size_t kMost = 600;       // beyond what the replicas may open (bench/live/run_attack.cpp)
-  static constexpr std::size_t kPerThread = 200;  // ZeroMQ has at most 1023 sockets for one
+  static constexpr std::size_t kMost = 600;       // more than the replicas may open (bench/live/run_attack.cpp)
+  static constexpr std::size_t kPerThread = 200;  // ZeroMQ allows at most 1023 sockets per context
 
   Harbor harbor_;
   const std::string name_;
@@ -53,8 +53,8 @@ class Connections final : public LiveAttack {
   Pace pace_{kPerS};
 };
 
-// To both ports of every replica. Each begins as a client's does, and then offers a key exchange that is noise: it
-// takes a decryption to find out. The last ones stay open, and say no more.
+// Connects to both ports of every replica. Each connection starts like a client's, and then sends noise as its key
+// exchange. The replica needs a decryption to detect that. The latest connections stay open and silent.
 class Handshakes final : public LiveAttack {
  public:
   explicit Handshakes(const Harbor& harbor) : LiveAttack(harbor) {
@@ -102,7 +102,7 @@ class Handshakes final : public LiveAttack {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) return;
     open_.push_back(fd);
-    // On loopback a connection is there at once, or the listener has no room for more.
+    // On loopback a connection succeeds at once, unless the listener's queue is full.
     if (::connect(fd, reinterpret_cast<const sockaddr*>(&place), sizeof place) != 0 && errno != EINPROGRESS) return;
     if (::send(fd, opening_.data(), opening_.size(), MSG_NOSIGNAL) > 0) count_request(opening_.size());
   }

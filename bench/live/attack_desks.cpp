@@ -8,7 +8,7 @@
 namespace breakwater {
 
 namespace {
-constexpr booking::BookingNumber kNobodys = 1ULL << 62U;  // no workload has it
+constexpr booking::BookingNumber kNobodys = 1ULL << 62U;  // no workload uses this booking number
 }
 
 LiveAttack::LiveAttack(const Harbor& harbor) {

@@ -1,4 +1,4 @@
-// What the processes do that attack a group.
+// The attacks that an attacker process can run against a group.
 #pragma once
 
 #include <memory>
@@ -15,9 +15,9 @@ class LiveAttack {
  public:
   explicit LiveAttack(const Harbor& harbor);
   virtual ~LiveAttack() = default;
-  // While it waits for its moment: some milliseconds, again and again.
+  // Called repeatedly until the attack starts. Takes a few milliseconds.
   virtual void lurk();
-  // A few milliseconds' worth of it. Called again and again.
+  // Attacks for a few milliseconds. Called repeatedly.
   virtual void turn() = 0;
 
   std::uint64_t requests() const { return requests_; }
@@ -25,7 +25,7 @@ class LiveAttack {
 
  protected:
   const std::vector<ReplicaId>& replicas() const { return replicas_; }
-  // It leaves with the next flush().
+  // The next flush() sends the frame.
   void send(HarborClient& desk, ReplicaId to, ByteView frame);
   void send_to_all(HarborClient& desk, ByteView frame);
   static void flush(HarborClient& desk);
@@ -39,12 +39,12 @@ class LiveAttack {
   std::uint64_t requests_ = 0, bytes_ = 0;
 };
 
-// So much a second, in steps of a millisecond. One thread.
+// Keeps a fixed rate per second, in steps of a millisecond. One thread.
 class Pace {
  public:
   explicit Pace(double per_s) : per_s_(per_s) {}
-  // Waits for the next step; returns what has become due since the last one. After a pause that is no more than a tenth
-  // of a second's worth.
+  // Waits for the next step, and returns the amount that has become due since the last step. After a pause it catches
+  // up by at most a tenth of a second.
   std::uint64_t await();
 
  private:
@@ -54,38 +54,39 @@ class Pace {
   std::optional<Clock::time_point> last_;
 };
 
-// Signs as that client.
+// Returns a signer with the key of the client `name`.
 Ed25519Signer signer_of(const Harbor& harbor, const std::string& name);
-// A request as one wants it, whoever else may refuse it.
+// Signs a request with any number and body, even one that others would refuse.
 Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNumber number, const Bytes& body);
 ClientIdentity identity_of(const Harbor& harbor, const std::string& name);
 
 // The body of a request that is ordered and executed like any other, and refused: it changes nothing.
 Bytes refused_commands();
-// Whose clients take in next to nothing that they do not read: it stays with the sender.
+// Returns a harbor whose clients buffer almost no input. Unread messages stay with the sender.
 Harbor deaf(Harbor harbor);
 
-// Each made from the names of the desks that attack. They may have the operator prepare the state. Throw UserError.
+// The factories below take the names of the attacking desks. They may use the operator to prepare the state. They throw
+// UserError.
 using DeskNames = std::vector<std::string>;
 std::unique_ptr<LiveAttack> make_flood(const Harbor&, const DeskNames&, bool well_signed);
 std::unique_ptr<LiveAttack> make_questions(const Harbor&, const DeskNames&);
-// Desks that always have so many requests in flight, all with one body.
+// Desks that always have a fixed number of requests in flight, all with the same body.
 struct FullWindow {
   Bytes body = refused_commands();
-  std::size_t requests = kSessionWindow;  // that each desk has in flight
-  std::chrono::milliseconds pause{100};   // after which is said again what the primary, told alone, has no room for,
-  std::chrono::milliseconds repetition{1000};  // and all that has no answer
-  bool tells_all = false;                      // of the replicas, and not the primary alone
+  std::size_t requests = kSessionWindow;       // in flight per desk
+  std::chrono::milliseconds pause{100};        // before repeating a request that found no room; unused if tells_all
+  std::chrono::milliseconds repetition{1000};  // between repetitions of all unanswered requests
+  bool tells_all = false;                      // send to all replicas, not only to the primary
   std::chrono::milliseconds gap{0};            // between two requests
 };
 std::unique_ptr<LiveAttack> make_full_windows(const Harbor&, const DeskNames&, const FullWindow&);
 std::unique_ptr<LiveAttack> make_heavy_requests(const Harbor&, const DeskNames&);
-// Reads its answers, and always asks for a few more.
+// A desk that reads its answers, and keeps asking for a few more listings.
 std::unique_ptr<LiveAttack> make_listings(const Harbor&, const DeskNames&);
 std::unique_ptr<LiveAttack> make_repeated_request(const Harbor&, const DeskNames&, bool reads);
 std::unique_ptr<LiveAttack> make_connections(const Harbor&, const DeskNames&);
 std::unique_ptr<LiveAttack> make_handshakes(const Harbor&);
-// In place of the last replica, which does not run.
+// These attackers take the place of the last replica, which does not run.
 std::unique_ptr<LiveAttack> make_far_behind(const Harbor&, const DeskNames&);
 std::unique_ptr<LiveAttack> make_stuffed_view_changes(const Harbor&);
 

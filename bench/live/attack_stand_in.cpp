@@ -1,4 +1,4 @@
-// Processes with the keys of a replica, and in its place.
+// Attackers that take a replica's place and use its keys.
 #include <set>
 
 #include "bench/live/attack_desks.hpp"
@@ -11,7 +11,7 @@ namespace breakwater {
 
 namespace {
 
-// What both share: the connections of the last replica.
+// The base of both attackers. It holds the connections of the last replica.
 class StandIn : public LiveAttack {
  public:
   explicit StandIn(const Harbor& harbor)
@@ -42,7 +42,7 @@ class StandIn : public LiveAttack {
     }
     transport_->flush();
   }
-  // Nobody is heard, and nobody new gets in, but through this.
+  // Messages are received, and new peers are admitted, only during this call.
   void listen(std::chrono::milliseconds patience, std::size_t frames, const ReplicaTransport::ReplicaHandler& handler) {
     transport_->poll(patience, frames, handler, [](const FromClient&, ByteView) {});
   }
@@ -74,8 +74,8 @@ class StandIn : public LiveAttack {
   std::unique_ptr<ReplicaTransport> transport_;
 };
 
-// A status in each tick makes every peer read dozens of old slots from its archive, and send them. They are large,
-// since a desk filled them before; and none is read, so that they stay in the peers' memory.
+// Sends a status in each tick that makes every peer read and send dozens of archived slots. The slots are large,
+// because a desk filled them earlier. The attacker never reads them, so they stay in the peers' memory.
 class FarBehind final : public StandIn {
  public:
   FarBehind(const Harbor& harbor, const std::string& desk)
@@ -94,7 +94,7 @@ class FarBehind final : public StandIn {
   static constexpr std::uint32_t kCommandBytes = 3000;
   static constexpr std::size_t kCommands = 80;
 
-  // Each request is as large as one may be, and changes nothing. Returns the slot of the first.
+  // Each request has the maximum size and changes nothing. Returns the slot of the first request.
   static SequenceNumber fill_slots(const Harbor& harbor, const std::string& name) {
     HarborClient desk(harbor, name);
     desk.client().greet();
@@ -116,8 +116,8 @@ class FarBehind final : public StandIn {
   Pace pace_;
 };
 
-// Asks for one view after the other, each time with the prepared certificate of every slot that it heard of, all valid.
-// Its own signature in them is another one each time, so that no memory of verified signatures helps.
+// Asks for one view after another. Each view-change holds a valid prepared certificate for every slot that the attacker
+// heard of. The attacker's own signature in them differs each time, so a cache of verified signatures does not help.
 class StuffedViewChanges final : public StandIn {
  public:
   explicit StuffedViewChanges(const Harbor& harbor)
@@ -139,7 +139,7 @@ class StuffedViewChanges final : public StandIn {
     std::map<ReplicaId, SignedStatement> prepares;
   };
 
-  // The first slots alone: a view-change from the start of the log needs no checkpoint.
+  // Collects only the first slots, because a view-change from the start of the log needs no checkpoint.
   void hear(ByteView frame) {
     const auto message = decode_pbft_frame(frame);
     if (!message) return;
@@ -149,7 +149,7 @@ class StuffedViewChanges final : public StandIn {
     if (said->kind() == pbft::MessageKind::prepare) slots_[said->sequence()].prepares[said->sender()] = said->header;
   }
 
-  // With the prepares of as many others as it takes beside its own.
+  // Builds a certificate from the attacker's own prepare and as many other prepares as needed.
   std::optional<pbft::PreparedCertificate> certificate_of(const Slot& slot) {
     const std::size_t others = Quorums::byzantine(static_cast<std::uint32_t>(replicas().size())).quorum - 2;
     if (!slot.proposal || slot.prepares.size() < others) return std::nullopt;
@@ -161,7 +161,7 @@ class StuffedViewChanges final : public StandIn {
     for (auto prepare = slot.prepares.begin(); entries.size() < others; ++prepare) {
       entries.push_back({prepare->first, prepare->second.statement.signer.incarnation, prepare->second.signature});
     }
-    entries.push_back({self().id, self().incarnation, sign(own)});  // the last replica: they ascend
+    entries.push_back({self().id, self().incarnation, sign(own)});  // it is the last replica, so the ids ascend
     return certificate;
   }
 

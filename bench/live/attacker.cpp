@@ -16,24 +16,24 @@ namespace breakwater {
 
 namespace {
 
-// On the channel between the two: the attacker says kReady once, and its figures at the end; it is told kGo, and then
-// that nothing more comes.
+// The protocol between the two processes: the attacker sends kReady once. The parent sends kGo, and later ends the
+// attacker's input. The attacker then sends its figures.
 constexpr char kReady = 'r', kGo = 'g';
-constexpr auto kExitPatience = std::chrono::seconds(5);  // with an attacker that is to end
+constexpr auto kExitPatience = std::chrono::seconds(5);  // how long the attacker may take to exit
 
 bool has_input(int fd, std::chrono::milliseconds wait) {
   pollfd item{fd, POLLIN, 0};
   return ::poll(&item, 1, static_cast<int>(wait.count())) > 0;
 }
 
-// One byte; nothing once the other side has ended or hung up.
+// Reads one byte. Returns nothing once the other side has ended or hung up.
 std::optional<char> next_word(int fd) {
   char word = 0;
   return ::read(fd, &word, 1) == 1 ? std::optional(word) : std::nullopt;
 }
 
 void say(int fd, std::string_view text) {
-  // Whoever does not listen any more has ended, which shows elsewhere.
+  // The send fails if the other process has ended. That is detected elsewhere.
   [[maybe_unused]] const ssize_t sent = ::send(fd, text.data(), text.size(), MSG_NOSIGNAL);
 }
 
@@ -87,7 +87,7 @@ bench::FloodFigures AttackerProcess::stop() {
 namespace {
 
 std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attack& attack) {
-  // The last desks: those before them carry the honest load.
+  // The last desks attack. The other desks carry the honest load.
   DeskNames names;
   const std::size_t desks = harbor.config.clients.size() - 1;
   for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back("desk-" + std::to_string(i));
@@ -97,7 +97,7 @@ std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attac
   if (attack.name == "impatient") return make_full_windows(harbor, names, {.pause = std::chrono::milliseconds(0)});
   if (attack.name == "greedy-desks") return make_full_windows(harbor, names, {});
   if (attack.name == "great-requests") {
-    // 60 MB a second: to send more would take the group's processors.
+    // 60 MB a second. Sending more would take processor time away from the group.
     const FullWindow window{.body = encode_commands(std::vector<Bytes>(60, Bytes(4090))),
                             .repetition = std::chrono::seconds(10),
                             .tells_all = true,
@@ -112,7 +112,7 @@ std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attac
   if (attack.name == "handshakes") return make_handshakes(harbor);
   if (attack.name == "far-behind") return make_far_behind(harbor, names);
   if (attack.name == "stuffed-view-changes") return make_stuffed_view_changes(harbor);
-  throw UserError("no process attacks by " + std::string(attack.name));
+  throw UserError("there is no attacker process for " + std::string(attack.name));
 }
 
 }  // namespace
@@ -120,7 +120,7 @@ std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attac
 void play_attacker(const Harbor& harbor, const std::string& name) {
   const bench::Attack* attack = bench::find_attack(name);
   if (attack == nullptr || harbor.config.clients.size() <= attack->desks) {
-    throw UserError("--attacker " + name + ": no such attack, or too few desks; it is for 'bench --attack' alone");
+    throw UserError("--attacker " + name + ": no such attack, or too few desks; use 'bench --attack' instead");
   }
   const std::unique_ptr<LiveAttack> playing = make_attack(harbor, *attack);
   say(STDIN_FILENO, std::string_view(&kReady, 1));
@@ -131,7 +131,7 @@ void play_attacker(const Harbor& harbor, const std::string& name) {
   const double seconds = std::chrono::duration<double>(Client::Clock::now() - begun).count();
   say(STDIN_FILENO,
       std::to_string(playing->requests()) + " " + std::to_string(playing->bytes()) + " " + std::to_string(seconds));
-  ::shutdown(STDIN_FILENO, SHUT_WR);  // to take leave of the group may take longer
+  ::shutdown(STDIN_FILENO, SHUT_WR);  // disconnecting from the group may take longer
 }
 
 }  // namespace breakwater

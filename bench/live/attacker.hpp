@@ -1,5 +1,5 @@
-// Desks that attack a measured group, in a process of their own: what they cost is told apart from what they do to the
-// group, and whatever becomes of them takes no descriptor or memory from the honest load.
+// Runs the attacking desks in a separate process. This separates their own cost from their effect on the group. They
+// also cannot take file descriptors or memory from the honest load.
 #pragma once
 
 #include "bench/attack.hpp"
@@ -7,20 +7,20 @@
 
 namespace breakwater {
 
-// Owns the process: `breakwater bench --attacker NAME`, which ends with its input, and so with this one too. One
-// thread.
+// Owns the child process `breakwater bench --attacker NAME`. The child ends when its input ends, so it also ends when
+// this process does. One thread.
 class AttackerProcess {
  public:
-  // It prepares itself, which the group notices. Throws UserError.
+  // The attacker starts its preparation, which already affects the group. Throws UserError.
   AttackerProcess(const Harbor& harbor, const bench::Attack& attack);
   ~AttackerProcess();
   AttackerProcess(const AttackerProcess&) = delete;
   AttackerProcess& operator=(const AttackerProcess&) = delete;
 
-  // Both throw ExperimentFailed when it has ended; is_ready() never waits.
+  // Both throw ExperimentFailed if the attacker has ended. is_ready() never waits.
   bool is_ready();
   void attack();
-  // What it did since then. Throws ExperimentFailed when it does not say.
+  // Returns what the attacker sent since attack(). Throws ExperimentFailed if the attacker does not report.
   bench::FloodFigures stop();
 
   pid_t pid() const { return pid_; }
@@ -29,11 +29,11 @@ class AttackerProcess {
   [[noreturn]] void failed() const;
 
   std::filesystem::path log_;
-  int channel_ = -1;  // a socket: its stdin, on which it answers too
+  int channel_ = -1;  // a socket: the attacker's stdin, which also carries its answers
   pid_t pid_ = -1;
 };
 
-// The other side: plays the attack on the harbor until its input ends. Throws UserError.
+// Runs in the child process: attacks the harbor until stdin ends. Throws UserError.
 void play_attacker(const Harbor& harbor, const std::string& attack);
 
 }  // namespace breakwater

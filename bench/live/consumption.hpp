@@ -1,4 +1,4 @@
-// What a measured group takes of its machine.
+// The machine resources that a measured group uses.
 #pragma once
 
 #include <map>
@@ -8,19 +8,19 @@
 
 namespace breakwater {
 
-// From its making on. `group` must outlive it. One thread.
+// Measures from the time of construction. `group` must outlive this object. One thread.
 class Consumption {
  public:
   // `attacker`: a replica of the group, or another process; -1 for none.
   explicit Consumption(const LiveGroup& group, pid_t attacker = -1);
 
   struct Figures {
-    double replica_cpus = 0;   // seconds of processor time a second, of all replicas
-    double attacker_cpus = 0;  // likewise, of the attacker
-    double others_share = 0;   // of the machine: taken by other machines, and by other processes on this one
-    std::uint64_t memory_growth_bytes = 0;  // how far the peak of a replica rose that does not attack; the most
+    double replica_cpus = 0;                // seconds of processor time per second, for all replicas
+    double attacker_cpus = 0;               // the same for the attacker
+    double others_share = 0;                // the share of the machine that other machines and other processes took
+    std::uint64_t memory_growth_bytes = 0;  // the largest rise in a correct replica's peak memory
   };
-  // A replica that was started meanwhile counts in all but memory; one that has ended counts no more.
+  // A replica that started meanwhile counts in all figures except memory. A replica that has ended is not counted.
   Figures until_now() const;
 
  private:

@@ -17,9 +17,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t kSomeWrites = 200;  // that show a group at work
+constexpr std::uint64_t kSomeWrites = 200;  // enough to show that a group works
 constexpr auto kRecoveryPatience = 30s;
-constexpr auto kHopeless = 3s;  // how long a group beyond its means is asked
+constexpr auto kHopeless = 3s;  // how long to keep asking a group that has too many faults
 constexpr std::uint64_t kBooking = 8841, kRival = 8849;
 constexpr const char* kVoyage = "HP";
 constexpr const char* kSuite = "S12";
@@ -52,7 +52,7 @@ std::string seconds(std::optional<std::chrono::milliseconds> time) {
 
 std::string name(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
-// Who has which suite by one replica's store; and by the longest of them.
+// Which booking has which suite, according to one replica's store. longest_story() uses the longest history.
 struct Story {
   SequenceNumber length;
   audit::Occupancy occupancy;
@@ -64,7 +64,7 @@ Story story_of(const Harbor& harbor, ReplicaId id) {
   const Roster roster = harbor.config.roster();
   const Ed25519Checker checker(roster);
   audit::Signatures signatures;
-  audit::Findings findings;  // the audit's to report
+  audit::Findings findings;  // ignored here; the audit reports them
   audit::walk_history(file->store(), audit_group(harbor.config, roster, checker), roster, signatures, findings,
                       [&](const audit::HistorySlot& slot) {
                         story.length = slot.slot.sequence;
@@ -117,7 +117,7 @@ void conclude(Trial& trial) {
   if (lost > 0) result.detail += " " + std::to_string(lost) + " acknowledged bookings are in NO log.";
 }
 
-// What the audit found of the suites, in words.
+// Describes whether the audit found suites that were sold twice.
 std::string sales_text(const ContrastResult& result) {
   if (result.double_sold.empty()) return " Each suite has one booking.";
   return " " + std::to_string(result.double_sold.size()) + " suites have TWO bookings.";
@@ -129,8 +129,8 @@ void expect_work(Trial& trial) {
   }
 }
 
-// What is decided is in the journals at once, and in the archive, which is all that a reader of the stores has, a tick
-// or two later: whoever is killed for good before that takes the last slots out of every reader's sight.
+// A decided slot is in the journals at once, but reaches the archive a tick or two later. Readers of the stores see
+// only the archive. If a replica is killed before then and never restarts, readers cannot see its last slots.
 void wait_until_archived(const Trial& trial) {
   trial.group.wait_until_level();
   SequenceNumber executed;
@@ -159,12 +159,12 @@ ContrastResult crash_stop(const std::filesystem::path& dir, const std::string& e
 
   trial.result.detail =
       "The " + role + " was killed, " + of_group(trial, trial.quorums().f) + ": the others went on after " +
-      seconds(trial.result.recovery) + ". With " + of_group(trial, trial.quorums().f + 1) + " dead no " +
+      seconds(trial.result.recovery) + ". With " + of_group(trial, trial.quorums().f + 1) + " dead, fewer than " +
       std::to_string(trial.quorums().quorum) +
       " are left to decide anything: " + (accepts ? "yet writes were ACCEPTED." : "no write was accepted") +
       (accepts   ? ""
-       : says_so ? ", and the status says so."
-                 : ", but the status does NOT say so.");
+       : says_so ? ", and the status reports the lost quorum."
+                 : ", but the status does NOT report the lost quorum.");
   conclude(trial);
   trial.result.over_f = {trial.result.safe, accepts};
   trial.result.as_expected = trial.result.safe && trial.result.live && !accepts && says_so;
@@ -190,10 +190,10 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
   trial.result.live = trial.result.recovery && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
   trial.group.wait_until_level();
 
-  trial.result.detail =
-      name(leader) + " was killed under load and came back (the others went on after " + seconds(without) +
-      "); then all " + std::to_string(all.size()) + " were killed at once and started again: writes were accepted " +
-      seconds(trial.result.recovery) + " later. Whatever was promised was on disk before it was said.";
+  trial.result.detail = name(leader) + " was killed under load and came back (the others went on after " +
+                        seconds(without) + "); then all " + std::to_string(all.size()) +
+                        " were killed at once and started again: writes were accepted " +
+                        seconds(trial.result.recovery) + " later. Every promise was on disk before it was sent.";
   conclude(trial);
   if (trial.result.safe) {
     trial.result.detail += " All " + std::to_string(trial.load.acknowledged().size()) +
@@ -205,8 +205,8 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
 
 // --- partition
 
-// A client that knows one replica only asks it for a suite. What it was told stands in `told`: accepted or refused, or
-// nothing when it was told nothing.
+// A client that knows only one replica, and asks it for a suite. `told` holds the answer (accepted or refused), and is
+// empty if no answer arrived.
 struct LoneClient {
   LoneClient(Harbor only_it, const std::string& voyage, std::uint64_t booking) : harbor(std::move(only_it)) {
     const booking::Reserve command{{voyage, kSuite, std::nullopt}, booking};
@@ -269,11 +269,11 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
       std::ranges::all_of(harbor.config.replicas, [&](const auto& r) { return holders(r.first) == kBooking; });
   const bool minority_sold = lone.told == true;
   trial.result.safe = trial.result.safe && !minority_sold && is_one_story;
-  trial.result.detail = name(stale) + ", which led, was cut off from the others, who replaced it and " +
+  trial.result.detail = name(stale) + ", the leader, was cut off from the others, who replaced it and " +
                         (sold == true ? "sold " : "did NOT sell ") + kSuite + " to " + std::to_string(kBooking) +
-                        ". A client that could reach only the old one asked it to sell " + kSuite + " to " +
+                        ". A client that could reach only the old leader asked it to sell " + kSuite + " to " +
                         std::to_string(kRival) + ": " +
-                        (minority_sold ? "it SOLD it." : "it accepted nothing, for it had no quorum.") +
+                        (minority_sold ? "it SOLD it." : "it accepted nothing, because it had no quorum.") +
                         (is_fenced ? " When the network healed it followed the later view or term"
                                    : " When the network healed it did NOT follow a later view or term") +
                         (is_one_story ? ", and every log says " : ", and the logs do NOT all say ") +
@@ -284,8 +284,8 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
 
 // --- Byzantine
 
-// Desks race for suites, S1 to S24 of three voyages; the two bookings of S12 on the first are 8841 and 8849. True when
-// all were answered; a group that has stopped to answer is not asked for another voyage.
+// Desks race for suites S1 to S24 of three voyages. On the first voyage, bookings 8841 and 8849 race for S12. Returns
+// true if all requests were answered. If the group stops answering, the remaining voyages are skipped.
 bool race_for_suites(Trial& trial) {
   std::vector<std::string> suites;
   for (int s = 1; s <= 24; ++s) suites.push_back("S" + std::to_string(s));
@@ -332,14 +332,14 @@ ContrastResult byzantine(const std::filesystem::path& dir, const std::string& en
         " signed commits for one digest, and two such quorums share a replica that does not lie, so at most "
         "one batch of a slot can win. " +
         (result.accused.contains(liar)
-             ? "The two signed proposals met, and prove who lied; whoever sees that proof changes the view."
+             ? "The two signed proposals prove who lied. Every replica that sees this proof changes the view."
              : "Its lie was NOT proved.") +
         sales_text(result) + result.detail;
   } else {
     result.as_expected = !result.safe && result.live && is_sold_twice(result, kSuite);
     result.detail =
         "The leader sent one order to one follower and another to the other. A follower believes its leader "
-        "and answers for nobody's word but its own" +
+        "and does not check with the other followers" +
         (result.double_sold.empty() ? "; yet no suite was sold twice." + result.detail
                                     : ", so both logs were committed: suite " + first_sale(result) +
                                           ". Nothing was signed: the audit sees that the logs differ, and cannot say "
@@ -354,7 +354,7 @@ ContrastResult byzantine(const std::filesystem::path& dir, const std::string& en
 ContrastResult collusion(const std::filesystem::path& dir, const std::string& engine) {
   const std::set<ReplicaId> liars = {ReplicaId(0), ReplicaId(1)};
   Trial trial(dir, engine, {{ReplicaId(0), "collude:with=1"}, {ReplicaId(1), "collude:with=0"}});
-  // Each of the others hears the liars only.
+  // Each correct replica can reach only the liars.
   if (!split_network(trial.group.harbor(),
                      {{ReplicaId(0), ReplicaId(1), ReplicaId(2)}, {ReplicaId(0), ReplicaId(1), ReplicaId(3)}}, 5s)
            .empty()) {
@@ -372,8 +372,8 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
       "Two of four lied together, one more than the group survives, and the network kept the other two "
       "apart: each was shown its own order, with enough signatures under it" +
       (result.double_sold.empty() ? "" : ": suite " + first_sale(result)) +
-      ". But whoever signs for both sides leaves both signatures behind, and the audit convicts " +
-      (enough ? "as many as it takes to break the group." : "FEWER than it takes to break the group.");
+      ". But a replica that signs for both sides leaves both signatures behind, and the audit convicts " +
+      (enough ? "enough replicas to break the group." : "FEWER than it takes to break the group.");
   return result;
 }
 
@@ -382,7 +382,7 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
 const std::vector<FaultModel>& fault_models() {
   static const std::vector<FaultModel> kFaults = {
       {"crash-stop", "f replicas die, the leader first; then one more", crash_stop, true},
-      {"crash-recovery", "kill -9 under load, then of all at once; all come back", crash_recovery, true},
+      {"crash-recovery", "kill -9 under load, then all at once; all come back", crash_recovery, true},
       {"partition", "the leader is cut off with the minority; then the network heals", partition, true},
       {"byzantine", "the leader tells one replica \"S12 to 8841\", another \"S12 to 8849\"", byzantine, true},
   };

@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// What one fault came to under one engine. The audit of the stores says what was safe and who is accused; the clients
-// say what was live.
+// The result of one fault under one engine. Safety and accusations come from the audit of the stores. Liveness comes
+// from the clients.
 struct ContrastResult {
   std::string engine;
   Quorums quorums{};
@@ -24,14 +24,14 @@ struct ContrastResult {
   std::set<ReplicaId> accused;
   std::set<std::string> proofs;  // kinds of evidence against them
   std::filesystem::path harbor;
-  std::string detail;        // why, in a paragraph
-  bool as_expected = false;  // it came as the fault model says
+  std::string detail;        // a paragraph that explains the result
+  bool as_expected = false;  // the result is what the fault model predicts
 };
 
 struct FaultModel {
   std::string_view name;  // "crash-stop", ...
   std::string_view what;  // in a few words
-  // `dir` is where the harbor is to be made. Throws UserError, ExperimentFailed.
+  // Creates the harbor in `dir`. Throws UserError, ExperimentFailed.
   ContrastResult (*play)(const std::filesystem::path& dir, const std::string& engine);
   bool raft;  // played under Raft too
 };

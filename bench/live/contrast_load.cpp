@@ -10,7 +10,7 @@ namespace breakwater {
 namespace {
 
 constexpr auto kPace = std::chrono::milliseconds(8);      // between two sends of a desk
-constexpr auto kPatience = std::chrono::seconds(60);      // of a desk, with one request
+constexpr auto kPatience = std::chrono::seconds(60);      // how long a desk waits for one answer
 constexpr auto kRacePatience = std::chrono::seconds(20);  // for all answers of a race
 constexpr const char* kLoadVoyage = "LOAD";
 constexpr const char* kClass = "A";
@@ -130,7 +130,7 @@ void ContrastLoad::send_next(std::size_t desk) {
   });
 }
 
-// True when it was accepted.
+// Returns true if the reservation was accepted.
 bool ContrastLoad::note(const Outcome& outcome, std::uint64_t booking) {
   if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return false;
   const auto result = booking::decode_result(outcome.results[0]);

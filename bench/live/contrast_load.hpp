@@ -1,4 +1,4 @@
-// The bookings that go on while a group is broken, and what they were told.
+// The bookings that continue during a fault, and their answers.
 #pragma once
 
 #include <functional>
@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// Desks that each reserve a suite, wait for the answer, and reserve the next; paced, so that both engines carry the
-// same load. One thread.
+// Each desk reserves a suite, waits for the answer, and reserves the next. The desks are paced, so that both engines
+// carry the same load. One thread.
 class ContrastLoad {
  public:
   using Clock = Client::Clock;
@@ -18,22 +18,22 @@ class ContrastLoad {
   // Opens the voyage that the desks book. Throws ExperimentFailed when that is not answered.
   explicit ContrastLoad(const Harbor& harbor);
 
-  // Until `condition`; false when it did not come in time. Throws ExperimentFailed when interrupted.
+  // Runs until `condition` holds. Returns false on timeout. Throws ExperimentFailed when interrupted.
   bool run_until(const std::function<bool()>& condition, std::chrono::milliseconds timeout);
-  // Until `count` more writes are accepted; false when they are not in time.
+  // Runs until `count` more writes are accepted. Returns false on timeout.
   bool run_for_accepted(std::uint64_t count, std::chrono::milliseconds timeout);
-  // Until a write that was sent from now on is accepted: how long after `since`. Nothing when none is in time.
+  // Runs until a newly sent write is accepted. Returns the time from `since` until then, or nothing on timeout.
   std::optional<std::chrono::milliseconds> run_until_back(Clock::time_point since, std::chrono::milliseconds timeout);
 
-  // A voyage with suites of these names. False when that is not answered in time.
+  // Opens a voyage with these suites. Returns false on timeout.
   [[nodiscard]] bool open(const std::string& voyage, const std::vector<std::string>& suites);
-  // One suite for one booking, beside the load: accepted, refused, or nothing when there was no answer in time.
+  // Reserves one suite in addition to the load. Returns whether the group accepted, or nothing on timeout.
   std::optional<bool> reserve(const std::string& voyage, const std::string& suite, std::uint64_t booking);
-  // Two desks ask for one suite at once, for each of the suites; returns when both know what came of it. False when one
-  // does not in time. `bookings_of` names the two bookings of the suite in that place.
+  // For each suite, two desks try to reserve it at the same time. Returns true when both have their answers, or false
+  // on timeout. `bookings_of` gives the two bookings for a suite's index.
   bool race(const std::string& voyage, const std::vector<std::string>& suites,
             const std::function<std::pair<std::uint64_t, std::uint64_t>(std::size_t)>& bookings_of);
-  // Another client that is served while the load runs; null: none. It must stay until then.
+  // Also serves `other` while the load runs; null means no client. `other` must stay alive until it is replaced.
   void accompany(HarborClient* other) { companion_ = other; }
 
   std::uint64_t accepted() const { return accepted_; }

@@ -12,8 +12,8 @@ CpuTime& CpuTime::operator+=(const CpuTime& other) {
   return *this;
 }
 
-// schedstat counts in nanoseconds, where stat counts in ticks of ten milliseconds. A thread that ends is not counted
-// any more: none does while a replica runs.
+// schedstat counts in nanoseconds, while stat counts in ticks of ten milliseconds. Threads that have ended are not
+// counted, but no thread ends while a replica runs.
 CpuTime cpu_time_of(pid_t pid) {
   CpuTime sum;
   std::error_code gone;

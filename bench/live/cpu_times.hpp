@@ -7,20 +7,20 @@
 
 namespace breakwater {
 
-// Of one process, in microseconds, since it began. Both zero for a process that is gone.
+// The processor time of one process since its start, in microseconds. Both fields are zero if the process is gone.
 struct CpuTime {
   double all_us = 0;
-  double io_us = 0;  // of it, in ZeroMQ's own threads: sockets
+  double io_us = 0;  // the part spent in ZeroMQ's own threads, on sockets
 
   CpuTime& operator+=(const CpuTime& other);
   CpuTime operator-(const CpuTime& other) const { return {all_us - other.all_us, io_us - other.io_us}; }
 };
 CpuTime cpu_time_of(pid_t pid);
 
-// The most memory that it has had resident, in bytes; 0 for a process that is gone.
+// The peak resident memory of the process, in bytes; 0 if the process is gone.
 std::uint64_t peak_memory_of(pid_t pid);
 
-// Of the whole machine, in the kernel's ticks since it started: all its processors together.
+// The time of all the machine's processors together, in kernel ticks since boot.
 struct MachineTime {
   std::uint64_t all = 0, idle = 0, stolen = 0;  // stolen: taken by other machines on the same host
 };

@@ -1,4 +1,4 @@
-// A desk that sends requests as fast as the replicas take them, and cares for no answer.
+// A desk that sends requests as fast as the replicas take them, and ignores the results.
 #include <algorithm>
 
 #include "bench/live/attack_desks.hpp"
@@ -9,16 +9,15 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kFloodWait = std::chrono::milliseconds(2);  // for an answer, at a time
-constexpr auto kLost = std::chrono::milliseconds(1000);    // without an answer of anybody: it was lost on the way
+constexpr auto kFloodWait = std::chrono::milliseconds(2);  // the length of one wait for an answer
+constexpr auto kLost = std::chrono::milliseconds(1000);    // after this long without any answer, assume a loss
 constexpr std::uint32_t kRound = 64;                       // requests
 constexpr std::uint32_t kMostOwed = 16;
 
-// Each request is new, and goes to all replicas: well signed, or with the signature of another request, which takes a
-// whole verification to be found out. What makes it as fast as it can be, and no faster: behind each round of requests
-// every replica is asked for its status, and there are never more than kMostOwed rounds that one of them has not
-// answered: enough that none waits for input. So what is counted as sent was read by the slowest replica, but for
-// these.
+// Each request is new and goes to all replicas. It has a valid signature, or the signature of another request, which
+// takes a full verification to reject. To set the pace, the desk asks every replica for its status after each round of
+// requests. A replica may owe answers for at most kMostOwed rounds, which is enough to keep it busy. So, except for
+// these rounds, even the slowest replica has read every request that is counted as sent.
 class Flood final : public LiveAttack {
  public:
   // The command is ordered and executed like any other, and refused: it leaves the honest load's suites alone.
@@ -83,8 +82,8 @@ class Flood final : public LiveAttack {
   const Bytes body_;
   RequestNumber next_{1};
   const Request first_;
-  std::map<ReplicaId, std::uint32_t> owed_;  // rounds that it has not answered
-  Clock::time_point heard_;                  // from anybody
+  std::map<ReplicaId, std::uint32_t> owed_;  // the rounds that each replica has not answered
+  Clock::time_point heard_;                  // when the last answer of any replica arrived
 };
 
 }  // namespace

@@ -10,14 +10,14 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kLoadPatience = std::chrono::seconds(20);  // with one request
-constexpr auto kWait = std::chrono::milliseconds(5);      // for input, at a time
-// Reservations of different clients never meet.
+constexpr auto kLoadPatience = std::chrono::seconds(20);  // how long a client waits for one answer
+constexpr auto kWait = std::chrono::milliseconds(5);      // the length of one wait for input
+// Each client has its own range of booking numbers.
 constexpr booking::BookingNumber kBookingsPerClient = std::uint64_t{1} << 40;
 
 }  // namespace
 
-// An open loop has no number in flight: as many as a group that is a second late would owe.
+// An open loop has no fixed number of requests in flight. Allow for a group that answers one second late.
 std::uint32_t BenchLoad::clients_of(const bench::Rung& rung, std::optional<double> open_loop_per_s) {
   const double requests = open_loop_per_s ? *open_loop_per_s / rung.bundle : rung.requests_in_flight();
   const auto wanted = static_cast<std::uint32_t>(std::min(std::ceil(requests), 32.0 * kMostPerClient));
@@ -56,8 +56,8 @@ void BenchLoad::run_until(Clock::time_point until, BenchWatch& watch) {
   for (Clock::time_point now = Clock::now(); now < until; now = Clock::now()) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     send_what_is_due();
-    // Rounded up: a busy wait would take from the replicas what it measures. So an open loop is up to a millisecond
-    // late, which its latencies show.
+    // Round up, because a busy wait would take processor time from the replicas. So an open loop sends up to a
+    // millisecond late, and its latencies include that delay.
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(until, next_due()) - Clock::now());
     pump(clients_, std::clamp(left, std::chrono::milliseconds(0), std::chrono::milliseconds(kWait)));
     watch.receive();
@@ -74,14 +74,14 @@ void BenchLoad::send_what_is_due() {
   for (Clock::time_point due = next_due(); due <= now && send(due); due = next_due()) ++due_;
 }
 
-// When the next request of an open loop is to go; far away in a closed one.
+// When the next request of an open loop is due. In a closed loop, this is the far future.
 BenchLoad::Clock::time_point BenchLoad::next_due() const {
   if (!requests_per_s_) return Clock::time_point::max();
   return started_ + std::chrono::duration_cast<Clock::duration>(
                         std::chrono::duration<double>(static_cast<double>(due_) / *requests_per_s_));
 }
 
-// False when no client may send: all have a full window.
+// Returns false if every client's window is full.
 bool BenchLoad::send(Clock::time_point due) {
   for (std::size_t tried = 0; tried < senders_.size(); ++tried) {
     Sender& sender = *senders_[turn_++ % senders_.size()];
@@ -92,7 +92,7 @@ bool BenchLoad::send(Clock::time_point due) {
   return false;
 }
 
-// Numbers are counted here: the harbor does not outlive this load, so that nothing is gained by making them durable.
+// Request numbers are kept in memory. The harbor does not outlive this load, so they need not be durable.
 void BenchLoad::submit(Sender& sender, Clock::time_point due) {
   std::vector<Bytes> commands;
   std::vector<std::optional<booking::BookingNumber>> reserves;

@@ -8,24 +8,24 @@
 
 namespace breakwater {
 
-// Closed loop: as many requests in flight as the rung says, a new one for each that is answered. Open loop: a request
-// is due every so often, whatever became of those before it, and its latency counts from when it was due, so that a
-// group that stalls is not asked less. One thread.
+// In a closed loop, the rung sets the number of requests in flight, and each answer triggers a new request. In an open
+// loop, requests are due at a fixed rate, whether or not earlier requests were answered. Latency then counts from the
+// due time, so a group that stalls does not get less load. One thread.
 class BenchLoad {
  public:
   using Clock = Client::Clock;
-  // A client has at most this many requests in flight, and none whose number is further beyond its oldest: what a
-  // group remembers of a client is a window of twice as many (replication/sessions.hpp, node/client_routes.hpp).
+  // Limits a client's requests in flight, and the distance between their oldest and newest number. The group remembers
+  // a window of twice this size per client (replication/sessions.hpp, node/client_routes.hpp).
   static constexpr std::uint32_t kMostPerClient = 128;
-  static constexpr std::uint32_t kClients = 4;  // where so many suffice
+  static constexpr std::uint32_t kClients = 4;  // more are used if needed
 
   static std::uint32_t clients_of(const bench::Rung& rung, std::optional<double> open_loop_per_s);
 
-  // `harbor` has desks for clients_of(), which may send what the rung's payload takes. Opens the voyage. Throws
+  // Opens the voyage. `harbor` must have clients_of() desks that may send the commands for the rung's payload. Throws
   // UserError, ExperimentFailed.
   BenchLoad(const Harbor& harbor, const bench::Rung& rung, std::optional<double> open_loop_per_s);
 
-  // Goes on until then; meanwhile `watch` receives. Throws ExperimentFailed when interrupted.
+  // Runs the load until `until`, and lets `watch` receive meanwhile. Throws ExperimentFailed when interrupted.
   void run_until(Clock::time_point until, BenchWatch& watch);
 
   // A request that was answered.
@@ -35,13 +35,13 @@ class BenchLoad {
     std::uint64_t commands;
     SequenceNumber slot;
   };
-  // `observer` is told of each from now on.
+  // From now on, `observer` is called with each answer.
   void observe(std::function<void(const Answer&)> observer) { observer_ = std::move(observer); }
 
   // How long the commands that are not answered yet have waited, one value per command of a request.
   bench::Histogram waiting_us(Clock::time_point now) const;
 
-  // What came since the last call goes into the window: its commands, latencies and gaps. The clients' part of it.
+  // Returns the clients' part of a window: the commands, latencies and gaps since the last call.
   bench::Window take_window(Clock::time_point now);
 
  private:
@@ -49,7 +49,7 @@ class BenchLoad {
     std::unique_ptr<HarborClient> client;
     bench::Workload workload;
     RequestNumber next_number{1};
-    std::map<RequestNumber, Clock::time_point> in_flight;  // since when: when it was due
+    std::map<RequestNumber, Clock::time_point> in_flight;  // when each request was due
 
     bool may_send() const {
       return in_flight.size() < kMostPerClient &&
@@ -69,7 +69,7 @@ class BenchLoad {
   std::shared_ptr<ClientIo> io_;
   std::vector<std::unique_ptr<Sender>> senders_;
   std::vector<HarborClient*> clients_;
-  std::size_t turn_ = 0;  // whose it is to send
+  std::size_t turn_ = 0;  // the client that sends next
   std::uint64_t in_flight_ = 0;
   Clock::time_point started_;
   std::uint64_t due_ = 0;  // open loop: requests sent since then

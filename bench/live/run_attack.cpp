@@ -19,19 +19,19 @@ using Clock = Client::Clock;
 using std::chrono::milliseconds;
 
 constexpr ReplicaId kFirstPrimary{0};                         // of view 0
-constexpr std::uint64_t kFewSlots = 512;                      // behind the others, for a replica that takes part
+constexpr std::uint64_t kFewSlots = 512;                      // the largest lag of a replica that takes part
 constexpr auto kAttackerPatience = std::chrono::seconds(15);  // until it is ready
 constexpr int kLeadWindows = 2;                               // between warm-up and attack
 constexpr auto kStatusPatience = milliseconds(3000);          // for the reports of a group under attack
 constexpr auto kSlotPatience = std::chrono::seconds(30);      // for the slot at which a primary begins to lie
 
-// Open files of a replica: fewer than the attacker would take of it.
+// A replica's limit on open files. It is lower than the number that the attacker tries to use up.
 constexpr std::size_t kFewFiles = 640;
 
 // A group under load, and what its clients see from the warm-up on.
 class Course {
  public:
-  // `liars`: what they are told.
+  // `liars` gives the strategy of each lying replica.
   Course(const Harbor& harbor, const bench::Rung& rung, const BenchTiming& timing,
          const std::map<ReplicaId, std::string>& liars = {}, std::size_t most_files = 0)
       : group_(harbor, liars, most_files), load_(harbor, rung, timing.open_loop_per_s), watch_(harbor) {
@@ -53,7 +53,7 @@ class Course {
   std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
 
   void run_for(milliseconds time) { load_.run_until(Clock::now() + time, watch_); }
-  // Until a request of slot `n` or a later one is answered; says when it was.
+  // Runs until a request of slot `n` or later is answered. Returns the time of that answer.
   Clock::time_point run_until_slot(SequenceNumber n) {
     awaited_ = n;
     if (reached_ >= n) return Clock::now();
@@ -64,7 +64,7 @@ class Course {
     }
     return *awaited_at_;
   }
-  // The load goes on until all have answered, or as long as that may take; those that did.
+  // Runs the load until all replicas have reported, or until the timeout. Returns the reports that arrived.
   BenchWatch::Reports ask() {
     const std::size_t question = watch_.ask();
     const Clock::time_point deadline = Clock::now() + kStatusPatience;
@@ -99,7 +99,7 @@ std::uint64_t latest_view(const BenchWatch::Reports& reports) {
   return latest;
 }
 
-// By a replica other than itself.
+// Whether another replica accuses the attacker.
 bool is_accused(const BenchWatch::Reports& reports, ReplicaId attacker) {
   return std::ranges::any_of(
       reports, [&](const auto& r) { return r.first != attacker && r.second.suspects.contains(attacker); });
@@ -107,14 +107,13 @@ bool is_accused(const BenchWatch::Reports& reports, ReplicaId attacker) {
 
 ReplicaId last_replica(const Harbor& harbor) { return harbor.config.replicas.rbegin()->first; }
 
-// Which replica lies; nothing when somebody else attacks.
+// Returns the lying replica, or nothing if the attacker is not a replica.
 std::optional<ReplicaId> liar_of(const bench::Attack& attack, const Harbor& harbor) {
   if (!attack.is_replica()) return std::nullopt;
   return attack.attacker == bench::Attacker::primary ? kFirstPrimary : last_replica(harbor);
 }
 
-// The slot at which the liar is to begin: one that the load reaches kLeadWindows after the warm-up, at the pace
-// of the group without a fault.
+// The slot at which the liar starts. At the fault-free rate, the load reaches it kLeadWindows after the warm-up.
 SequenceNumber first_lie(const BenchTiming& timing, const bench::FaultFree& fault_free) {
   const double seconds = std::chrono::duration<double>(timing.warm_up + kLeadWindows * timing.window).count();
   return SequenceNumber(1 + static_cast<std::uint64_t>(seconds * fault_free.slots_per_s));
@@ -131,7 +130,7 @@ std::string strategy_text(const bench::Attack& attack, SequenceNumber from, cons
   return text;
 }
 
-// The load goes on meanwhile; returns when the attack began. A primary proposes slot n when slot n - `pipeline` is
+// Runs the load until the attack begins, and returns that time. A primary proposes slot n when slot n - `pipeline` is
 // done.
 Clock::time_point await_attack(Course& course, AttackerProcess* attacker, const bench::Attack& attack,
                                SequenceNumber from, const BenchTiming& timing, const ProtocolSettings& protocol) {
@@ -154,7 +153,7 @@ Clock::time_point await_attack(Course& course, AttackerProcess* attacker, const 
   return begun;
 }
 
-// While the attack goes on: a client that was never there asks everybody, and a replica is restarted.
+// During the attack, a new client asks every replica, and one replica is restarted.
 void let_newcomers_in(bench::AttackResult& result, Course& course, const Harbor& harbor, milliseconds time) {
   constexpr int kStepsPerQuestion = 5;
   const Clock::time_point end = Clock::now() + time;
@@ -235,11 +234,11 @@ bench::FaultFree measure_fault_free(const bench::Rung& rung, const BenchTiming& 
   figures.slots_per_s = static_cast<double>(course.reached().value - first.value) / seconds;
   const std::size_t from = course.bucket_at(begun);
   const bench::Timeline timeline = course.take_timeline(end);
-  // Nothing can be below half of nothing: so all of it is one stretch without a fall.
+  // With a baseline of zero, the throughput never falls below half. So the whole run counts as one stretch.
   const bench::Impact all = impact_of(timeline, from, 0, bench::Timeline::buckets_in(timing.window), waiting_us);
   figures.throughput_per_s = all.settled_per_s.value_or(all.throughput_per_s);
   figures.p99_us = all.latency_us.percentile(0.99);
-  if (figures.throughput_per_s <= 0) throw ExperimentFailed("an answer of the group without a fault did not come");
+  if (figures.throughput_per_s <= 0) throw ExperimentFailed("the fault-free group did not answer");
   return figures;
 }
 

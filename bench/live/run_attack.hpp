@@ -6,16 +6,15 @@
 
 namespace breakwater {
 
-// Each makes a fresh harbor in `dir`, which is removed at the end with all that it holds. Both throw UserError, and
+// Both functions create a new harbor in `dir`, and remove `dir` and its contents at the end. Both throw UserError, and
 // ExperimentFailed when interrupted.
 
-// The group without a fault: the windows of `timing`. Throws ExperimentFailed too when the group does not answer.
+// Measures the fault-free group for the windows of `timing`. Also throws ExperimentFailed if the group does not answer.
 bench::FaultFree measure_fault_free(const bench::Rung& rung, const BenchTiming& timing,
                                     const std::filesystem::path& dir);
 
-// The attack begins under load, about two windows after the warm-up, and goes on to the end: for the windows of
-// `timing` and twice the time that the group gives a primary. A group that does not answer gives a result with a
-// failure.
+// The attack begins under load, about two windows after the warm-up. It lasts to the end of the run: the windows of
+// `timing`, plus twice the primary's timeout. If the group does not answer, the result has `failure` set.
 bench::AttackResult measure_attack(const bench::Attack& attack, const bench::Rung& rung, const BenchTiming& timing,
                                    const bench::FaultFree& fault_free, const std::filesystem::path& dir);
 

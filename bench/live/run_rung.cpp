@@ -20,9 +20,9 @@ namespace {
 
 using Clock = Client::Clock;
 
-constexpr auto kReportPatience = std::chrono::seconds(2);  // for the last window's reports, the load going on
+constexpr auto kReportPatience = std::chrono::seconds(2);  // for the last window's reports, still under load
 
-// What is read at one moment, between two windows.
+// The readings taken between two windows.
 struct Boundary {
   CpuTime replicas, client;
   MachineTime machine;
@@ -43,7 +43,7 @@ std::uint64_t counted(const StatusReport& before, const StatusReport& after, std
   return now > then ? now - then : 0;
 }
 
-// What the replicas counted between two looks.
+// Adds what the replicas counted between two reports.
 void add_reports(bench::Window& window, const BenchWatch::Reports& before, const BenchWatch::Reports& after,
                  std::size_t replicas) {
   window.silent_replicas = static_cast<std::uint32_t>(replicas - std::min(before.size(), after.size()));
@@ -80,7 +80,7 @@ void add_times(bench::Window& window, const Boundary& before, const Boundary& af
   window.others_share = std::max(0.0, 1 - window.idle_share - window.stolen_share - own);
 }
 
-// The load goes on from the warm-up until the last report is in, so that no window has a beginning or an end of it.
+// The load runs from the warm-up until the last report arrives, so that no window includes the load's start or end.
 std::vector<bench::Window> measure(const LiveGroup& group, BenchLoad& load, const BenchTiming& timing) {
   BenchWatch watch(group.harbor());
   load.run_until(Clock::now() + timing.warm_up, watch);

@@ -13,12 +13,12 @@ struct BenchTiming {
   std::optional<double> open_loop_per_s;  // commands; absent: closed loop
 };
 
-// Makes a fresh harbor in `dir`, which is removed at the end with all that it holds; starts the group, loads it, and
-// measures. A group that does not answer gives a measurement with a failure. Throws ExperimentFailed when interrupted,
-// UserError.
+// Creates a new harbor in `dir`, starts the group, and measures it under load. Removes `dir` and its contents at the
+// end. If the group does not answer, the measurement has `failure` set. Throws UserError, and ExperimentFailed when
+// interrupted.
 bench::Measurement measure_rung(const bench::Rung& rung, const BenchTiming& timing, const std::filesystem::path& dir);
 
-// Do files there survive the machine? False on a file system that is in memory.
+// Whether files in `dir` survive a reboot. False for an in-memory file system.
 bool is_on_a_disk(const std::filesystem::path& dir);
 
 }  // namespace breakwater

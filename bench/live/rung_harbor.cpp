@@ -17,7 +17,7 @@ Harbor make_bench_harbor(const bench::Rung& rung, const BenchHarborNeeds& needs,
   settings.insecure_unsigned_requests = is_pbft && !rung.kind.signed_requests;
   settings.signed_requests = !is_pbft && rung.kind.signed_requests;
   settings.in_memory = !rung.durable;
-  // Large commands are an operator's (bench/workload.hpp).
+  // Only an operator may send the large commands (bench/workload.hpp).
   const std::size_t others = harbor.config.clients.size() - needs.attackers;
   for (auto& [id, client] : harbor.config.clients) {
     if (id.value < others) client.role = ClientRole::operator_role;

@@ -9,10 +9,10 @@ namespace breakwater {
 struct BenchHarborNeeds {
   std::uint32_t desks = 1;
   bool fault_injection = false;
-  std::uint32_t attackers = 0;  // among the desks, the last ones: they may do what any desk may, and no more
+  std::uint32_t attackers = 0;  // how many of the last desks attack; they have only an ordinary desk's rights
 };
-// Of its own kind: the settings are the product's, but for what the rung leaves out, and every client but the attackers
-// may send what its payload takes. Throws UserError.
+// Creates a harbor with the product's settings, except for what the rung turns off. All clients except the attackers
+// may send the commands for the rung's payload. Throws UserError.
 Harbor make_bench_harbor(const bench::Rung& rung, const BenchHarborNeeds& needs, const std::filesystem::path& dir);
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// What the replicas of a measured group say of themselves, asked while the load runs.
+// Collects status reports from the replicas of a measured group while the load runs.
 #pragma once
 
 #include "harbor/harbor.hpp"
@@ -13,9 +13,9 @@ class BenchWatch {
   // Asks as the harbor's operator.
   explicit BenchWatch(const Harbor& harbor) : replicas_(harbor.config.replicas.size()), client_(harbor, "operator") {}
 
-  // Asks all replicas anew; returns which question it is, from 0 on.
+  // Asks all replicas again. Returns the number of the question, starting at 0.
   std::size_t ask();
-  // Takes what arrived. A report answers the latest question.
+  // Reads the reports that have arrived. Each counts as an answer to the latest question.
   void receive();
   bool has_all(std::size_t question) const { return answers_.at(question).size() == replicas_; }
   const Reports& reports(std::size_t question) const { return answers_.at(question); }

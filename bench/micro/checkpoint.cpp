@@ -1,5 +1,5 @@
-// One checkpoint: what its state costs to encode and hash, and its transaction, on the disk that holds the temporary
-// directory. A replica does nothing else meanwhile.
+// The cost of one checkpoint: encoding and hashing the state, and writing it to the disk of the temporary directory. A
+// replica does nothing else meanwhile.
 #include <benchmark/benchmark.h>
 #include <time.h>
 
@@ -33,7 +33,7 @@ class Keeper {
     BW_ASSERT(store_->claim());
   }
 
-  // In requests of a bundle each, of the clients in turn; by the operator alone for what is his.
+  // Executes one bundle per request. The clients take turns, unless `as_operator` makes the operator send all requests.
   void execute(const std::vector<Bytes>& commands, bool as_operator = false) {
     std::vector<RequestPtr> requests;
     const auto order = [&] {
@@ -67,7 +67,7 @@ class Keeper {
     leaves += records.size() - 1;
   }
 
-  // Sums, of processor time.
+  // Total processor times.
   double apply_ms = 0, state_ms = 0, transaction_ms = 0;
   std::size_t leaves = 0;
 
@@ -80,7 +80,7 @@ class Keeper {
     return made;
   }
 
-  Scratch scratch_;  // first: it outlives the disk in it
+  Scratch scratch_;  // declared first, so that it outlives the disk inside it
   Roster roster_;
   booking::BookingMachine machine_;
   Application application_;
@@ -108,7 +108,7 @@ void time_checkpoints(benchmark::State& state, Keeper& keeper, NextCommands next
   state.counters["leaves"] = mean(static_cast<double>(keeper.leaves));
 }
 
-// As `breakwater bench` books: each suite is given back soon, and hardly a booking outlives a checkpoint.
+// Books like `breakwater bench`: each suite is released soon, so few bookings outlive a checkpoint.
 void checkpoint_of_bookings_that_go(benchmark::State& state) {
   Keeper keeper;
   Workload workload(16, 1);
@@ -116,7 +116,7 @@ void checkpoint_of_bookings_that_go(benchmark::State& state) {
   time_checkpoints(state, keeper, [&] {
     std::vector<Bytes> commands;
     for (std::uint32_t i = 0; i < kCommands; ++i) {
-      // A desk learns of a reservation when some requests more are under way.
+      // A desk learns of a reservation only after several more requests are in flight.
       constexpr std::uint32_t kUnderWay = 1600;
       Workload::Issued issued = workload.next();
       commands.push_back(std::move(issued.command));
@@ -127,7 +127,7 @@ void checkpoint_of_bookings_that_go(benchmark::State& state) {
 }
 BENCHMARK(checkpoint_of_bookings_that_go)->Unit(benchmark::kMillisecond)->UseRealTime()->Iterations(10);
 
-// Each command makes a booking that stays: as many new leaves, in a store that grows.
+// Each command makes a permanent booking. So each command adds a leaf, and the store grows.
 void checkpoint_of_bookings_that_stay(benchmark::State& state) {
   constexpr std::uint32_t kRounds = 4, kVoyages = (1 + kRounds) * kCommands / booking::kMaxSuitesPerClass + 1;
   Keeper keeper;

@@ -1,4 +1,4 @@
-// What a signature and a digest cost: most of what a signed group does.
+// The cost of signatures and digests. They are most of the work of a group that signs.
 #include <benchmark/benchmark.h>
 
 #include "crypto/digest.hpp"

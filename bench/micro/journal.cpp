@@ -10,7 +10,7 @@
 namespace breakwater::bench {
 namespace {
 
-// As many records as the argument says, of a vote's size, appended; the older ones go, as behind a checkpoint.
+// Appends as many vote-sized records as the argument says. Older records are deleted, as after a checkpoint.
 void append(benchmark::State& state, Disk& disk) {
   Store store = Store::open(disk, {Digest{}, ReplicaId(0), Incarnation(0)}).value();
   BW_ASSERT(store.claim());

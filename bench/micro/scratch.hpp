@@ -1,4 +1,4 @@
-// A directory of a benchmark's own.
+// A private directory for a benchmark.
 #pragma once
 
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 namespace breakwater::bench {
 
-// Gone at the end, with everything in it.
+// The destructor removes the directory and its contents.
 class Scratch {
  public:
   Scratch() : path_((std::filesystem::temp_directory_path() / "breakwater-bench-XXXXXX").string()) {

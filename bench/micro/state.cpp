@@ -11,7 +11,7 @@ namespace {
 
 Bytes key_of(std::uint64_t i) { return Writer().text("leaf").u64(i).take(); }
 
-// A tree of that many leaves, of which 128 change between two roots.
+// The argument is the number of leaves. 128 of them change between two roots.
 void merkle_update(benchmark::State& state) {
   const auto leaves = static_cast<std::uint64_t>(state.range(0));
   BW_ASSERT(leaves > 0);
@@ -33,7 +33,7 @@ void merkle_tree_of_a_slot(benchmark::State& state) {
 }
 BENCHMARK(merkle_tree_of_a_slot)->Arg(16)->Arg(64);
 
-// A retry's way: is it known, and what was the answer?
+// The path of a retry: look up whether the request is known, and find its answer.
 void session_lookup(benchmark::State& state) {
   SessionTable sessions;
   const auto clients = static_cast<std::uint32_t>(state.range(0));

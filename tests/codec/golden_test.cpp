@@ -224,7 +224,7 @@ BOOST_AUTO_TEST_CASE(reports_round_trip) {
   BOOST_TEST((back.unheard == report.unheard));
 }
 
-// Else one liar would count as f+1 who say so.
+// Otherwise one liar could repeat an accusation and count as f+1 accusers.
 BOOST_AUTO_TEST_CASE(who_repeats_itself_says_it_once) {
   StatusReport report = samples::report();
   report.suspects = {ReplicaId(0x01010101), ReplicaId(0x02020202)};

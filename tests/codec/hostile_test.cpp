@@ -1,5 +1,5 @@
-// Damaged frames: every truncation, every flipped bit, random bytes. None may crash a reader; none may pass for the
-// original or convict its sender.
+// Damaged frames: every truncation, every flipped bit, and random bytes. No damaged frame may crash a reader, be
+// accepted as the original, or convict its sender.
 #include <boost/test/unit_test.hpp>
 #include <random>
 
@@ -15,7 +15,7 @@ using samples::replica_samples;
 
 constexpr std::uint32_t kSeed = 20260101;
 
-// What a decoder made of the bytes, as canonical bytes again; nothing when it refused them.
+// Decodes the bytes and encodes the result canonically. Returns nothing if the decoder refuses them.
 std::optional<Bytes> read_again(const pbft::PbftMessage& message) {
   const auto again = decode_pbft_frame(encode_frame(message));
   if (!again) return std::nullopt;
@@ -35,7 +35,7 @@ std::optional<Bytes> decoded_client_bytes(ByteView frame, bool to_replica) {
   return std::visit([](const auto& answer) { return encode_frame(answer); }, *decoded);
 }
 
-// Kinds of which some part is vouched for by nothing but the channel.
+// True for kinds with a part that only the channel authenticates.
 bool has_unsigned_content(MessageKind kind) {
   return kind == MessageKind::status || kind == MessageKind::batch_body || kind == MessageKind::proof;
 }
@@ -44,7 +44,7 @@ struct FlipCounts {
   int refused = 0, slack = 0, changed = 0;
 };
 
-// One flipped bit: refused by the codec, or in a byte that means nothing, or not authentic.
+// A frame with one flipped bit must fail decoding or authentication, unless the bit is in an unused byte.
 void check_flipped(const SignatureAuthenticator& authenticator, const pbft::PbftMessage& original,
                    const Bytes& original_frame, ByteView flipped, FlipCounts& counts) {
   const auto decoded = decode_pbft_frame(flipped);
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(truncations_of_replica_frames_are_refused_or_lose_nothing) 
     BOOST_TEST_CONTEXT(sample.name) {
       const Bytes frame = encode_frame(*sample.message);
       for (std::size_t size = 0; size < frame.size(); ++size) {
-        // A copy of its own, so that a sanitizer sees a read beyond the end.
+        // A separate copy, so that a sanitizer sees a read beyond the end.
         const Bytes cut(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(size));
         const auto decoded = decode_pbft_frame(cut);
         if (decoded) {
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(no_flipped_bit_passes_or_convicts) {
         check_flipped(authenticator, *sample.message, frame, flipped, counts);
         flipped[bit / 8] ^= mask;
       }
-      // The table of outcomes must not be empty on the sides that this test is about.
+      // Each outcome that this test is about must have occurred.
       BOOST_TEST(counts.refused > 0);
       BOOST_TEST(counts.changed > 0);
     }
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_are_refused) {
   for (int round = 0; round < 20'000; ++round) {
     Bytes bytes(random() % 512);
     for (std::uint8_t& byte : bytes) byte = static_cast<std::uint8_t>(random());
-    // Half of them get past the first look: a plausible root and the right identifier.
+    // Half of the frames pass the first check: they have a plausible root and the right identifier.
     if (bytes.size() >= 8 && round % 2 == 0) {
       const std::string_view head = round % 4 == 0 ? "\x10\0\0\0BWRP" : "\x10\0\0\0BWCL";
       const std::string_view eight(head.data(), 8);

@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(truncations_are_refused_or_lose_nothing) {
     BOOST_TEST_CONTEXT(item.name) {
       const Bytes frame = encode_frame(*item.message);
       for (std::size_t size = 0; size < frame.size(); ++size) {
-        // A copy of its own, so that a sanitizer sees a read beyond the end.
+        // A separate copy, so that a sanitizer sees a read beyond the end.
         const Bytes cut(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(size));
         const auto decoded = decode_raft_frame(cut);
         if (decoded) BOOST_REQUIRE((encode_frame(**decoded) == frame));
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(truncations_are_refused_or_lose_nothing) {
   }
 }
 
-// What still decodes is some message, written and read back as the same.
+// A frame that still decodes must survive a round trip unchanged.
 BOOST_AUTO_TEST_CASE(flipped_bits_do_not_crash) {
   int refused = 0, decoded_count = 0;
   for (const auto& item : raft_samples()) {
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_are_refused) {
   for (int round = 0; round < 20'000; ++round) {
     Bytes bytes(random() % 512);
     for (std::uint8_t& byte : bytes) byte = static_cast<std::uint8_t>(random());
-    // Half of them get past the first look: a plausible root and the right identifier.
+    // Half of the frames pass the first check: they have a plausible root and the right identifier.
     const std::string_view head("\x10\0\0\0BWRF", 8);
     if (bytes.size() >= 8 && round % 2 == 0) std::copy(head.begin(), head.end(), bytes.begin());
     BOOST_REQUIRE(!decode_raft_frame(bytes).has_value());
@@ -193,10 +193,10 @@ BOOST_AUTO_TEST_CASE(entries_are_bounded) {
   BOOST_TEST(outcome_of_append(std::vector(raft::kMaxEntriesPerAppend + 1, null)) == "oversized");
   BOOST_TEST(outcome_of_append({entry_of_bytes(kMaxBatchBytes + 1)}) == "oversized");
   BOOST_TEST(outcome_of_append({entry_of_bytes(kMaxBatchBytes)}) ==
-             "malformed");  // as long as one may be, but no batch
+             "malformed");  // the length is allowed, but this is not a batch
 }
 
-// One entry, named many times: small on the wire, large in memory.
+// The frame refers to one entry many times. It is small on the wire, but would be large in memory.
 BOOST_AUTO_TEST_CASE(shared_entries_do_not_multiply) {
   std::vector<RequestPtr> requests;
   for (std::uint64_t n = 1; n <= 50; ++n) requests.push_back(samples::request(n, {Bytes(4000, 1), Bytes(4000, 2)}));
@@ -255,7 +255,7 @@ BOOST_AUTO_TEST_CASE(a_redirection_names_its_leader) {
   Reply reply = samples::signed_reply();
   reply.leader = ReplicaId(2);
   const auto read = [](const Reply& r) { return std::get<Reply>(*decode_answer_frame(encode_frame(r))).leader; };
-  BOOST_TEST(!read(reply).has_value());  // an outcome names none
+  BOOST_TEST(!read(reply).has_value());  // a reply with an outcome names no leader
   reply.status = ReplyStatus::redirected;
   BOOST_TEST((read(reply) == ReplicaId(2)));
   reply.leader.reset();

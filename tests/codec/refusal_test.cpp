@@ -35,7 +35,7 @@ T copy_of(std::string_view name) {
   return dynamic_cast<const T&>(*sample(name));
 }
 
-// A copy of the sample that only its header is changed of.
+// A copy of the sample in which only the header is changed.
 template <class T>
 std::string_view outcome_with_header(std::string_view name, const SignedStatement& header) {
   T message = copy_of<T>(name);
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(lists_of_a_reply_are_bounded) {
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "malformed");
 }
 
-// Only who turns a request away says who else takes it.
+// Only a reply that redirects a request may name a leader.
 BOOST_AUTO_TEST_CASE(a_leader_goes_with_a_redirection_only) {
   const auto with_status = [](ReplyStatus status) {
     flatbuffers::FlatBufferBuilder builder;
@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(a_leader_goes_with_a_redirection_only) {
   BOOST_TEST(with_status(ReplyStatus::executed) == "malformed");
 }
 
-// One large result, named many times: small on the wire, large in memory if every name were a copy.
+// The frame refers to one large result many times. Copying it for each reference would take much memory.
 BOOST_AUTO_TEST_CASE(shared_results_do_not_multiply) {
   const auto with_names = [](std::size_t names) {
     flatbuffers::FlatBufferBuilder builder;

@@ -11,7 +11,7 @@
 namespace breakwater::samples {
 
 struct ReplicaSample {
-  std::string name;  // of its golden file
+  std::string name;  // also the name of its golden file
   pbft::PbftMessagePtr message;
 };
 const std::vector<ReplicaSample>& replica_samples();
@@ -31,7 +31,7 @@ const std::vector<TransferSample>& transfer_samples();
 struct ClientSample {
   std::string name;
   Bytes frame;
-  bool to_replica;  // decode_client_frame reads it, else decode_answer_frame
+  bool to_replica;  // true: read by decode_client_frame; false: by decode_answer_frame
 };
 const std::vector<ClientSample>& client_samples();
 

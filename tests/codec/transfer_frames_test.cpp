@@ -1,4 +1,4 @@
-// Frames of state transfer: what is written is read again, and what is hostile is refused by name.
+// State transfer frames: valid frames survive a round trip, and hostile frames are refused with a reason.
 #include <boost/test/unit_test.hpp>
 
 #include "net/frame.hpp"

@@ -19,7 +19,7 @@ enum class Area : std::uint8_t {
   overflow_value,
   gap,  // between the offsets and the nodes of a page, and the padding of a node
   free_page,
-  beyond,  // LMDB's last page
+  beyond,  // after LMDB's last page
 };
 inline constexpr std::size_t kAreas = 11;
 std::string_view name_of(Area area);

@@ -1,5 +1,5 @@
-// Every byte of a replica's store, flipped one at a time: nothing comes of it, or it is repaired, or the replica does
-// not start. A sample in CI; all of them by hand:
+// Flips each byte of a replica's store, one at a time. The flip must have no effect, be repaired, or keep the replica
+// from starting. CI runs a sample. To run all flips:
 //   build/release/tests/test_damage -- --all [--seed S] [--jobs N]
 #include <algorithm>
 #include <array>
@@ -26,7 +26,7 @@ struct Arguments {
   bool all = false;
   std::uint64_t seed = 1;
   std::uint32_t jobs = 2;
-  std::size_t flips = 400;  // when not all
+  std::size_t flips = 400;  // used without --all
 };
 
 Arguments arguments() {
@@ -44,7 +44,7 @@ Arguments arguments() {
   return out;
 }
 
-// A directory in memory where there is one: its syncs cost nothing.
+// A directory in memory, if the machine has one, so that syncs cost nothing.
 class FastScratch {
  public:
   FastScratch() {
@@ -59,8 +59,8 @@ class FastScratch {
   std::filesystem::path path;
 };
 
-// The store of a replica of a real group, after enough bookings, and stopped. What lies beyond LMDB's last page is cut
-// off: it is zeros, and nobody reads it.
+// Runs enough bookings on a real group, stops it, and returns one replica's store. The bytes after LMDB's last page are
+// cut off: they are zeros that nobody reads.
 Bytes store_of(const testing::HarborRig& rig) {
   rig.start();
   const auto file = rig.replica_dir(kReplica) / "store" / "data.mdb";
@@ -80,8 +80,8 @@ Bytes store_of(const testing::HarborRig& rig) {
   return content;
 }
 
-// Both meta pages' fields, the headers of pages, and others anywhere, most of them where something is stored: nine
-// tenths of such a file are free pages. Each once, in order.
+// Chooses the fields of both meta pages, page headers, and random other offsets. Most random offsets point at stored
+// data, because nine tenths of such a file are free pages. The result is sorted and has no duplicates.
 std::vector<std::size_t> sample(const Bytes& file, const std::vector<Area>& areas, const Arguments& a) {
   std::mt19937_64 random(a.seed);
   std::set<std::size_t> chosen;
@@ -145,14 +145,14 @@ BOOST_AUTO_TEST_CASE(a_flipped_byte_is_without_effect_or_repaired_or_a_clean_sto
   print(table);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - from;
   std::printf("%.0f s\n", took.count());
-  // The sample reaches each outcome; what must be found is.
+  // The sample must reach each outcome, and damage that matters must be found.
   const auto of = [&](Area area, Verdict v) {
     return table[static_cast<std::size_t>(area)][static_cast<std::size_t>(v)];
   };
   BOOST_TEST(of(Area::value, Verdict::clean_stop) > 0u);
   BOOST_TEST(of(Area::value, Verdict::repaired) + of(Area::overflow_value, Verdict::repaired) > 0u);
   BOOST_TEST(of(Area::meta_page, Verdict::clean_stop) > 0u);
-  // Not so of keys: one that only separates two pages of a tree may become another that does, too.
+  // This does not hold for keys: a key that only separates two pages of a tree may still do that after a flip.
   for (const Area area : {Area::value, Area::overflow_value}) BOOST_TEST(of(area, Verdict::no_effect) == 0u);
 }
 

@@ -17,10 +17,10 @@ namespace {
 
 constexpr std::size_t kComplaints = 64;
 
-// What the processes share. Each works on the offsets whose index is its own modulo their number.
+// Memory that the processes share. Process i of n handles the offsets whose index is i modulo n.
 struct Shared {
   struct Worker {
-    std::size_t next;  // index of the offset at work
+    std::size_t next;  // index of the current offset
     bool checking;     // not yet past the check
   };
   Worker workers[16];
@@ -123,7 +123,7 @@ Flips flip_each(const std::filesystem::path& harbor, ReplicaId id, const std::fi
       ++self;
       continue;
     }
-    // It died of this flip. The rest is for another process.
+    // This flip killed the process. A new process handles the remaining offsets.
     verdicts[worker.next] = worker.checking ? Verdict::died : Verdict::wrong;
     if (!worker.checking) {
       flips.complaints.push_back("offset " + std::to_string(offsets[worker.next]) + ": the start died");

@@ -1,4 +1,4 @@
-// Flips bytes of a file one at a time, each in processes that may die of it.
+// Flips the bytes of a file one at a time. Child processes try the flips, because a flip may kill them.
 #pragma once
 
 #include "tests/damage/restart.hpp"
@@ -10,18 +10,18 @@ enum class Verdict : std::uint8_t {
   no_effect,  // the same start as without the flip
   repaired,
   clean_stop,
-  died,   // the check itself did: the replica takes that for damage, too
+  died,   // the check itself crashed; the replica treats that as damage, too
   wrong,  // anything else
 };
 inline constexpr std::size_t kVerdicts = 6;
 
 struct Flips {
-  std::vector<Verdict> verdicts;        // of each offset tried, in its order
-  std::vector<std::string> complaints;  // of those that are wrong
+  std::vector<Verdict> verdicts;        // one for each offset, in the same order
+  std::vector<std::string> complaints;  // explanations of the `wrong` verdicts
 };
 
-// At each offset one bit, chosen by the offset and the seed, or all of its byte's. `jobs`: processes at a time. The
-// caller guarantees that `restart` makes a sound start of `file`, and that `scratch` is an empty directory.
+// At each offset, flips one bit or the whole byte, as chosen by the offset and the seed. `jobs` processes run at a
+// time. The caller guarantees that the replica starts correctly from `file`, and that `scratch` is an empty directory.
 Flips flip_each(const std::filesystem::path& harbor, ReplicaId id, const std::filesystem::path& scratch, ByteView file,
                 const std::vector<std::size_t>& offsets, std::uint64_t seed, std::uint32_t jobs);
 

@@ -54,7 +54,7 @@ Digest content_of(const Store& store, std::initializer_list<Table> tables) {
   return hash("content", all.bytes());
 }
 
-// Changes many records, in several transactions: what is free is used, what was used is freed.
+// Changes many records in several transactions, so that free pages are used and used pages are freed.
 std::optional<std::string> turn_over(Store& store) {
   std::vector<Record> leaves, slots;
   static_cast<void>(store.scan(Table::leaves, {}, [&](ByteView key, ByteView value) {
@@ -81,8 +81,8 @@ std::optional<std::string> turn_over(Store& store) {
   return std::nullopt;
 }
 
-// The file as it is to be found: of what the last start left there only what differs is written, which is most of what
-// a start costs. Beyond its end is the room that was taken ahead; nobody reads that.
+// Puts `content` into the file. Writing is the main cost of a start, so this writes only what differs from the file
+// that the last start left. Preallocated space follows the content; nobody reads it.
 std::optional<std::string> put_in_place(const std::filesystem::path& path, ByteView content, Bytes& held) {
   const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return "cannot open the scratch file";
@@ -120,7 +120,7 @@ std::expected<std::optional<Restart::Outcome>, std::string> Restart::run(ByteVie
   if (check.fault) return std::optional<Outcome>{};
   std::optional<SequenceNumber> drop;
   if (!check.sound()) {
-    // How far the checkpoint reaches is known once the store is open: where it cannot matter, that is spared.
+    // The checkpoint's slot is known only once the store is open. Skip opening it when that slot cannot matter.
     drop = droppable_archive(check.content, SequenceNumber(~std::uint64_t{0}));
     if (!drop) return std::optional<Outcome>{};
   }

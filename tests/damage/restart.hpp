@@ -1,4 +1,4 @@
-// What a replica does at its start with the file that it finds, and all that comes of it.
+// Starts a replica from a given store file, and records everything that results.
 #pragma once
 
 #include <filesystem>
@@ -20,14 +20,14 @@ class Restart {
   struct Outcome {
     bool repaired = false;
     Digest promises;             // journal, evidence, transcripts, identity
-    Digest state;                // of the application, with its sessions, and of the roots
+    Digest state;                // the application's state, its sessions, and the roots
     Digest sent;                 // in the first ticks, and in answer to retried requests
     std::vector<Digest> served;  // archived slots, the last first
-    // The same start; after a repair, but for the slots that were dropped.
+    // True if both starts had the same outcome. Slots that a repair dropped are ignored.
     bool like(const Outcome& sound) const;
   };
-  // As breakwater replica does after the check: the start, then work that turns over the free pages, and the check
-  // again. Nothing: a clean stop. An error: something went wrong after the check had let the file pass.
+  // Starts as `breakwater replica` does after the check, then does work that reuses the free pages, then checks again.
+  // An empty result means a clean stop. An error means that something went wrong although the file passed the check.
   std::expected<std::optional<Outcome>, std::string> run(ByteView file, const FileCheck& check);
 
  private:
@@ -38,7 +38,7 @@ class Restart {
   Roster roster_;
   std::unique_ptr<EngineKit> kit_;
   std::filesystem::path scratch_;
-  Bytes held_;  // what the last start left there; kept for its room
+  Bytes held_;  // the file as the last start left it; kept to reuse the buffer
 };
 
 }  // namespace breakwater::damage

@@ -23,7 +23,7 @@ bool is_watched(int fd) {
   return size > 0 && std::string_view(path.data(), static_cast<std::size_t>(size)).ends_with("/data.mdb");
 }
 
-// True when the call is to fail.
+// True if the call must fail.
 bool fails(int fd, DiskCall call) {
   if (!is_watched(fd)) return false;
   call.is_synced = (::fcntl(fd, F_GETFL) & O_DSYNC) != 0;

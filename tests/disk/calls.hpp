@@ -1,5 +1,5 @@
-// Every call that changes or syncs a data.mdb, LMDB's own and ours: recorded, and failed on demand. This program's
-// pwrite(), writev(), fdatasync(), fsync() and fallocate() stand before the C library's, in liblmdb too.
+// Records every call that changes or syncs a data.mdb, from LMDB or from our code, and makes it fail on demand. This
+// program's pwrite(), writev(), fdatasync(), fsync() and fallocate() override the C library's, in liblmdb too.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,12 @@ namespace breakwater::disk_tests {
 struct DiskCall {
   enum class Kind : std::uint8_t { write, sync, allocate } kind;
   std::uint64_t offset = 0, length = 0;
-  std::vector<std::uint8_t> data;  // of a write
+  std::vector<std::uint8_t> data;  // the bytes of a write
   bool is_synced = false;          // a write through O_DSYNC: on the disk when it returns
 };
 
-// Called before each; an errno to fail with, nothing done, or 0. Null: every call goes through. One thread.
+// Called before each disk call. Returns 0 to allow the call, or an errno to fail it without any effect. If null, every
+// call is allowed. One thread.
 extern std::function<int(DiskCall call)> on_disk_call;
 
 }  // namespace breakwater::disk_tests

@@ -1,4 +1,4 @@
-// The k-th call to the disk fails, for every k of a replica's life. CI takes some; all of them:
+// Fails the k-th disk call, for every k in a replica's life. CI tries a sample. To try every k:
 //   BREAKWATER_EVERY_K=1 build/release/tests/test_disk --run_test=failing_calls
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -15,7 +15,7 @@ namespace {
 
 using Kind = DiskCall::Kind;
 
-// What came of one life with one failure in it.
+// The outcome of one run with one failed call.
 struct Life {
   std::size_t calls = 0;
   std::optional<Kind> failed;  // which call
@@ -48,7 +48,7 @@ Life live(Scratch& scratch, std::size_t k, int error) {
     }
     if (done.error().no_room) {
       life.paused = true;
-      BOOST_TEST((content_of(*disk) == all.contents[i]));  // nothing has changed; the same again
+      BOOST_TEST((content_of(*disk) == all.contents[i]));  // nothing has changed, so retry
       continue;
     }
     life.stopped = true;
@@ -66,8 +66,7 @@ Life live(Scratch& scratch, std::size_t k, int error) {
   disk = nullptr;
   disk = open_sound(scratch);
   BOOST_TEST((content_of(*disk) == all.contents.back()));
-  life.stopped |=
-      disk->salvaged().has_value();  // the sync at opening failed: a write of the process before it was lost
+  life.stopped |= disk->salvaged().has_value();  // the sync at opening failed: a write of the previous process was lost
   on_disk_call = nullptr;
   return life;
 }
@@ -90,7 +89,7 @@ BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_call, boost::unit_test::data::m
   BOOST_TEST(stopped > 0u);
 }
 
-// The writes that make a transaction count, each of them for itself.
+// Fails each write that commits a transaction, one at a time.
 BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
   Scratch scratch;
   std::vector<std::size_t> places;
@@ -111,8 +110,8 @@ BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
   }
 }
 
-// Where space is taken ahead, a full disk shows as no room, or not at all. A full disk that shows in a write or a sync
-// of LMDB's own is a failure like any other.
+// During preallocation, a full disk is reported as "no room", or has no effect. In one of LMDB's own writes or syncs, a
+// full disk is a failure like any other.
 BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::make({ENOSPC, EDQUOT}), error) {
   Scratch scratch;
   const std::size_t calls = live(scratch, SIZE_MAX, 0).calls;
@@ -128,7 +127,7 @@ BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::m
   BOOST_TEST_MESSAGE(calls << " calls, " << paused << " lives paused, " << stopped << " stopped");
 }
 
-// A length costs nothing; the space for it would fill the disk.
+// A long file costs nothing, but allocating space for its whole length would fill the disk.
 BOOST_AUTO_TEST_CASE(a_file_takes_the_space_that_it_needs_not_its_length) {
   Scratch scratch;
   const std::filesystem::path file = scratch.store() / "data.mdb";
@@ -158,7 +157,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_larger_than_the_free_space_grows_after_a_re
   on_disk_call = nullptr;
 }
 
-// However large a transaction is: no write of LMDB's extends the file.
+// No write by LMDB extends the file, however large the transaction is.
 BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
   Scratch scratch;
   const std::unique_ptr<LmdbDisk> disk = open_sound(scratch);
@@ -188,8 +187,8 @@ BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
   BOOST_TEST(beyond == 0u);
 }
 
-// From some moment on nothing can be allocated: the replica works on with what was taken ahead, then pauses, and no
-// call of LMDB's ever goes beyond the file. When there is room again it goes on.
+// From some moment on, every allocation fails. The replica uses up its preallocated space and then pauses. No LMDB call
+// goes beyond the end of the file. The replica continues when there is room again.
 BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
   Scratch scratch;
   const std::unique_ptr<LmdbDisk> disk = open_sound(scratch);
@@ -231,7 +230,7 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
   on_disk_call = nullptr;
 }
 
-// A full map at its greatest size is the same.
+// A full map at its maximum size behaves like a full disk.
 BOOST_AUTO_TEST_CASE(hazard_25_a_store_at_its_greatest_size_finds_no_room) {
   Scratch scratch;
   {
@@ -247,10 +246,10 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_store_at_its_greatest_size_finds_no_room) {
     } while (done);
     BOOST_TEST(done.error().no_room);
     BOOST_TEST(done.error().message.find("4 MiB") != std::string::npos, done.error().message);
-    BOOST_TEST(next > 150u);  // it grew to nearly that
+    BOOST_TEST(next > 150u);  // the store grew to nearly its maximum
     BOOST_TEST(!(*disk)->commit(pending).has_value());
   }
-  // A greater one opens it as it is.
+  // With a larger maximum, the store opens unchanged.
   const auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write);
   BOOST_TEST((*disk)->commit(history().transactions[0]).has_value());
 }

@@ -11,22 +11,22 @@
 
 namespace breakwater::disk_tests {
 
-// What the first primary of a simulated group of four commits in a script of 200 commands, with a view change and
-// checkpoints in it; `contents[i]` names what the store holds after the first i of them.
+// The transactions of the first primary in a simulated group of four. The script has 200 commands, a view change and
+// checkpoints. `contents[i]` identifies the store's content after the first i transactions.
 struct History {
   std::vector<std::vector<Record>> transactions;
   std::vector<Digest> contents;
 };
 const History& history();
 
-// What the first primary does with its store before it votes: all that open_trusted() does, then the replica's own
-// recovery, over a copy of what the disk holds. The error is why it does not start.
+// Does what the first primary does before it votes: open_trusted(), then the replica's recovery on a copy of the disk's
+// content. The error tells why the replica does not start.
 std::expected<std::unique_ptr<LmdbDisk>, std::string> start_on(const std::filesystem::path& store);
 
-// Names everything that a disk holds.
+// A digest of everything that a disk holds.
 Digest content_of(const Disk& disk);
 
-// A directory in memory where the machine has one, so that syncs cost nothing; gone at the end.
+// A temporary directory. It is in memory if the machine allows that, so that syncs cost nothing.
 class Scratch {
  public:
   Scratch();
@@ -34,7 +34,7 @@ class Scratch {
   Scratch(const Scratch&) = delete;
   Scratch& operator=(const Scratch&) = delete;
   std::filesystem::path store() const { return path_ / "store"; }
-  // Back to nothing.
+  // Removes the content.
   void clear();
 
  private:
@@ -42,7 +42,7 @@ class Scratch {
   std::filesystem::path path_;
 };
 
-// How many of all cases a run takes: every `in_ci`-th, or as BREAKWATER_EVERY_K says.
+// A run tries every n-th case. Returns n: `in_ci`, unless BREAKWATER_EVERY_K overrides it.
 std::size_t stride(std::size_t in_ci);
 
 }  // namespace breakwater::disk_tests

@@ -9,7 +9,7 @@ using namespace breakwater;
 
 namespace {
 
-// Of the store's file, as the kernel counts it for this process.
+// How much of the store's file the kernel counts against this process.
 std::size_t mapped_kib(const std::filesystem::path& file) {
   std::ifstream maps("/proc/self/smaps");
   std::size_t sum = 0;

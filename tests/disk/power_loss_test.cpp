@@ -1,6 +1,6 @@
-// The power fails at some moment, and of what was not synced any subset of 512-byte sectors is there afterwards: the
-// store must open by itself, with every transaction whose commit had returned, whole, and none but the one under way
-// beside. CI takes 200 seeds; more:
+// The power fails at some moment, and any subset of the unsynced 512-byte sectors survives. The store must open without
+// help. It must hold, in full, every transaction whose commit had returned, and at most the one in progress besides. CI
+// runs 200 seeds. To run more:
 //   BREAKWATER_SEEDS=10000 build/release/tests/test_disk --run_test=power_loss
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
@@ -53,7 +53,7 @@ void keep_all(Image& image, const DiskCall& call) {
   if (call.kind == Kind::allocate) image.resize(std::max(image.size(), call.offset + call.length));
 }
 
-// Each call as a whole with some chance, its sectors one by one with another.
+// Keeps each call with one probability, and its single sectors with another.
 void keep_some(Image& image, const DiskCall& call, Random& random, std::uint32_t calls, std::uint32_t sectors) {
   if (!random.percent(calls)) return;
   if (call.kind != Kind::write) return keep_all(image, call);
@@ -87,7 +87,7 @@ Image after_power_loss(const Recording& life, const Image& created, std::size_t 
   return image;
 }
 
-// What a store's file is before the first call that is recorded: it is made under another name, and synced.
+// The store's file before the first recorded call. It is created under another name, and synced.
 Image created() {
   Scratch scratch;
   Image image;
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
     BOOST_TEST((content == all.contents[returned] || under_way_is_there),
                "seed " << seed << ": at call " << moment << ", after " << returned << " commits");
     ++(under_way_is_there ? kept : lost);
-    // And it can be worked with.
+    // The store must also be usable.
     const std::size_t next = returned + under_way_is_there;
     if (next == all.transactions.size()) continue;
     BOOST_TEST((*disk)->commit(all.transactions[next]).has_value());
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
   BOOST_TEST(kept > 0u);
 }
 
-// The same without the syncs that make it so: then promises are lost, or the store is. The test must see that.
+// Without the syncs, promises or the whole store are lost. The test must detect that.
 BOOST_AUTO_TEST_CASE(hazard_22_bites_when_nothing_is_synced) {
   Recording life = record();
   for (DiskCall& call : life.calls) {
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(hazard_22_bites_when_nothing_is_synced) {
     std::filesystem::create_directory(scratch.store());
     std::ofstream(scratch.store() / "data.mdb", std::ios::binary)
         .write(reinterpret_cast<const char*>(image.data()), static_cast<std::streamsize>(image.size()));
-    // Only what opens can be looked at without risk: a torn tree may point anywhere.
+    // Only a store that opens is safe to inspect: a torn tree may point anywhere.
     if (!std::ranges::equal(ByteView(image).first(start.size()), start)) continue;
     auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write);
     bites = !disk || content_of(**disk) != all.contents[life.returned[moment]];

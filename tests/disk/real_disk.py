@@ -2,10 +2,10 @@
 """Real processes on a disk that is full, and on one whose sync fails.
 
     real_disk.py full PROGRAM            mounts a small tmpfs under one replica's store; needs the right to mount
-    real_disk.py inodes PROGRAM          the same, of which no inode is left when the replica starts again
+    real_disk.py inodes PROGRAM          the same, but no inode is left when the replica restarts
     real_disk.py sync PROGRAM SHIM.so    the shim fails one fdatasync of one replica
 
-Exit code 77, and the reason on stdout, where the machine does not allow it.
+If the machine does not allow the test, prints the reason on stdout and exits with code 77.
 """
 import json
 import os
@@ -70,7 +70,7 @@ class Harbor:
         assert summary["accepted"] == 400, summary
 
     def load_until_paused(self, seed):
-        """The seed of the last load."""
+        """Returns the seed of the last load."""
         last = seed + 60
         while self.replica(VICTIM)["role"] != "paused":
             assert seed < last, "the replica never noticed"
@@ -133,12 +133,12 @@ def full_disk(harbor):
     assert after["executed"] == paused["executed"] and after["role"] == "paused", (paused, after)
     assert after["counters"]["rejected_no_room"] > 0, after
     assert max(r["executed"] for r in harbor.ask("status")["replicas"]) > after["executed"]
-    # Killed and started again on the full disk, it is there again, and waits again.
+    # After a kill, the replica starts on the full disk and pauses again.
     harbor.running[VICTIM].kill()
     harbor.running[VICTIM].wait()
     harbor.start(VICTIM)
     wait_until(lambda: harbor.replica(VICTIM)["up"], "it starts on a full disk")
-    seed = harbor.load_until_paused(seed + 2)  # what room its file has left is used first
+    seed = harbor.load_until_paused(seed + 2)  # the replica first uses the room that is left in its file
     (store / "filler").unlink()
     wait_until(lambda: harbor.replica(VICTIM)["role"] != "paused", "it resumes when there is room")
     harbor.load(seed + 3)
@@ -204,7 +204,7 @@ def main():
     case, program, *more = sys.argv[1:]
     mounts = case in ("full", "inodes")
     if mounts and "BREAKWATER_MAY_MOUNT" not in os.environ:
-        # In a mount namespace of its own: whatever is mounted is gone with the last process in it.
+        # Use a private mount namespace: its mounts disappear with its last process.
         alone = ["unshare", "--mount", "--propagation", "private"]
         if shutil.which("unshare") is None or subprocess.run(alone + ["true"], capture_output=True).returncode != 0:
             print("skipped: this user may not mount anything")

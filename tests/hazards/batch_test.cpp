@@ -9,7 +9,7 @@ using namespace breakwater::hazards;
 
 BOOST_AUTO_TEST_SUITE(batches)
 
-// A booking is made and cancelled; then the primary proposes the old request again, well signed as it is.
+// A booking is made and cancelled. Then the primary proposes the old request again, with its valid signature.
 static RequestPtr replay_a_cancelled_reservation(Stage& stage) {
   stage.open();
   const std::size_t first = stage.reserve(1, 101);
@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   BOOST_TEST(!stage.call(show).result->accepted);  // still cancelled: the old request did not execute again
   BOOST_TEST(stage.heals_and_converges());
 
-  // It bites: the replayed request really was decided, and a service without sessions books it again.
+  // The attack is real: the replayed request was decided, and a service without sessions books it again.
   booking::BookingMachine without_sessions;
   std::size_t decided = 0;
   for (const auto& slot : stage.archive(1)) {
@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   BOOST_TEST(std::ranges::count(occupied, 101u, &booking::BookingMachine::Occupied::booking) == 1);
 }
 
-// An hour back: a hold that has expired would live again.
+// Sets the time back by an hour, which would revive an expired hold.
 static void backdate(Stage& stage) {
   stage.open();
   const BatchPtr backdated = make_batch(AgreedTime(Stage::kEpochUs - 3'600'000'000), {stage.reserve_request(1, 1, 1)});
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(hazard_08_backdated_time) {
   Stage stage(group_of(4, {{0, kPuppetAfterOpening}}));
   backdate(stage);
   BOOST_TEST(stage.rejected_anywhere(RejectReason::time_skew) == 3u);
-  BOOST_TEST(stage.wire_of<pbft::Prepare>().size() == 3u);  // of slot 1; nobody prepares slot 2
+  BOOST_TEST(stage.wire_of<pbft::Prepare>().size() == 3u);  // these are for slot 1; nobody prepares slot 2
   stage.reserve(2, 102);
   BOOST_TEST(stage.answered());
   BOOST_TEST(stage.highest_view() >= 1u);
@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(hazard_09_oversized_malformed_and_empty_batches) {
   BOOST_TEST(stage.heals_and_converges());
 }
 
-// Malformed bytes never become a message: the wire's decoder refuses them by name.
+// Malformed bytes never become a message: the wire decoder refuses them with a reason.
 BOOST_AUTO_TEST_CASE(hazard_09_malformed_bytes_are_refused_at_the_wire) {
   Stage stage(group_of(4));
   const MessagePtr honest = stage.pre_prepare(0, 0, 1, stage.batch({stage.reserve_request(1, 1, 1)}));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(hazard_09_malformed_bytes_are_refused_at_the_wire) {
   BOOST_REQUIRE(decode_pbft_frame(frame).has_value());
   for (std::size_t length = 0; length < frame.size(); length += 7) {
     const auto cut = decode_pbft_frame(ByteView(frame).first(length));
-    // Whoever cuts off the last padding says the same thing.
+    // A frame that lacks only its final padding still has the same meaning.
     BOOST_TEST((cut ? encode_frame(**cut) == frame : cut.error() == RejectReason::malformed));
   }
   const Bytes& encoded = dynamic_cast<const pbft::PrePrepare&>(*honest).batch->encoded;

@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(hazard_35_client_skips_to_the_last_number) {
     send_to_all(n, 500 + n % 10);
     BOOST_TEST(stage.has_executed(1, ClientId(5), n));
   }
-  // It harms itself alone: its lower numbers are spent for good, in every replica alike.
+  // The client harms only itself: every replica treats its lower numbers as spent for ever.
   const std::uint64_t slots = stage.status(1).executed.value;
   send_to_all(7, 999);
   BOOST_TEST(stage.status(1).executed.value == slots);
@@ -56,13 +56,13 @@ BOOST_AUTO_TEST_CASE(hazard_36_f_replicas_lie_in_replies) {
     }
   }
   BOOST_TEST(accepted == 3u);
-  BOOST_TEST(lies > 0u);  // it bites: who believes one reply is lied to
+  BOOST_TEST(lies > 0u);  // the attack is real: a client that trusted one reply would be deceived
   BOOST_TEST(stage.violation() == "");
   BOOST_TEST(stage.heals_and_converges());
 }
 
-// A client that tells the primary other requests than the backups, far more than its window holds: each replica has
-// numbers waiting that the others know nothing of, and that are spent before the primary takes them.
+// A client sends different requests to the primary and to the backups, far more than its window holds. So each replica
+// has waiting numbers that the others do not know. These numbers are spent before the primary takes them.
 BOOST_AUTO_TEST_CASE(hazard_37_flood_of_well_signed_requests) {
   Stage stage(group_of(4));
   stage.open(64);
@@ -77,12 +77,12 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_well_signed_requests) {
   }
   BOOST_TEST(stage.answered(1000));
   BOOST_TEST(stage.rejected_anywhere(RejectReason::client_window_full) > 1000u);  // it is a flood
-  BOOST_TEST(stage.highest_view() == 0u);                                         // of which no primary is guilty
+  BOOST_TEST(stage.highest_view() == 0u);                                         // no primary is blamed for the flood
   BOOST_TEST(stage.heals_and_converges());
 }
 
-// One that tells two backups a number far above all that it tells the primary, whose window it fills whenever they
-// might relay it.
+// A client sends two backups a request with a number far above those that it sends to the primary. Whenever the backups
+// might relay that request, the client fills its window at the primary.
 BOOST_AUTO_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from) {
   Stage stage(group_of(4));
   stage.open(64);
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(hazard_38_last_suite_raced_through_different_replicas) {
   stage.run_for(3000);
   BOOST_TEST(stage.double_sale() == "");
   BOOST_TEST(stage.heals_and_converges());
-  // Linearizable: by the order of slots the first one wins, and everybody after it is told so.
+  // Linearizability: the first request in slot order wins, and all later ones learn that they lost.
   std::size_t ran = 0, won = 0;
   booking::BookingMachine machine;
   for (const auto& slot : stage.archive(2)) {

@@ -1,5 +1,5 @@
-// More than f replicas that lie together, as users start them: agreement breaks, and the stores name who broke it (row
-// 20).
+// More than f replicas collude, with the strategies that users can start. Agreement breaks, and the stores identify the
+// liars (row 20).
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -13,7 +13,7 @@ using namespace breakwater::hazards;
 
 BOOST_AUTO_TEST_SUITE(colluders)
 
-// Each knows the others.
+// Each liar knows the other liars.
 static std::map<std::uint32_t, std::string> colluding(const Ids& ids) {
   std::map<std::uint32_t, std::string> out;
   for (const std::uint32_t id : ids) {
@@ -81,8 +81,8 @@ BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
   }
 }
 
-// The halves meet again. Whose state differs from the certified one takes that over; the certificates of what it had
-// decided stay, and with them the proof.
+// The halves meet again. A replica whose state differs from the certified state adopts the certified one. It keeps the
+// certificates of its own decisions, so the proof survives.
 BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
   Stage stage(group_of(4, colluding({0, 1})));
   race_for_a_suite(stage);
@@ -116,7 +116,8 @@ BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
   BOOST_TEST(accused(report) == guilty, boost::test_tools::per_element());
 }
 
-// What the naming across views lives on: whoever enters a view keeps the new-view, of so many view numbers and no more.
+// A replica keeps the new-view of each view that it enters, for a limited range of view numbers. The audit needs them
+// to identify liars across views.
 BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
   Stage stage(group_of(4, {{0, "silent"}}));
   stage.submit(1, booking::Show{"V", std::nullopt, std::nullopt});
@@ -134,7 +135,7 @@ BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
   }
 }
 
-// Within the budget the same lies sell nothing twice, whatever the network does.
+// With at most f liars, the same lies sell nothing twice, whatever the network does.
 BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data::make({4u, 7u}), replicas) {
   const Ids liars = replicas == 4 ? Ids{0} : Ids{0, 1};
   Stage stage(group_of(replicas, colluding(liars)));
@@ -148,8 +149,8 @@ BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data
   BOOST_TEST((report.accountability == audit::Accountability::no_conflict));
 }
 
-// f+1 colluders among many networks: parted now and then, lossy, slow, with deaths. Whenever a slot is decided twice at
-// least f+1 are named; and whatever happens, nobody else.
+// Runs f+1 colluders on many networks, with partitions, loss, delay and crashes. Whenever a slot is decided twice, at
+// least f+1 liars must be named. A correct replica must never be named.
 static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std::uint64_t& conflicts) {
   const std::uint32_t f = (replicas - 1) / 3;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {

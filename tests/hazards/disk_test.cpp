@@ -1,5 +1,5 @@
-// A damaged disk (row 24): a flipped bit in any stored value, and any record that vanished, is found at the start. The
-// replica stays away, or comes back without what it need not remember; it never votes as if nothing were amiss.
+// A damaged disk (row 24). At its start, a replica finds any flipped bit in a stored value and any missing record. It
+// refuses to start, or drops data that it need not remember. It never ignores the damage and votes.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -31,7 +31,7 @@ static bool starts(sim::Cluster& world) {
   return world.try_restart(kVictim);
 }
 
-// Each stored value in turn, at three bytes of it, and each record gone. Returns how many starts were repaired.
+// Damages each stored value in turn, at three bytes, and removes each record. Returns how many starts were repaired.
 static std::size_t harm_each(sim::Cluster& world) {
   std::size_t repaired = 0;
   world.crash(kVictim);
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(hazard_24_a_repaired_replica_takes_part_again) {
   BOOST_REQUIRE(stage.disk(kVictim).damage(Table::archive, sequence_key(SequenceNumber(1)), 20, 1));
   BOOST_REQUIRE(stage.try_restart(kVictim));
   BOOST_TEST(stage.archive(kVictim).front().commits.statement.sequence.value == 2u);
-  stage.crash(3);  // now it is needed
+  stage.crash(3);  // now the group needs the repaired replica
   stage.reserve(1, 900);
   BOOST_TEST(stage.answered());
   stage.restart(3);
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(hazard_24_a_repaired_replica_takes_part_again) {
   BOOST_TEST(stage.accused().empty());
 }
 
-// The same loss in a store whose head does not tell of it: the replica starts, and convicts itself.
+// If the store's head does not reveal the loss, the replica starts and convicts itself.
 BOOST_AUTO_TEST_CASE(hazard_24_bites_when_a_lost_record_is_not_missed) {
   Stage stage(group_of(4));
   stage.open();

@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_SUITE(durability)
 
 enum class Boundary { before_send, at_commit };
 
-// Dies at its k-th send or transaction, in the middle of work and of a view change, and comes back.
+// The victim dies at its k-th send or transaction, during work and a view change, and then restarts.
 static void die_and_return(std::uint32_t victim, Boundary boundary, std::uint64_t k) {
   Stage stage(group_of(4));
   stage.open(64);
@@ -38,7 +38,7 @@ BOOST_DATA_TEST_CASE(hazard_21_kill_at_each_transaction, boost::unit_test::data:
   for (const std::uint32_t victim : {0u, 1u, 2u}) die_and_return(victim, Boundary::at_commit, k);
 }
 
-// Without what it had made durable, the same replica contradicts itself: the oracle objects.
+// Without its durable records, the same replica contradicts itself, and the oracle reports it.
 BOOST_AUTO_TEST_CASE(hazard_21_bites_when_the_journal_is_lost) {
   Stage stage(group_of(4));
   stage.open();

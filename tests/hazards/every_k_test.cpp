@@ -1,6 +1,6 @@
-// One script of 200 commands with a view change, checkpoints and a state transfer in it, and one fault at the k-th call
-// of one replica to its disk or its network, for every k (rows 21 to 23, 25 and 27). All oracles must hold, everybody
-// must be answered, and all must come to one state. CI takes every k-th k only; all of them:
+// One script of 200 commands includes a view change, checkpoints and a state transfer. For every k, a fault hits the
+// k-th disk or network call of one replica (rows 21 to 23, 25 and 27). All oracles must hold, every client must be
+// answered, and all replicas must reach the same state. CI tries a sample. To try every k:
 //   BREAKWATER_EVERY_K=1 build/release/tests/test_hazards --run_test=every_k
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
@@ -19,10 +19,10 @@ namespace {
 
 constexpr std::size_t kCommands = 200;
 constexpr std::uint64_t kScriptMs = 9'000;
-constexpr std::uint64_t kMendMs = 700;  // who is down starts again, and full disks have room, so often
+constexpr std::uint64_t kMendMs = 700;  // at this interval, dead replicas restart and full disks get room
 
-// Whose calls are counted: the first primary (in a Raft group, mostly a follower), one that is a backup before and
-// after the view change, and the one that is away until it must fetch the state (in a Raft group, replica 2).
+// The replica whose calls are counted. There are three: the first primary (in Raft, usually a follower), a replica that
+// stays a backup, and the replica that is away until it must fetch the state (in Raft, replica 2).
 struct Victim {
   Engines engine;
   std::uint32_t id;
@@ -43,8 +43,8 @@ void in_order(std::vector<sim::FaultEvent>& faults) {
   std::ranges::sort(faults, {}, [](const sim::FaultEvent& f) { return std::tuple(f.at_ms, f.kind, f.place); });
 }
 
-// Who is cut off, and when. A PBFT group changes its view for want of the first primary; who leads a Raft group first
-// is its chance, so that each is cut off in turn. The last one misses more than its peers give it slot by slot.
+// Which replica is cut off, and when. In PBFT, cutting off the first primary forces a view change. In Raft the first
+// leader is random, so each replica is cut off in turn. The last replica misses too much to catch up slot by slot.
 struct Absence {
   std::uint32_t id;
   std::uint64_t from_ms, to_ms;
@@ -54,7 +54,7 @@ std::vector<Absence> absences(Engines engine) {
   return {{0, 2'000, 2'900}, {1, 3'000, 3'900}, {2, 4'000, 7'600}};
 }
 
-// The first quarter of the commands is spread over the time before the last absence, the others over that.
+// The first quarter of the commands is spread over the time before the last absence, and the rest over that absence.
 std::uint64_t command_ms(Engines engine, std::uint64_t i) {
   const Absence last = absences(engine).back();
   constexpr std::uint64_t kBefore = kCommands / 4;
@@ -92,17 +92,17 @@ sim::Plan script(Engines engine) {
   return plan;
 }
 
-// What the script asks of the victim's disk and network when nothing is done to it.
+// The victim's disk and network calls when the script runs without a fault.
 struct Calls {
   std::uint64_t commits = 0, sends = 0;
-  std::vector<std::uint64_t> checkpoints;  // which of the commits save one
-  std::vector<std::uint64_t> transfer;     // which of them keep, or install, a part of a fetched state
+  std::vector<std::uint64_t> checkpoints;  // the commits that save a checkpoint
+  std::vector<std::uint64_t> transfer;     // the commits that keep or install a part of a fetched state
 };
 
 Calls calls_of(const Victim& victim) {
   Calls calls;
   sim::Cluster* world = nullptr;
-  std::uint64_t before = 0;  // the script: what starting took
+  std::uint64_t before = 0;  // calls during startup, before the script
   const sim::Outcome outcome = sim::run(script(victim.engine), [&](sim::Cluster& cluster) {
     world = &cluster;
     before = cluster.commits(victim.id);
@@ -118,14 +118,14 @@ Calls calls_of(const Victim& victim) {
     };
   });
   BOOST_REQUIRE_MESSAGE(!outcome.violation, outcome.violation->property << ": " << outcome.violation->detail);
-  BOOST_TEST(outcome.highest_view > (victim.engine == Engines::pbft ? 0u : 1u));  // the view change is in it
+  BOOST_TEST(outcome.highest_view > (victim.engine == Engines::pbft ? 0u : 1u));  // a view change happened
   BOOST_REQUIRE(calls.checkpoints.size() >= (victim.engine == Engines::pbft ? 3u : 1u));
   BOOST_REQUIRE(calls.commits > 100u);
   if (victim.id == absences(victim.engine).back().id) BOOST_REQUIRE(calls.transfer.size() >= 2u);
   return calls;
 }
 
-// False when the fault did not come to pass: the victim made fewer calls of the kind.
+// False if the fault never happened, because the victim made fewer than k calls of that kind.
 bool holds_with(const Victim& victim, FaultKind kind, std::uint64_t k) {
   sim::Plan plan = script(victim.engine);
   plan.faults.insert(plan.faults.begin(), {0, kind, victim.id, 0, k});
@@ -147,7 +147,7 @@ void at_every(const Victim& victim, FaultKind kind, std::uint64_t count, std::ui
 
 BOOST_AUTO_TEST_SUITE(every_k)
 
-// Before the k-th send is after the one before it, or after the transaction between them.
+// A kill before the k-th send also covers a kill after the previous send, or after the transaction between the two.
 BOOST_DATA_TEST_CASE(hazard_21_kill_before_every_send_of_a_script, kVictims, victim) {
   at_every(victim, FaultKind::crash_at_send, calls_of(victim).sends, stride(97));
 }
@@ -156,7 +156,7 @@ BOOST_DATA_TEST_CASE(hazard_21_kill_at_every_transaction_of_a_script, kVictims, 
   at_every(victim, FaultKind::crash_at_commit, calls_of(victim).commits, stride(61));
 }
 
-// Each dies in a transaction of its own, which is lost with some and kept with others, and then all at once.
+// Each replica dies during a transaction, which some lose and others keep. Then all replicas die at once.
 BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
   const std::uint64_t worlds = 400 / stride(20);
   for (std::uint64_t seed = 1; seed <= worlds; ++seed) {
@@ -180,7 +180,7 @@ BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
   }
 }
 
-// With nothing written, and with everything written that the sync then says it failed for.
+// Two cases: nothing is written, or everything is written but the sync reports a failure.
 BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_transaction_of_a_script, kVictims, victim) {
   const std::uint64_t count = calls_of(victim).commits;
   at_every(victim, FaultKind::commit_error, count, stride(83));
@@ -191,7 +191,7 @@ BOOST_DATA_TEST_CASE(hazard_25_full_disk_at_every_transaction_of_a_script, kVict
   at_every(victim, FaultKind::disk_full, calls_of(victim).commits, stride(61));
 }
 
-// Room on no disk at all: everybody waits, nobody dies, and all go on.
+// All disks are full. Every replica pauses, none dies, and all continue later.
 BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
   for (std::uint64_t k = 0; k < 100; k += stride(40)) {
     sim::Plan plan = script(group.engine);

@@ -10,7 +10,7 @@ using namespace breakwater::pbft;
 
 BOOST_AUTO_TEST_SUITE(identity)
 
-// Replica 1's honest words, put where they were not said. `ask` is what replica 2 makes of a message.
+// Replays an honest statement of replica 1 in the wrong context. `ask` returns replica 2's verdict on a message.
 BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   Stage stage(group_of(4, {{3, kPuppet}}));
   stage.open();
@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   other.statement.cluster = hash("another cluster", {});
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::wrong_cluster));
   const sim::StandInCrypto elsewhere(other.statement.cluster);
-  other.signature = elsewhere.sign(other.statement);  // well signed there
+  other.signature = elsewhere.sign(other.statement);  // valid in the other cluster
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::wrong_cluster));
   other.statement.cluster = said.statement.cluster;
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
@@ -47,14 +47,14 @@ BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   other.statement.signer = stage.config(0).signatory(ReplicaId(0));
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
 
-  // In its own place the same signature is taken, from whoever passes it on: a second copy is a duplicate.
+  // In the right context the signature is accepted from any sender: a second copy counts as a duplicate.
   stage.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(said));
   stage.run_for(5);
   BOOST_TEST(refused(std::make_shared<Commit>(said), RejectReason::duplicate));
   BOOST_TEST(stage.accused().empty());
 }
 
-// A signature for view 0 does not serve in view 1, where its statement would be current.
+// A signature for view 0 is not valid on the same statement for view 1.
 BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_view) {
   Stage stage(group_of(4));
   stage.open();
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(hazard_32_clocks_an_hour_off_backwards_frozen) {
     }
   };
   busy(10, [&] { stage.skew_clock(1, kHour); });                // a backup: the others do without its prepares
-  BOOST_TEST(stage.rejected(1, RejectReason::time_skew) > 0u);  // it bites: that backup votes for nothing new
+  BOOST_TEST(stage.rejected(1, RejectReason::time_skew) > 0u);  // that backup votes for nothing new
   BOOST_TEST(stage.answered());
   stage.skew_clock(1, 0);
   busy(30, [&] { stage.skew_clock(0, -kHour); });  // the primary, set back: its time stands still
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(hazard_32_clocks_an_hour_off_backwards_frozen) {
       stage.skew_clock(id, -static_cast<std::int64_t>(stage.now_ms() - frozen_at) * 1000);
     }
   });
-  busy(10, [&] {  // all astray, each its own way: nothing need happen, and nothing wrong may
+  busy(10, [&] {  // all clocks are wrong, each differently: safety is required, progress is not
     for (std::uint32_t id = 0; id < 4; ++id) stage.skew_clock(id, (static_cast<std::int64_t>(id) - 1) * kHour);
   });
   for (std::uint32_t id = 0; id < 4; ++id) stage.skew_clock(id, 0);
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(hazard_32_clocks_an_hour_off_backwards_frozen) {
   BOOST_TEST(stage.accused().empty());
 }
 
-// Identity is the key: the channel's for what the channel vouches for, the signature's for what is signed. A name in a
+// Only a key proves identity: the channel's key for unsigned content, the signer's key for signed content. A name in a
 // message proves nothing.
 BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
   Stage stage(group_of(4, {{3, kPuppet}}));
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
 
   const std::uint64_t before = stage.rejected(2, RejectReason::sender_mismatch);
   stage.inject(ReplicaId(3), ReplicaId(2), status);
-  // Signed with its own key under another's name, and another's statement with a client's role.
+  // The liar signs with its own key under another replica's name. It also sends another's statement in a client's role.
   SignedStatement borrowed = stage.sign(StatementKind::commit, 1, 0, 2, hash("a batch", {}));
   borrowed.signature = stage.sign(StatementKind::commit, 3, 0, 2, hash("a batch", {})).signature;
   stage.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(borrowed));

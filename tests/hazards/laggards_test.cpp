@@ -1,4 +1,4 @@
-// Correct replicas that were away for longer than the archives reach, beside liars that choose whom they tell what.
+// Correct replicas miss more slots than the archives keep, while liars withhold messages selectively.
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 
@@ -8,14 +8,14 @@
 namespace breakwater::hazards {
 namespace {
 
-// As short as replica/archive_room.cpp ever makes them.
+// Uses the shortest archives that replica/archive_room.cpp allows.
 sim::ClusterOptions with_short_archives(sim::ClusterOptions options) {
   options.archive_retention = 2 * options.log_window + options.checkpoint_interval;
   options.recollection_ticks = 120;
   return options;
 }
 
-// One slot each, until one is not answered.
+// Makes one booking per slot. Stops at the first booking that is not answered.
 void book(Stage& stage, std::uint64_t slots) {
   for (std::uint64_t i = 0; i < slots && stage.answered(5'000); ++i) stage.reserve(1 + i % 16, stage.now_ms());
   stage.answered(5'000);
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(slots_from_before_a_state_transfer_expire_too) {
   }
 }
 
-// More of them: BREAKWATER_SEEDS=2000 build/release/tests/test_hazards --run_test=laggards
+// For more seeds: BREAKWATER_SEEDS=2000 build/release/tests/test_hazards --run_test=laggards
 BOOST_AUTO_TEST_CASE(the_correct_replicas_go_on_when_the_liars_fall_silent) {
   const char* const wanted = std::getenv("BREAKWATER_SEEDS");
   const std::uint64_t seeds = wanted == nullptr ? 60 : std::stoull(wanted);

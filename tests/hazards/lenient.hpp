@@ -1,4 +1,4 @@
-// What a replica would do if one of its checks were missing: how a test shows that the check matters.
+// Helpers that disable one of a replica's checks, so that a test can show that the check matters.
 #pragma once
 
 #include "tests/support/engine_rig.hpp"

@@ -1,4 +1,4 @@
-// What is left over from long ago must not stop a group once its network is good again.
+// Leftovers from old faults must not stop a group once its network is good again.
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
@@ -9,11 +9,11 @@
 namespace breakwater::hazards {
 namespace {
 
-// Replica 0 lies. While all prepares are lost, it collects a certificate for slot 2 from each view. Later it is the
-// first in each view change, and shows the one that the others have not seen for longest.
+// Replica 0 lies. While all prepares are lost, it collects a certificate for slot 2 from each view. Later it speaks
+// first in each view change, and shows the certificate that the others have not seen for the longest time.
 class Collector {
  public:
-  // `gives_late`: the body of that certificate, just before its view is left.
+  // `gives_late`: the liar sends the batch of that certificate just before the others leave the view.
   Collector(Stage& stage, bool gives_late) : stage_(stage), gives_late_(gives_late) {}
 
   bool passes(ReplicaId from, ReplicaId to, const Message& m) {
@@ -69,7 +69,7 @@ class Collector {
     }
   }
 
-  // False: a copy takes the place of the message.
+  // Returns false, because a delayed copy replaces the message.
   template <class M>
   bool delay(ReplicaId from, ReplicaId to, const M& m, std::uint32_t ms) {
     const MessagePtr copy = std::make_shared<M>(m);

@@ -1,4 +1,4 @@
-// What a network may do by itself (rows 28 to 30, 39, 40).
+// Faults of the network alone (rows 28 to 30, 39, 40).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/hazards/stage.hpp"
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
   BOOST_TEST(serves_with_deaf(stage, {3}));
   for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(stage.status(id).view.value == 0u);  // it doubts alone
   BOOST_TEST(stage.heals_and_converges());
-  // And it votes when it is needed.
+  // That replica still votes when the group needs it.
   stage.crash(0);
   stage.reserve(9, 900);
   BOOST_TEST(stage.answered());
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
 BOOST_AUTO_TEST_CASE(hazard_29_bites_when_one_more_is_deaf) {
   Stage stage(group_of(4));
   BOOST_TEST(!serves_with_deaf(stage, {2, 3}));
-  BOOST_TEST(stage.heals_and_converges());  // and it was the links, not a state they left behind
+  BOOST_TEST(stage.heals_and_converges());  // only the links were at fault; they left no bad state behind
 }
 
 BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
     stage.run_for(5);
   };
   const Digest state = stage.replica(0).state_digest();
-  replay();  // what the network lost then may be news now
+  replay();  // messages that were lost earlier may be new to their receivers
   const std::uint64_t before = rejected();
   replay();
   BOOST_TEST(rejected() - before == 4 * old.size());  // each arrived, and each was refused
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(hazard_40_minority_side) {
   stage.run_for(10'000);
   for (const std::uint32_t id : {0u, 6u}) {
     BOOST_TEST(stage.status(id).executed.value == 1u);
-    BOOST_TEST(!stage.status(id).waiting_for.empty());  // it accepts nothing, and says so
+    BOOST_TEST(!stage.status(id).waiting_for.empty());  // it accepts nothing and reports that it waits
   }
   stage.reserve(2, 102);
   BOOST_TEST(stage.answered());  // the majority serves

@@ -74,7 +74,7 @@ Bytes Stage::apply(booking::BookingMachine& machine, const Request& request, Agr
   return machine.apply(commands.value().at(0), {request.client, roster().client(request.client)->role, now}).result;
 }
 
-// Each replica's own slots are applied to a machine of its own; a suite may belong to one booking only, whoever tells.
+// Applies each replica's slots to a separate machine. Across all machines, a suite may belong to only one booking.
 std::string Stage::double_sale() {
   std::map<std::pair<std::string, std::string>, std::set<booking::BookingNumber>> buyers;
   for (const std::uint32_t id : correct()) {

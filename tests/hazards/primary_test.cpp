@@ -1,4 +1,4 @@
-// Primaries that lie, stay silent, dawdle or censor (rows 1 to 6 of the table in docs/testing.md).
+// Primaries that lie, stay silent, delay or censor (rows 1 to 6 of the table in docs/testing.md).
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/messages.hpp"
@@ -12,7 +12,7 @@ using breakwater::testing::EngineRig;
 
 BOOST_AUTO_TEST_SUITE(primary)
 
-// Two suites, three bookings: were both proposals decided, a suite would be sold twice.
+// Three bookings compete for two suites. If both proposals were decided, a suite would be sold twice.
 static void sell_out(Stage& stage) {
   stage.open(2);
   for (std::uint32_t client = 1; client <= 3; ++client) stage.reserve(client, 100 + client);
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(hazard_01_two_batches_for_one_slot) {
   BOOST_TEST(stage.everybody_accuses(0, "conflicting_pre_prepares"));
   BOOST_TEST(stage.accused() == Ids{0}, boost::test_tools::per_element());
   BOOST_TEST(stage.highest_view() == 1u);
-  BOOST_TEST(stage.now_ms() < 2000u);  // at once, on proof: no timer was needed
+  BOOST_TEST(stage.now_ms() < 2000u);  // the proof ended the view at once, without a timer
   BOOST_TEST(stage.heals_and_converges());
 }
 
@@ -70,19 +70,19 @@ BOOST_AUTO_TEST_CASE(hazard_03_silent_primary_then_f_in_a_row) {
   row.open();
   BOOST_TEST(row.all_answered());
   BOOST_TEST(row.highest_view() == 2u);  // within f+1 view changes
-  BOOST_TEST(row.accused().empty());     // silence is no evidence
+  BOOST_TEST(row.accused().empty());     // silence is not evidence
   BOOST_TEST(row.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_03_bites_when_one_more_is_silent) {
   Stage stage(group_of(4, {{0, "silent"}, {1, "silent"}}));
   stage.open();
-  BOOST_TEST(!stage.all_answered());  // the same liars, one more than f: liveness objects
+  BOOST_TEST(!stage.all_answered());  // with f+1 such liars, liveness fails
   BOOST_TEST(stage.violation() == "");
 }
 
-// Fifteen clients, each with one request under way, which it tells all of these replicas at once: how many requests
-// replica 1 executes in so long.
+// Fifteen clients each keep one request in flight, and send it to all replicas in `told`. Returns how many requests
+// replica 1 executes in `ms`.
 static std::uint64_t served_in(Stage& stage, const Ids& told, std::uint64_t ms) {
   std::uint64_t served = 0;
   for (const std::uint64_t end = stage.now_ms() + ms; stage.now_ms() < end;) {
@@ -103,7 +103,7 @@ static std::uint64_t served_in(Stage& stage, const Ids& told, std::uint64_t ms) 
   return served;
 }
 
-// The primary holds each proposal for 45 % of the time-out, so that not even who waits for two of them is late.
+// The primary delays each proposal by 45 % of the timeout. So even a request that waits for two proposals is not late.
 static const std::string kDawdles = "slow:delay_ms=900,from=200";
 
 BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) {
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) {
   served_in(stage, all, 6'000);
   BOOST_TEST(stage.highest_view() == 1u);
   BOOST_TEST(served_in(stage, all, 2'000) >= before / 2);
-  BOOST_TEST(stage.accused().empty());  // slowness is no evidence
+  BOOST_TEST(stage.accused().empty());  // slowness is not evidence
   BOOST_TEST(stage.heals_and_converges());
 }
 
@@ -127,12 +127,12 @@ BOOST_AUTO_TEST_CASE(hazard_04_bites_when_too_few_replicas_know_who_waits) {
   const std::uint64_t before = served_in(stage, too_few, 2'000);
   while (stage.status(1).executed.value < 200) served_in(stage, too_few, 100);
   served_in(stage, too_few, 20'000);
-  BOOST_TEST(stage.status(1).view.value == 0u);  // one backup moves nobody, and no timer runs out
+  BOOST_TEST(stage.status(1).view.value == 0u);  // one backup cannot change the view, and no timer expires
   BOOST_TEST(served_in(stage, too_few, 2'000) < before / 10);
 }
 
-// A correct backup that stands still now and then, and f others who tell the primary nothing: so it cannot decide in
-// time, or has no room in its window, and they blame it for that.
+// A correct backup pauses now and then, and f liars send the primary nothing. So the primary cannot decide in time, or
+// its window is full. The liars blame it for that.
 BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_keep_from_it) {
   for (const std::uint32_t replicas : {4u, 7u}) {
     std::map<std::uint32_t, std::string> liars{{replicas - 1, "accuse"}};
@@ -177,12 +177,12 @@ BOOST_AUTO_TEST_CASE(hazard_05_censoring_primary) {
 
 BOOST_AUTO_TEST_CASE(hazard_05_bites_when_too_few_replicas_run_a_timer) {
   Stage stage(group_of(4, {{0, kPuppet}}));
-  BOOST_TEST(!censored_client_is_served(stage, {3}));  // one timer moves nobody: the client is starved
+  BOOST_TEST(!censored_client_is_served(stage, {3}));  // one backup's timer is not enough: the client starves
   BOOST_TEST(stage.status(1).view.value == 0u);
   BOOST_TEST(stage.status(1).executed.value > 10u);
 }
 
-// The same of single requests: everything else of their clients is served.
+// The primary censors single requests, and serves all other requests of the same clients.
 BOOST_AUTO_TEST_CASE(hazard_05_primary_that_leaves_out_requests) {
   Stage stage(group_of(4, {{0, "leave-out:every=7"}}));
   stage.open(64);

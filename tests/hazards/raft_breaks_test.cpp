@@ -1,5 +1,5 @@
-// Where Raft breaks when one member lies: each property of the table in docs/testing.md is seen to be violated. What
-// each search takes is said beside it; all stop at the first seed.
+// How Raft breaks when one member lies: each property of the table in docs/testing.md is violated. What each search
+// needs is stated next to it. Every search stops at the first violating seed.
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_CASE(hazard_01_raft_sells_a_suite_twice) {
   BOOST_TEST(stage.oracles.violated_properties().contains("agreement"));
 }
 
-// Appends that fit nowhere are refused by name, and keep their sender in office all the same: nobody is served.
+// Appends that fit no log are refused with a reason, but their sender stays leader. So no client is served.
 BOOST_AUTO_TEST_CASE(hazard_02_raft_entries_beyond_every_log) {
   RaftStage stage({{0, "silent:from=3"}});
   stage.open();
@@ -42,7 +42,7 @@ BOOST_AUTO_TEST_CASE(hazard_02_raft_entries_beyond_every_log) {
   }
   BOOST_TEST(!stage.world.all_answered());
   BOOST_TEST(stage.world.rejected(1, RejectReason::log_mismatch) > 100u);
-  BOOST_TEST(stage.answered());  // it stops: the others elect a leader of their own
+  BOOST_TEST(stage.answered());  // once the liar stops, the others elect a new leader
   BOOST_TEST(stage.oracles.violated_properties().empty());
 }
 
@@ -54,8 +54,8 @@ BOOST_AUTO_TEST_CASE(hazard_06_raft_executes_what_nobody_asked_for) {
   BOOST_TEST(first_seed_that_violates("validity", {{0, "forge"}}) > 0u);
 }
 
-// A leader with a bad clock steps down, but one that lies about the time is believed: a hold of a second has not ended
-// for a booking of ten seconds later. The test leads in the liar's name.
+// A leader with a bad clock steps down, but a leader that lies about the time is believed. So a one-second hold still
+// blocks a booking ten seconds later. The test plays the lying leader.
 BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
   const auto is_sold = [](std::int64_t after_the_hold_us) {
     RaftStage stage({{0, "silent:from=4"}});
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(hazard_18_raft_twins_vote_twice) {
   BOOST_TEST(first_seed_that_violates("election-safety", {}, Profile::twins) > 0u);
 }
 
-// The client believes the one replica that answers: what it is told was never executed.
+// The client believes the one replica that answers, although the reported result was never executed.
 BOOST_AUTO_TEST_CASE(hazard_36_raft_clients_believe_a_liar) {
   BOOST_TEST(first_seed_that_violates("linearizability", {{0, "lie-to-clients"}}) > 0u);
 }

@@ -11,7 +11,7 @@ using sim::FaultKind;
 
 BOOST_AUTO_TEST_SUITE(raft_holds)
 
-// Each leads, and falls silent in its turn: a crash by another name.
+// Each liar becomes leader and then falls silent, which looks like a crash.
 BOOST_AUTO_TEST_CASE(hazard_03_raft_silent_leaders_are_replaced) {
   RaftStage stage({{0, "silent:from=4"}, {1, "silent:from=8"}}, 5);
   stage.open();
@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(hazard_03_raft_silent_leaders_are_replaced) {
   BOOST_TEST(stage.oracles.violated_properties().empty());
 }
 
-// The test leads in the liar's name: an executed request stands in the log again, and is executed once.
+// The test plays the lying leader and appends an executed request again. The request still executes only once.
 BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
   RaftStage stage({{0, "silent:from=4"}});
   stage.open();
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
   BOOST_TEST(stage.oracles.violated_properties().empty());
 }
 
-// Two of five cannot make a leader, however often one of them votes.
+// Two of five replicas cannot elect a leader, however often one of them votes.
 BOOST_AUTO_TEST_CASE(hazard_14_raft_repeated_vote_counts_once) {
   RaftStage stage({{1, "silent"}}, 5);
   stage.open();

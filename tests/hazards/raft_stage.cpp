@@ -123,7 +123,7 @@ void expect_worlds_hold(const std::set<FaultKind>& kinds, std::uint32_t replicas
       BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }
     for (FaultKind kind : kinds) {
-      if (kind == FaultKind::isolate) kind = FaultKind::split;  // counted as one
+      if (kind == FaultKind::isolate) kind = FaultKind::split;  // an isolation is counted as a split
       const auto count = outcome.faults.find(kFaultNames[static_cast<std::size_t>(kind)]);
       took_effect += count == outcome.faults.end() ? 0 : count->second;
     }

@@ -9,7 +9,7 @@ using namespace breakwater::pbft;
 
 BOOST_AUTO_TEST_SUITE(readmission)
 
-// Bookings until the readmission is done; true when it is, in time.
+// Makes bookings until the readmission is done. True if it finishes in time.
 static bool readmit_under_load(Stage& stage, std::uint32_t replica) {
   stage.readmit(replica);
   std::uint32_t client = 1;
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(hazard_19_the_primary_loses_its_disk) {
   BOOST_TEST(stage.accused().empty());
 }
 
-// The disk that was lost had no room: the new one has.
+// The lost disk was full. The new disk has room.
 BOOST_AUTO_TEST_CASE(hazard_19_a_full_disk_is_lost) {
   Stage stage(group_of(4));
   stage.open(64);
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(hazard_19_a_full_disk_is_lost) {
   BOOST_TEST(stage.heals_and_converges());
 }
 
-// It keeps its store, and signs on under two keys.
+// The replica keeps its store, and continues to sign under two keys.
 BOOST_AUTO_TEST_CASE(hazard_19_keys_change_under_load) {
   for (const std::uint32_t replica : {0u, 2u}) {
     Stage stage(group_of(4));

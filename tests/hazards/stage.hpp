@@ -14,17 +14,16 @@ namespace breakwater::hazards {
 
 using Ids = std::set<std::uint32_t>;
 
-// A liar that the test plays: the correct replica behind it never lies by itself, but the oracles do not count it.
+// A liar that the test plays. The replica behind it never lies by itself, but the oracles do not count it as correct.
 inline const std::string kPuppet = "silent:from=1000000000";
-// One that falls silent once slot 1 is decided, so that only the test's words are heard from it.
+// A puppet that falls silent once slot 1 is decided. After that, only the test speaks for it.
 inline const std::string kPuppetAfterOpening = "silent:from=2";
 
 class Stage : public sim::Cluster {
  public:
   explicit Stage(sim::ClusterOptions options);
 
-  // Each signed message that a replica sends is recorded once, whatever the rule says of it; null lets everything
-  // through.
+  // Sets the network's filter; null lets everything through. Each signed message is recorded once, even if filtered.
   void rule(Filter rule) { rule_ = std::move(rule); }
   void split(std::vector<std::vector<std::uint32_t>> sides);
   void cut_off(std::uint32_t replica);
@@ -32,35 +31,36 @@ class Stage : public sim::Cluster {
   void say(std::uint32_t liar, std::uint32_t to, const MessagePtr& message);
   void say_to_all(std::uint32_t liar, const MessagePtr& message);
 
-  // A copy that outlives the network's; null for messages that carry no signature of their sender.
+  // A copy that outlives the network's message. Null for messages that their sender did not sign.
   static MessagePtr copy_of(const Message& message);
 
   // --- the usual steps
-  // Suites of class A on voyage V, in slot 1.
+  // Opens suites of class A on voyage V, in slot 1.
   void open(std::uint32_t suites = 8);
   std::size_t reserve(std::uint32_t client, booking::BookingNumber booking);
   RequestPtr reserve_request(std::uint32_t client, std::uint64_t number, booking::BookingNumber booking);
   bool answered(std::uint64_t limit_ms = 60'000);
-  // Every correct replica up has executed the same slots and holds the same state.
+  // True once all correct, running replicas have executed the same slots and hold the same state.
   bool converges(std::uint64_t limit_ms = 60'000);
-  // Heal, one more booking, converge: how every hazard ends.
+  // Heals the faults, makes one more booking, and waits for convergence. Every hazard test ends this way.
   bool heals_and_converges();
 
-  // --- statements, signed by whom they name
+  // --- statements, signed by the given signer
   SignedStatement sign(StatementKind kind, std::uint32_t signer, std::uint64_t view, std::uint64_t sequence,
                        const Digest& digest);
   MessagePtr pre_prepare(std::uint32_t primary, std::uint64_t view, std::uint64_t sequence, const BatchPtr& batch);
-  // Carries the primary's signature: of a primary that lies too, or one that signed that proposal already.
+  // A prepare carries the primary's signature. So the primary must be a liar, or must have signed that proposal
+  // already.
   MessagePtr prepare(std::uint32_t signer, std::uint64_t view, std::uint64_t sequence, const Digest& digest);
   MessagePtr commit(std::uint32_t signer, std::uint64_t view, std::uint64_t sequence, const Digest& digest);
   BatchPtr batch(std::vector<RequestPtr> requests);
 
-  // --- looking
+  // --- inspection
   std::vector<pbft::ArchivedSlot> archive(std::uint32_t id);
   bool has_executed(std::uint32_t id, ClientId client, std::uint64_t number);
   Ids correct() const;
   std::uint64_t highest_view() const;
-  // Whom this replica, or the correct one that knows most, holds convicting evidence against.
+  // The replicas that replica `id` holds convicting evidence against. accused() merges all correct, running replicas.
   Ids accused_by(std::uint32_t id) const;
   Ids accused() const;
   bool everybody_accuses(std::uint32_t liar, const std::string& kind) const;
@@ -75,15 +75,15 @@ class Stage : public sim::Cluster {
     return out;
   }
 
-  // Applies a request's one command to a machine of the test's own.
+  // Applies a request's only command to the test's own machine.
   Bytes apply(booking::BookingMachine& machine, const Request& request, AgreedTime now) const;
 
   // --- oracles; empty when nothing is wrong
-  // A suite that two bookings were sold, taking the slots that all correct replicas decided together.
+  // Reports a suite that was sold to two bookings, across the decided slots of all correct replicas.
   std::string double_sale();
   std::string forged_execution();
   std::string time_running_back();
-  // Whom two statements that were seen on the network convict, judged as an auditor would.
+  // The replicas that an auditor would convict by a pair of statements seen on the network.
   Ids convicted_by_transcript() const;
 
  private:

@@ -9,7 +9,7 @@ using namespace breakwater::hazards;
 
 BOOST_AUTO_TEST_SUITE(transfer)
 
-// Replica `away` misses several log windows and comes back; more than peers give at once from their archives.
+// Replica `away` misses several log windows and comes back. That is more than peers send at once from their archives.
 static void miss_a_window(Stage& stage, std::uint32_t away) {
   stage.open(250);
   stage.crash(away);
@@ -20,8 +20,7 @@ static void miss_a_window(Stage& stage, std::uint32_t away) {
   stage.restart(away);
 }
 
-// Has it executed every slot? Asked once its archive has the slot of one more booking: what it did not execute is not
-// there.
+// True if the replica executed every slot. Checks its archive after one more booking: skipped slots are missing there.
 static bool has_all_slots(Stage& stage, std::uint32_t id) {
   const std::size_t before = stage.archive(id).size();
   stage.reserve(1, 900 + id);
@@ -45,13 +44,13 @@ BOOST_AUTO_TEST_CASE(hazard_17_a_lying_donor_is_found_out) {
     miss_a_window(stage, 3);
     BOOST_TEST(stage.heals_and_converges());
     BOOST_TEST(!has_all_slots(stage, 3));
-    BOOST_TEST(stage.accused().empty());  // nothing of a transfer is signed: nobody is accused, and nobody is harmed
+    BOOST_TEST(stage.accused().empty());  // a transfer is not signed, so nobody is accused; nobody is harmed either
     found_out += stage.rejected(3, RejectReason::bad_chunk);
   }
-  BOOST_TEST(found_out > 0u);  // not each of them is asked for what it lies about
+  BOOST_TEST(found_out > 0u);  // not every liar is asked for the part that it lies about
 }
 
-// With the honest donors out of reach there is nobody to fetch from, and nothing false is taken instead.
+// The honest donors are out of reach. The replica cannot fetch the state, and accepts no false state instead.
 BOOST_AUTO_TEST_CASE(hazard_17_bites_with_liars_alone) {
   Stage stage(group_of(4, {{1, "bad-transfer"}}));
   stage.rule([](ReplicaId from, ReplicaId to, const Message& m) {
@@ -66,7 +65,7 @@ BOOST_AUTO_TEST_CASE(hazard_17_bites_with_liars_alone) {
   BOOST_TEST(stage.heals_and_converges());
 }
 
-// Takes a booking out of what the store holds of the last checkpoint, with a root that fits.
+// Removes a booking from the store's last checkpoint, and adjusts the root to match.
 static void forget_a_booking(Store& store) {
   StateTree tree;
   std::vector<Record> records;
@@ -88,7 +87,7 @@ static void forget_a_booking(Store& store) {
   BOOST_REQUIRE(store.commit(records));
 }
 
-// Its own root differs from a certified one: it neither votes nor answers, takes the certified state, and goes on.
+// The replica's root differs from a certified root. It stops voting and answering, fetches that state, and continues.
 BOOST_AUTO_TEST_CASE(a_replica_whose_state_is_wrong_mends_it) {
   Stage stage(group_of(4));
   stage.open(64);
@@ -115,13 +114,13 @@ BOOST_AUTO_TEST_CASE(a_replica_whose_state_is_wrong_mends_it) {
   BOOST_TEST(!stage.status(3).quarantined);
   BOOST_TEST(stage.convicted_by_transcript().empty());
 
-  // It votes again: without another replica the group goes on.
+  // The replica votes again: the group survives the loss of another replica.
   stage.crash(0);
   stage.reserve(1, 999);
   BOOST_TEST(stage.answered());
 }
 
-// In mid transfer (row 27): it dies at each of its first transactions after the return, and loses nothing by it.
+// Row 27: after its return, the replica dies at each of its first transactions, in mid transfer. It loses nothing.
 BOOST_AUTO_TEST_CASE(hazard_27_crash_in_mid_transfer) {
   for (std::uint64_t k = 0; k < 12; ++k) {
     Stage stage(group_of(4));

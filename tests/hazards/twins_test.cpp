@@ -31,7 +31,7 @@ class Twin final : private Outlet {
                    .value();
   }
   bool talks_to(ReplicaId peer) const { return partners_.contains(peer.value); }
-  // What a partner told replica `id`: this copy hears it.
+  // Delivers to this copy a message that a partner sent to replica `id`.
   void hear(ReplicaId from, const MessagePtr& message) {
     const auto admitted = replica_->admit(message);
     if (!admitted) return;
@@ -66,7 +66,7 @@ class Twin final : private Outlet {
   std::unique_ptr<Replica> replica_;
 };
 
-// The first copy of the primary leads replica 1, the second one replicas 2 and 3; each is asked for another booking.
+// The first copy of the primary leads replica 1, and the second leads replicas 2 and 3. Each gets a different booking.
 static void lead_two_ways(Stage& stage) {
   stage.run_for(20);  // until every clock ticks
   Twin twin(stage, 0, {2, 3});

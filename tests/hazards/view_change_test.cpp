@@ -25,7 +25,7 @@ static void lose_proposals_of_0(Stage& stage) {
   });
 }
 
-// That another batch was prepared in slot 1: its own vote alone, or a certificate with signatures made up.
+// The liar claims that another batch was prepared in slot 1. It shows only its own vote, or forged signatures.
 BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
   for (const bool is_forged : {false, true}) {
     Stage stage(group_of(4, {{3, kPuppet}}));
@@ -40,9 +40,9 @@ BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
     stage.say_to_all(3, lie);
     lose_proposals_of_0(stage);
     stage.reserve(1, 101);
-    BOOST_TEST(stage.answered());  // the valid ones count
+    BOOST_TEST(stage.answered());  // only the valid view-changes count
     BOOST_TEST(stage.highest_view() == 1u);
-    stage.say_to_all(3, lie);  // now that they are in that view they look at why it asked
+    stage.say_to_all(3, lie);  // the others are now in that view, so they read the body
     stage.run_for(50);
     BOOST_TEST(stage.everybody_accuses(3, "bad_view_change"));
     BOOST_TEST(stage.accused() == Ids{3}, boost::test_tools::per_element());
@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
   }
 }
 
-// With certificates of no votes at all, the lie outweighs what was decided, and a backup of the new view sees it.
+// If a certificate needs no votes, the lie overrides the decided batch, and a backup of the new view sees that.
 BOOST_AUTO_TEST_CASE(hazard_11_bites_when_a_certificate_needs_no_prepares) {
   EngineRig rig(2);
   weaken(rig, 1);
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(hazard_11_bites_when_a_certificate_needs_no_prepares) {
   BOOST_TEST(rig.engine->status().waiting_for.find("another batch for decided slot 1") != std::string::npos);
 }
 
-// From one liar: a million views ahead, in steps.
+// One liar asks for ever higher views, up to a million.
 static const std::uint64_t kViews[] = {1, 2, 3, 10, 100, 1000, 10'000, 100'000, 1'000'000};
 
 BOOST_AUTO_TEST_CASE(hazard_12_view_changes_for_a_million_views) {
@@ -74,11 +74,11 @@ BOOST_AUTO_TEST_CASE(hazard_12_view_changes_for_a_million_views) {
   stage.run_for(50);
   for (std::uint64_t view = 1; view <= 2000; ++view) stage.say_to_all(3, view_change(stage, 3, view, {}));
   stage.run_for(50);
-  BOOST_TEST(stage.rejected_anywhere(RejectReason::superseded) == 3 * 2000u);  // one place per signer: its highest
+  BOOST_TEST(stage.rejected_anywhere(RejectReason::superseded) == 3 * 2000u);  // each signer's highest is kept
   stage.reserve(1, 101);
   BOOST_TEST(stage.answered());
   BOOST_TEST(stage.highest_view() == 0u);
-  BOOST_TEST(stage.accused().empty());  // nobody looks at what they hide while nobody else asks
+  BOOST_TEST(stage.accused().empty());  // nobody reads the bodies while only the liar asks
   BOOST_TEST(stage.heals_and_converges());
 }
 
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_of_a_non_primary_or_with_too_few_view_ch
   BOOST_TEST(rig.engine->status().view.value == 0u);
 }
 
-// Two view-changes of three show that slot 1 was prepared; the liar's new-view is made as if none did.
+// Two of three view-changes show that slot 1 was prepared. The liar's new-view ignores that.
 BOOST_AUTO_TEST_CASE(hazard_13_new_view_that_omits_a_prepared_batch) {
   Stage stage(group_of(4, {{1, kPuppetAfterOpening}}));
   stage.open();
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_bites_when_two_view_changes_are_enough) {
   BOOST_TEST(second_decision_in_slot_1(weak));
 }
 
-// The liar sends slot 2's body to replica 3 never, and leaves; the others carry its digest into the new view.
+// The liar never sends slot 2's body to replica 3, and leaves. The others carry the digest into the new view.
 BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
   Stage stage(group_of(4, {{0, kPuppetAfterOpening}}));
   stage.open();
@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
       return m->sender() == ReplicaId(3) && m->sequence() == SequenceNumber(2) && m->digest() == batch->digest;
     });
   };
-  BOOST_TEST(prepared_by_3() == 0);  // it knows the digest and votes for nothing it does not hold
+  BOOST_TEST(prepared_by_3() == 0);  // replica 3 knows the digest, but does not vote without the body
   BOOST_TEST(stage.status(3).executed.value == 1u);
   withheld = false;
   BOOST_TEST(stage.answered());

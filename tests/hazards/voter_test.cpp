@@ -44,7 +44,7 @@ static void tell_two_stories(Stage& stage, const Ids& liars, const std::vector<s
   stage.run_for(1000);
 }
 
-// A vote for two digests needs two proposals to matter: the primary is its accomplice, f = 2 together.
+// A vote for two digests matters only with two proposals. So the primary is an accomplice, and f = 2.
 BOOST_AUTO_TEST_CASE(hazard_10_double_vote_with_an_equivocating_primary) {
   Stage stage(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}));
   tell_two_stories(stage, {0, 6}, {1, 2, 3}, {4, 5});
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(hazard_10_bites_when_a_quorum_is_one_vote_too_small) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_14_repeated_vote_counts_once) {
-  EngineRig rig(1, 7);  // prepared: four backups; decided: five replicas
+  EngineRig rig(1, 7);  // "prepared" needs four backups, "decided" five replicas
   const BatchPtr batch = rig.batch(1);
   rig.step(rig.pre_prepare(0, 1, batch));
   for (int i = 0; i < 10; ++i) rig.step(rig.prepare(2, 0, 1, batch->digest));
@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(hazard_14_repeated_vote_counts_once) {
       ReplicaId(2), rig.certificate(StatementKind::commit, {2, 2, 2, 2, 2}, 0, 1, batch->digest), batch));
   BOOST_TEST(rig.was_rejected(RejectReason::bad_certificate));
   BOOST_TEST(rig.executed.empty());
-  rig.decide(0, 1, batch);  // the others' votes: liveness
+  rig.decide(0, 1, batch);  // liveness: the others' votes decide the slot
   BOOST_TEST(rig.executed.size() == 1u);
 }
 
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(hazard_14_bites_when_two_signers_are_a_quorum) {
   const BatchPtr batch = rig.batch(1);
   rig.step(rig.pre_prepare(0, 1, batch));
   rig.step(rig.prepare(2, 0, 1, batch->digest));
-  BOOST_TEST(rig.sent_of<pbft::Commit>().size() == 1u);  // so few that one voter beside its own vote decides
+  BOOST_TEST(rig.sent_of<pbft::Commit>().size() == 1u);  // with this small quorum, one other voter is enough
 }
 
 // Replica 3 signs a root that nobody has, to everybody, for the next checkpoints.
@@ -123,11 +123,11 @@ BOOST_AUTO_TEST_CASE(hazard_16_bites_when_one_vote_makes_a_checkpoint_stable) {
   BOOST_TEST(rig.engine->status().stable_checkpoint.value == 8u);  // a root that nobody has
 }
 
-// f+1 liars can break agreement: what remains is that the transcripts name them, and nobody else.
+// f+1 liars can break agreement. Even then, the transcripts name the liars and nobody else.
 BOOST_AUTO_TEST_CASE(hazard_20_f_plus_one_colluders) {
   Stage stage(group_of(4, {{0, kPuppetAfterOpening}, {3, kPuppetAfterOpening}}));
   tell_two_stories(stage, {0, 3}, {1}, {2});
-  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);  // it bites with the true quorum
+  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);  // even with the real quorum
   BOOST_TEST(stage.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3};
   BOOST_TEST(stage.convicted_by_transcript() == guilty, boost::test_tools::per_element());

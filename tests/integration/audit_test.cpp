@@ -1,5 +1,4 @@
-// The audit of a harbor one of whose stores is not what it should be: told apart, and no reason to be silent about the
-// others.
+// Audits of a harbor with one bad store. The audit reports that store separately, and still judges the others.
 #include <boost/test/unit_test.hpp>
 
 #include "node/engine_config.hpp"
@@ -60,7 +59,7 @@ BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
   }
   expect_safe(rig);
 
-  // To look for their marks fails: one name is too long, and one link is a loop. There is one report all the same.
+  // Looking up the stores' marks fails: one name is too long, and one link is a loop. The audit still gives a report.
   const fs::path long_name = rig.replica_dir(0) / ("store.incarnation-" + std::string(230, '0'));
   fs::create_directory(long_name);
   fs::copy_file(rig.replica_dir(0) / "store/data.mdb", long_name / "data.mdb");
@@ -78,7 +77,7 @@ BOOST_AUTO_TEST_CASE(the_log_names_signers_whose_signatures_it_checked) {
   }
 }
 
-// A liar can do that to its own store at any moment, and an operator by copying over it.
+// A liar can truncate its own store at any moment. So can an operator who copies over the store.
 BOOST_AUTO_TEST_CASE(a_store_that_is_cut_short_while_it_is_read_ends_with_a_line) {
   constexpr std::size_t kCommands = 4000;  // more than a pipe holds, several times
   const HarborRig rig;

@@ -1,4 +1,5 @@
-// Wrong usage, configuration or environment: exit code 2, and one line that names the thing. Nothing is left running.
+// Wrong usage, configuration or environment gives exit code 2 and one line that names the problem. Nothing keeps
+// running.
 #include <arpa/inet.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -224,7 +225,7 @@ BOOST_AUTO_TEST_CASE(ports_in_use) {
     const Squatter squatter(port);
     expect_refusal(rig.run({"replica", "--id", "1"}), std::to_string(port));
   }
-  rig.start();  // the port is free again, and nothing of the failed starts is in the way
+  rig.start();  // the port is free again, and the failed starts left nothing behind
 }
 
 BOOST_AUTO_TEST_CASE(a_running_replica_cannot_be_started_again) {
@@ -294,7 +295,7 @@ BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_missed_by_nobody) 
   BOOST_TEST(replicas_up(rig.status()) == 3u);
 }
 
-// It may have promised what it no longer knows.
+// The replica may have made promises that it no longer remembers.
 BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   const HarborRig rig;
   rig.start();
@@ -313,12 +314,12 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   expect_all_answered(rig.run({"replay", rig.trace(9, 60).string(), "--desks", "4", "--json"}), 60);
   BOOST_TEST(replicas_up(rig.status()) == 3u);
   const Finished audit = rig.run({"audit", "--json"});
-  BOOST_TEST(audit.exit_code == 3, audit);  // what that replica decided, only its store could show
+  BOOST_TEST(audit.exit_code == 3, audit);  // only the lost store could show what that replica decided
   BOOST_TEST(audit.json()["verdict"] == "indeterminate");
   BOOST_TEST(audit.json()["missing_stores"] == Json::array({3}));
 }
 
-// Not octal: another booking would be meant.
+// The number must not be read as octal, which would name another booking.
 BOOST_AUTO_TEST_CASE(a_number_with_zeros_before_it_is_that_number) {
   const HarborRig rig;
   rig.start();
@@ -328,9 +329,9 @@ BOOST_AUTO_TEST_CASE(a_number_with_zeros_before_it_is_that_number) {
   BOOST_TEST(rig.ask({"book", "show", "--voyage", "V"})["result"]["suites"].size() == 12u);
 }
 
-// Whoever stops it is told of every command that was sent: those without an answer may have run.
+// An interrupted replay reports every command that it sent, because unanswered commands may have run.
 BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
-  // One slot may answer all that is under way just when the signal comes. Then that signal is tried again.
+  // One slot may answer everything in flight just when the signal comes. The test then tries that signal again.
   std::vector<int> signals = {SIGINT, SIGTERM};
   for (int tries = 0; !signals.empty(); ++tries) {
     BOOST_TEST_REQUIRE(tries < 12, "no command is ever told as unknown");
@@ -356,18 +357,18 @@ BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
   }
 }
 
-// A group that is gone: the first unknown answer is the last that is waited for, and the summary is there.
+// The group is gone. The replay stops waiting after the first unknown outcome, and still prints its summary.
 BOOST_AUTO_TEST_CASE(a_replay_without_a_group_ends_after_one_timeout) {
   const HarborRig rig;
   std::string trace = kHeader;
   for (int i = 0; i < 200; ++i) trace += "2030-01-01,reserve,V" + std::to_string(i) + ",C," + std::to_string(i) + "\n";
   write_file(rig.beside("trace.csv"), trace);
   Process waiting = rig.begin({"replay", rig.beside("trace.csv").string(), "--timeout", "10", "--json"});
-  const Finished finished = waiting.finish(std::chrono::seconds(35));  // of four requests one alone is waited for
+  const Finished finished = waiting.finish(std::chrono::seconds(35));  // it waits for only one of four requests
   BOOST_TEST(finished.exit_code == 3, finished);
   BOOST_TEST(finished.json()["commands"] == 0, finished);
 
-  // One that breaks off while voyages are opened.
+  // A replay that breaks off while it opens voyages.
   rig.start();
   const std::filesystem::path counter = rig.dir() / "clients/operator/counter";
   const std::string before = read_file(counter);

@@ -1,5 +1,5 @@
-// The cost ladder: that it measures real groups, says what it must in the shape of the contract, and leaves nothing
-// behind. No figure of it is judged here but for being one.
+// The cost ladder must measure real groups, report in the contract's format, and leave nothing behind. These tests
+// check that the figures exist, not how good they are.
 #include <signal.h>
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace {
 using namespace breakwater::testing;
 namespace fs = std::filesystem;
 
-// With windows as short as they may be.
+// Uses the shortest allowed windows.
 Words bench(const TemporaryDirectory& place, Words words) {
   words.insert(words.begin(), {"/usr/bin/env", "TMPDIR=" + place.path().string(), BREAKWATER_PROGRAM, "bench"});
   words.insert(words.end(), {"--windows", "2", "--window-ms", "200", "--warm-up-ms", "200"});
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_rung_of_the_product) {
   BOOST_TEST(place.processes().empty());
 }
 
-// What it leaves out must not be missed by the engines: each kind answers, in memory too.
+// The engines must work without the safeguards that the bench leaves out. Each kind of group answers, in memory too.
 BOOST_AUTO_TEST_CASE(every_kind_of_group_answers) {
   const TemporaryDirectory place;
   const Finished finished = run_process(bench(place, {"--replicas", "3,4", "--outstanding", "32", "--bundle", "4",
@@ -92,8 +92,8 @@ BOOST_AUTO_TEST_CASE(an_open_loop_says_its_rate) {
   }
 }
 
-// In both, what the attack did to the group is judged by what cannot be otherwise: a window is a tenth of the time
-// after which a silent primary is replaced.
+// Both attack tests check only effects that are certain. A window lasts a tenth of the time after which a silent
+// primary is replaced.
 Json attacked_by(const char* name, const TemporaryDirectory& place) {
   const fs::path page = place.path() / "report.html";
   const Finished finished = run_process(
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(an_interruption_leaves_nothing) {
     for (std::size_t replicas = 0; replicas <= 4; replicas += 2) {
       const TemporaryDirectory place;
       Process running(bench(place, {"--outstanding", "8"}));
-      // Its own place is made once it listens to signals; its replicas name it.
+      // The bench creates its directory once it handles signals. Its replicas name that directory.
       const auto started = [&] { return !fs::is_empty(place.path()) && place.processes().size() >= replicas; };
       BOOST_TEST_REQUIRE(wait_until(started));
       running.send_signal(number);
@@ -210,7 +210,7 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(insecure_harbor)
 
-// Made by hand here: `bench` alone makes them, and nobody else may take one for a group that proves something.
+// Normally only `bench` makes such a harbor; here it is made by hand. Nobody may mistake it for one that gives proofs.
 BOOST_AUTO_TEST_CASE(says_what_it_is_and_proves_nothing) {
   const HarborRig rig;
   const std::string text = read_file(rig.cluster_file());
@@ -232,7 +232,7 @@ BOOST_AUTO_TEST_CASE(says_what_it_is_and_proves_nothing) {
   BOOST_TEST(!fs::exists(file));
 }
 
-// A replica that forgot everything must not vote again, here either.
+// Even in the bench, a replica that forgot everything must not vote again.
 BOOST_AUTO_TEST_CASE(in_memory_leaves_no_store) {
   const HarborRig rig;
   const std::string text = read_file(rig.cluster_file());

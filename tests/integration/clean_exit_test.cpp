@@ -1,4 +1,4 @@
-// Starting twice, stopping, and what `status` says of it.
+// Starting twice, stopping, and what `status` reports then.
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -49,10 +49,10 @@ BOOST_AUTO_TEST_CASE(stop_leaves_nothing) {
   rig.stop();
   BOOST_TEST(rig.processes().empty());
   for (int id = 0; id < HarborRig::kReplicas; ++id) BOOST_TEST(!std::filesystem::exists(rig.replica_dir(id) / "pid"));
-  rig.stop();  // nothing to do is no failure
+  rig.stop();  // succeeds although there is nothing to stop
 }
 
-// What the file of the program is called does not matter: a package, or a second build, may name it otherwise.
+// The program's file name must not matter: a package or a second build may use another name.
 BOOST_AUTO_TEST_CASE(a_program_of_another_name_finds_its_replicas) {
   const HarborRig rig;
   const std::string renamed = (rig.dir() / "bw-next").string();
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_start_that_is_refused_starts_nothing) {
   BOOST_TEST(rig.processes().size() == kReplicas - 2);
 }
 
-// Its keys would be somebody's secret that nobody knows of.
+// Otherwise secret keys would stay on the disk without anybody knowing.
 BOOST_AUTO_TEST_CASE(an_interrupted_init_leaves_nothing) {
   const TemporaryDirectory place;
   const auto has_any = [&] { return !std::filesystem::is_empty(place.path()); };
@@ -100,15 +100,15 @@ BOOST_AUTO_TEST_CASE(stop_ends_a_start_that_is_under_way) {
   BOOST_TEST(rig.processes().empty());
 }
 
-// A replica belongs to the harbor from when it is started, not from when it is done with starting.
+// A replica belongs to the harbor as soon as its process exists, even before its startup is complete.
 BOOST_AUTO_TEST_CASE(stop_finds_a_replica_that_is_slow_to_start) {
   const HarborRig rig;
   const std::filesystem::path key = rig.replica_dir(3) / "key";
   const std::string content = read_file(key);
   std::filesystem::remove(key);
-  BOOST_REQUIRE(::mkfifo(key.c_str(), 0600) == 0);  // who reads it waits until someone writes it
+  BOOST_REQUIRE(::mkfifo(key.c_str(), 0600) == 0);  // a reader blocks until someone writes
   Process start = rig.begin({"start", "--detach"});
-  // `start` may be content with the quorum of the others, or wait for the fourth, who then gets its key.
+  // `start` may return once the others form a quorum. If it waits for the fourth replica, give that replica its key.
   if (!wait_until([&] { return start.ended(); }, std::chrono::seconds(5))) write_file(key, content);
   BOOST_TEST(start.finish().exit_code == 0);
   rig.stop();
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(stop_ends_what_was_started_by_hand) {
   BOOST_TEST(rig.processes().empty());
 }
 
-// Process numbers come round: a pid file that outlived its replica may name the same replica of another harbor.
+// Process ids are reused: a stale pid file may name the same replica of another harbor.
 BOOST_AUTO_TEST_CASE(a_stale_pid_file_harms_no_other_harbor) {
   const HarborRig rig, neighbour;
   rig.start();
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(nothing_runs_on_for_a_reader_that_has_gone) {
   BOOST_TEST(piped("start").exit_code == 3);
   BOOST_TEST(rig.processes().empty());
   rig.start();
-  BOOST_TEST(piped("rejoin --id 2").exit_code == 3);  // and yet it was done
+  BOOST_TEST(piped("rejoin --id 2").exit_code == 3);  // but the rejoin was completed
   BOOST_TEST(rig.status()["replicas"][2]["votes"] == true);
 }
 
@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {
       BREAKWATER_PROGRAM " book reserve --voyage V1 --class C --booking 7 --dir " + rig.dir().string();
   const Finished told = run_process({"bash", "-c", "ulimit -f 1; " + book + " >> " + output});
   BOOST_TEST(told.exit_code == 3, told);
-  BOOST_TEST(told.err.find("it was done, but its output could not be written") != std::string::npos, told);
+  BOOST_TEST(told.err.find("the command succeeded, but its output could not be written") != std::string::npos, told);
   BOOST_TEST(rig.ask({"book", "show", "--booking", "7"})["outcome"] == "accepted");
 }
 

@@ -1,4 +1,4 @@
-// The contrast: its table is what the fault models say, and what an audit of the harbors that it leaves says.
+// The table of `contrast` must agree with the fault models, and with an audit of the harbors that it leaves.
 #include <signal.h>
 
 #include <algorithm>
@@ -22,7 +22,7 @@ const Json& row(const Json& rows, const std::string& fault) {
   return *std::ranges::find_if(rows, [&](const Json& r) { return r["fault"] == fault; });
 }
 
-// The same verdict, sales and accused.
+// The audit must report the same verdict, sales and accused replicas.
 void expect_same_audit(const Json& told) {
   const std::string harbor = told["harbor"];
   const Finished audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", harbor, "--json"}).finish();
@@ -101,12 +101,12 @@ BOOST_AUTO_TEST_CASE(a_mistake_gets_a_line) {
   BOOST_TEST((unknown.exit_code == 2 && unknown.err.find("crash-stop") != std::string::npos), unknown);
 }
 
-// Whenever it comes: while a group starts, too. A closed terminal is the same.
+// The interruption may come at any time, even while a group starts. Closing the terminal has the same effect.
 BOOST_AUTO_TEST_CASE(an_interruption_leaves_nothing_running) {
   for (const int number : {SIGINT, SIGHUP}) {
     for (std::size_t replicas = 0; replicas <= 3; ++replicas) {
       const TemporaryDirectory place;
-      const std::filesystem::path kept = place.path() / "kept";  // made once it listens to signals
+      const std::filesystem::path kept = place.path() / "kept";  // created once it handles signals
       Process running({BREAKWATER_PROGRAM, "contrast", "--keep", kept.string()});
       const auto started = [&] {  // contrast itself is a process, too
         return std::filesystem::exists(kept) && place.processes().size() > replicas;
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(needs_fault_injection) {
   BOOST_TEST((refused.exit_code == 2 && refused.err.find("fault_injection") != std::string::npos), refused);
 }
 
-// Two sides of two: neither decides anything, and both say whom they miss; healed, they go on.
+// The group splits two and two. Neither side decides, and both report whom they miss. After healing, they continue.
 BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
   const HarborRig rig({"--fault-injection"});
   rig.start();
@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
   BOOST_TEST(rig.status()["replicas"][0]["cut_off"].empty());
 }
 
-// It takes itself for a backup still.
+// The cut-off replica still believes that it is a backup.
 BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
   const HarborRig rig({"--fault-injection"});
   rig.start();

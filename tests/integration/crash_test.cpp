@@ -1,4 +1,4 @@
-// Processes that are killed without warning: the group goes on without one of them, and all of them remember.
+// Processes are killed without warning. The group continues without one of them, and none of them forgets anything.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <random>
@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(backups_die_one_after_the_other) {
     ++deaths;
     const std::uint64_t reached = highest_executed(rig.status());
     rig.start();
-    // f=1: it takes part again before the next one dies, also in slots that it was not there for.
+    // f=1: the victim must take part again, and catch up on the missed slots, before the next replica dies.
     const auto is_back = [&] { return executed(rig.status()["replicas"][victim]) > reached; };
     BOOST_REQUIRE(wait_until([&] { return replay.ended() || is_back(); }));
   }

@@ -1,4 +1,4 @@
-// What a person at a desk is told, and what becomes of request numbers, with real processes.
+// What a person at a desk is told, and how request numbers are used, with real processes.
 #include <signal.h>
 
 #include <boost/test/unit_test.hpp>
@@ -29,7 +29,7 @@ bool catches(pid_t pid, int signal) {
 
 BOOST_AUTO_TEST_SUITE(desk)
 
-// The answer of another day is not shown again, and nobody has to mend the counter.
+// An old answer is not shown again, and nobody has to fix the counter.
 BOOST_AUTO_TEST_CASE(a_counter_from_a_copy_does_no_harm) {
   const HarborRig rig;
   rig.start();
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(a_counter_from_a_copy_does_no_harm) {
   const Json again = book(rig, reserve);
   BOOST_TEST(again["outcome"] == "accepted", again);
   BOOST_TEST(again["sequence"] > cancelled["sequence"], again);
-  // As far as the window and beyond.
+  // The counter may be behind by a whole window or more.
   write_file(counter, "9000\n");
   BOOST_TEST(book(rig, {"show", "--booking", "1"})["request"] == 9001);
   for (const std::string& old : {copy, std::string("5000\n"), std::string("8999\n")}) {
@@ -114,7 +114,7 @@ BOOST_AUTO_TEST_CASE(a_group_on_ipv6) {
   expect_agreement(rig);
 }
 
-// An address for documents, which no machine has.
+// The address is reserved for documentation, so no machine has it.
 BOOST_AUTO_TEST_CASE(a_harbor_of_other_machines_is_not_started_here) {
   const HarborRig rig({"--hosts", "192.0.2.7"});
   const Finished refused = rig.run({"start", "--detach"});

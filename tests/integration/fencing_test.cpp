@@ -9,7 +9,7 @@ namespace {
 
 using namespace breakwater::testing;
 
-// `book WORDS --json`: what it says, whether accepted or refused.
+// Returns the output of `book WORDS --json`, whether the command was accepted or refused.
 Json book(const HarborRig& rig, Words words) {
   words.insert(words.begin(), "book");
   words.push_back("--json");
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(a_lease_ends_by_agreed_time_and_nobody_has_to_take_it) {
   BOOST_TEST(acquire(rig, "B", "3600")["result"]["token"] == 2);
 }
 
-// What was granted outlives every process, and the log tells what was asked.
+// Grants survive a restart of every process, and the log shows the commands.
 BOOST_AUTO_TEST_CASE(epochs_shards_and_tokens_survive_a_restart) {
   const HarborRig rig;
   rig.start();
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(epochs_shards_and_tokens_survive_a_restart) {
   expect_refused(book(rig, assign), "stale_epoch");
   BOOST_TEST((book(rig, {"bump-epoch", "--expect", "0"})["result"] == Json{{"epoch", 1}}));
   BOOST_TEST(acquire(rig, "A", "3600")["result"]["token"] == 1);
-  // Beyond a checkpoint, so that some of it comes back from leaves.
+  // Pass a checkpoint, so that part of the state is restored from leaves.
   for (int i = 0; i < HarborRig::kCheckpointInterval; ++i) book(rig, {"show", "--epoch"});
   rig.stop();
   rig.start();

@@ -1,4 +1,4 @@
-// Strangers who write rubbish to every port: the group does not even slow down enough to leave anyone unanswered.
+// Strangers write garbage to every port. The group must still answer every client.
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -32,7 +32,7 @@ int connect_to(std::uint16_t port) {
   return -1;
 }
 
-// How a ZeroMQ peer begins: past it, the receiver reads on, and meets the rubbish deeper inside.
+// A ZeroMQ greeting. It makes the receiver read on, so that the garbage reaches deeper code.
 const std::string kGreeting = std::string("\xFF\0\0\0\0\0\0\0\x01\x7F\x03\0CURVE", 17) + std::string(47, '\0');
 
 // Writes to one port after another until `done`, by connections of its own.
@@ -72,7 +72,7 @@ class Vandal {
   std::mt19937 random_;
   const std::atomic<bool>& done_;
   std::atomic<std::uint64_t> bytes_ = 0;
-  std::thread thread_;  // last: it uses the others
+  std::thread thread_;  // declared last, because it uses the other members
 };
 
 std::vector<std::uint16_t> all_ports(const HarborRig& rig) {

@@ -64,7 +64,7 @@ HarborRig::~HarborRig() {
   try {
     Process({BREAKWATER_PROGRAM, "stop", "--dir", dir().string()}).finish();
   } catch (...) {
-    // The harbor may be broken on purpose; what runs is killed next.
+    // The harbor may be broken on purpose. The remaining processes are killed next.
   }
   for (const pid_t pid : processes()) {
     ::kill(pid, SIGKILL);
@@ -149,8 +149,7 @@ void HarborRig::show_last_words() const {
 std::string read_file(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
   std::ostringstream content;
-  content
-      << in.rdbuf();  // an error while it reads, as of a process that just ended, is an end; an iterator would throw
+  content << in.rdbuf();  // a read error (say, the process just ended) ends the text; an iterator would throw
   return content.str();
 }
 

@@ -15,23 +15,23 @@ class TemporaryDirectory {
   TemporaryDirectory(const TemporaryDirectory&) = delete;
   TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
   const std::filesystem::path& path() const { return path_; }
-  // Every process that names it on its command line.
+  // Every process that names this directory on its command line.
   std::vector<pid_t> processes() const;
 
  private:
   std::filesystem::path path_;
 };
 
-// One thread. The destructor stops the harbor, kills what is left of it, and shows the last words of the replicas when
-// the test case failed.
+// One thread. The destructor stops the harbor and kills any remaining processes. If the test case failed, it prints the
+// end of each replica's log.
 class HarborRig {
  public:
   static constexpr int kReplicas = 4;  // of a harbor made without --engine or --replicas
   // Checkpoints come often, so that a short run crosses several.
   static constexpr int kCheckpointInterval = 16;
 
-  // Makes a harbor with 8 desks; `init`: more flags for `breakwater init`. The ports are free ones, so rigs may run
-  // beside each other.
+  // Makes a harbor with 8 desks. `init` holds more flags for `breakwater init`. Each rig uses free ports, so rigs can
+  // run in parallel.
   explicit HarborRig(const Words& init = {});
   ~HarborRig();
   HarborRig(const HarborRig&) = delete;
@@ -51,17 +51,17 @@ class HarborRig {
   // The same with --json; fails the test case unless the exit code is 0.
   Json ask(Words words) const;
 
-  // `start --detach`, which must succeed; then waits for the replicas beyond the quorum too, for one that joins after
-  // the first command was decided would be taken for one that lost its store.
+  // Runs `start --detach`, which must succeed. Then waits for all replicas, not only for a quorum: a replica that joins
+  // after the first decision would look as if it had lost its store.
   void start(const Words& more = {}) const;
   // `stop`, which must succeed.
   void stop() const;
-  // By its pid file; returns when the process is gone.
+  // Kills the process in the replica's pid file. Returns when the process is gone.
   void kill_replica(int id) const;
   // What `status --json` says, whatever its exit code: some of the group may be down.
   Json status() const { return run({"status", "--json"}).json(); }
 
-  // A made-up trace, the same for the same numbers.
+  // Generates a trace. The same arguments give the same trace.
   std::filesystem::path trace(int seed, int commands) const;
   // Changes a setting of cluster.toml, "name = value". To be called before the start.
   void set(const std::string& name, const std::string& value) const;

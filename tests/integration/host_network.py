@@ -1,10 +1,10 @@
-"""A network of hosts on one machine: a network namespace each, joined by links that delay, lose and can be cut.
+"""A network of hosts on one machine. Each host is a network namespace. Links delay and lose frames, and can be cut.
 
-Where the kernel has netem, the links are veth pairs into a bridge, each end under `tc ... netem`. Where it has not, each
-host has a TAP device, and frames between them go through a switch of this program's own, which delays and loses likewise.
+If the kernel has netem, the links are veth pairs into a bridge, with `tc ... netem` on each end. Otherwise each host
+has a TAP device, and a switch in this program delays and loses the frames in the same way.
 
-All of it lives in mount and network namespaces of this program's own, which end with the last process in them: names clash
-with nobody's, nothing is seen from outside, and nothing is left to remove, however this program ends.
+Everything lives in private mount and network namespaces, which end with their last process. So names cannot clash,
+nothing is visible from outside, and nothing is left to remove, however this program ends.
 """
 import fcntl
 import heapq
@@ -22,14 +22,14 @@ import time
 ENTERED = "BREAKWATER_OWN_NAMESPACES"
 TUN = pathlib.Path("/dev/net/tun")
 TOOLS = {"ip": "iproute2", "tc": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "setpriv": "util-linux"}
-# Each end of a link, each way: from host to host it is twice that, and back again.
+# These apply at each end of a link, in each direction. So they count twice on the way from host to host.
 DELAY_MS, JITTER_MS, LOSS = 10, 3, 0.01
 LEAST_DELAY_S = 2 * (DELAY_MS - JITTER_MS) / 1000
 CONDITIONS = f"{2 * DELAY_MS} ms (+-{2 * JITTER_MS}) each way between hosts, {2 * LOSS:.0%} of the packets lost"
 
 
 class Unavailable(Exception):
-    """This machine does not allow it; says why."""
+    """This machine does not allow the network. The message gives the reason."""
 
 
 def run(*words):
@@ -40,7 +40,7 @@ def run(*words):
 
 
 def enter_own_namespaces():
-    """Runs this program again in mount and network namespaces of its own. Returns in there; raises Unavailable."""
+    """Runs this program again in private mount and network namespaces, and returns there. Raises Unavailable."""
     if os.geteuid() != 0:
         raise Unavailable("network namespaces need root")
     for tool, package in TOOLS.items():
@@ -63,7 +63,7 @@ def kernel_has_netem():
 
 
 class BridgeAndNetem:
-    """The kernel's own: a bridge in this namespace, a veth pair to each host, netem on both ends of each."""
+    """Links in the kernel: a bridge in this namespace, and a veth pair to each host with netem on both ends."""
 
     name = "netem"
 
@@ -86,7 +86,7 @@ class OwnSwitch:
 
     name = "a switch of its own"
     TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
-    BROADCAST = 1  # the bit of an address that makes it one of many
+    BROADCAST = 1  # the address bit that marks multicast and broadcast
     LARGEST_FRAME = 65536
 
     def __init__(self):
@@ -120,7 +120,7 @@ class OwnSwitch:
                 try:
                     os.write(self.taps[host], frame)
                 except OSError:
-                    pass  # its interface is down, or its queue full: lost, as on any network
+                    pass  # the interface is down or its queue is full, so the frame is lost
 
     def frames_of(self, tap):
         for _ in range(64):
@@ -146,12 +146,12 @@ class OwnSwitch:
 
 
 def bound_to_this_process(words):
-    """The words that run `words` in a process that dies with this one."""
+    """The command line that runs `words` in a process that dies with this one."""
     return ["setpriv", "--pdeathsig", "KILL", *words]
 
 
 class Network:
-    """Hosts by name, each with an address. `links` is one of the two above."""
+    """Hosts by name, each with an address. `links` is BridgeAndNetem or OwnSwitch."""
 
     def __init__(self, kind=None):
         self.links = (BridgeAndNetem if kind == "netem" or kind is None and kernel_has_netem() else OwnSwitch)()
@@ -170,5 +170,5 @@ class Network:
         self.links.shape(host, DELAY_MS, JITTER_MS, 1)
 
     def on(self, host, words):
-        """Likewise, on that host."""
+        """Like bound_to_this_process(), but the command runs on `host`."""
         return bound_to_this_process(["nsenter", f"--net=/run/netns/{host}", "--", *words])

@@ -3,8 +3,9 @@
 
     hosts_test.py PROGRAM [--engine pbft|raft] [--network netem|switch] [--keep]
 
-Each host is a network namespace with files of its own, as an operator would copy them: cluster.toml and the one directory
-of its replica; the clients are on a host apart. Exit code 77, and the reason on stdout, where the machine does not allow it.
+Each host is a network namespace with the files that an operator would copy there: cluster.toml and the directory of its
+replica. The clients are on a separate host. If the machine does not allow the test, prints the reason on stdout and
+exits with code 77.
 """
 import argparse
 import json
@@ -77,7 +78,7 @@ class Group:
         self.home, self.network, self.running = home, network, {}
         self.seeds = []  # of the loads that were acknowledged
         self.n = {"pbft": 4, "raft": 3}[engine]
-        self.too_many = 2  # without so many there is no quorum
+        self.too_many = 2  # with this many replicas gone there is no quorum
         self.leading = {"pbft": "primary", "raft": "leader"}[engine]
         self.office = home / "office"
         self.hosts = {f"host-{number}": f"10.77.0.{number + 1}" for number in range(self.n)}
@@ -133,7 +134,7 @@ class Group:
         return wait_until(self.leader, "somebody leads")
 
     def load(self, seed):
-        """Eight desks, each of whose bookings has a suite."""
+        """Books from eight desks. There is a suite for every booking."""
         trace = self.home / f"load-{seed}.csv"
         lines = [f"2030-01-01,reserve,Load-{seed},A,{seed * 1000 + i}" for i in range(LOAD)]
         trace.write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
@@ -173,7 +174,7 @@ class Group:
 
 
 def with_short_window(directory):
-    """So that checkpoints are made, and a replica that was away falls behind the window."""
+    """Shortens the window, so that checkpoints are made and an absent replica falls behind the window."""
     config = directory / "cluster.toml"
     text = config.read_text()
     for name, value in (("checkpoint_interval", 8), ("log_window", 32)):
@@ -182,7 +183,7 @@ def with_short_window(directory):
 
 
 def as_on_loopback(group, program, engine):
-    """One desk, one command at a time: the trace alone says what comes of each."""
+    """One desk sends one command at a time, so the trace alone determines each outcome."""
     trace = group.home / "trace.csv"
     make_trace = [sys.executable, ROOT / "tests" / "oracle" / "make_trace.py", str(TRACE_SEED), str(TRACE_LENGTH)]
     trace.write_text(subprocess.run(make_trace, capture_output=True, text=True, check=True).stdout)
@@ -202,7 +203,8 @@ def as_on_loopback(group, program, engine):
             say(f"  {'on loopback' if place is near else 'over hosts '}: {summary['accepted']} accepted, refused "
                 f"{summary['refused']}; {seconds:.1f} s")
         assert told[0] == told[1], told
-        # From the desk to the leader, to a follower, back, and to the desk: else the links delay nothing.
+        # A command takes four hops: desk, leader, follower, leader, desk. A faster run means that the links add no
+        # delay.
         assert seconds >= TRACE_LENGTH * 4 * host_network.LEAST_DELAY_S, seconds
     finally:
         for process in replicas:
@@ -222,7 +224,7 @@ def cut_off(group, number, seed):
 
 
 def without_a_quorum(group):
-    """Too few hear each other: nobody is told anything; afterwards all goes on."""
+    """Too few replicas hear each other, so no client is answered. Afterwards the group continues."""
     away = list(group.hosts)[-group.too_many:]
     for host in away:
         group.network.cut(host)
@@ -234,7 +236,7 @@ def without_a_quorum(group):
 
 
 def lost_disk(group, number):
-    """As docs/operations.md has it: the operator's directory goes to the host, and comes back."""
+    """Follows docs/operations.md: the operator's directory is copied to the host and back."""
     host = list(group.hosts)[number]
     place = group.places[host]
     group.kill(host)
@@ -244,7 +246,7 @@ def lost_disk(group, number):
     shutil.copytree(group.client.dir / "clients" / "operator", place.dir / "clients" / "operator")
     rejoined = place.ask("rejoin", "--id", str(number))
     assert rejoined["votes"] and rejoined["store"] == "empty", rejoined
-    place.run("stop")  # what `rejoin` started; from now on it is run as before
+    place.run("stop")  # stop the replica that `rejoin` started, to run it the usual way
     shutil.copytree(place.dir / "clients" / "operator", group.client.dir / "clients" / "operator", dirs_exist_ok=True)
     shutil.rmtree(place.dir / "clients")
     for directory in [group.office, group.client.dir, *(p.dir for p in group.places.values() if p is not place)]:
@@ -256,7 +258,7 @@ def lost_disk(group, number):
 
 
 def judge(group, program):
-    """The stores of all hosts, brought together."""
+    """Collects the stores of all hosts and checks them."""
     gathered = Place(program, group.home / "gathered")
     gathered.dir.mkdir()
     shutil.copy2(group.office / "cluster.toml", gathered.dir)
@@ -267,7 +269,7 @@ def judge(group, program):
     assert not audit["accused"] and not audit["missing_stores"] and not audit["damage"], audit
     promised = {seed * 1000 + i for seed in group.seeds for i in range(LOAD)}
     logs = {number: gathered.ask("log", "--replica", str(number))["slots"] for number in range(group.n)}
-    # Who fetched a checkpoint has no slots before it; its state was compared above.
+    # A replica that fetched a checkpoint has no earlier slots. Its state was compared above.
     whole = {number: slots for number, slots in logs.items() if slots[0]["sequence"] == 1}
     assert len(whole) > group.n // 2, f"only {len(whole)} of the logs reach back to slot 1"
     for number, slots in whole.items():

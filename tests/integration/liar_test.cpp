@@ -35,7 +35,7 @@ struct LiedTo {
   }
 };
 
-// `change` made to a copy of `file` must leave a file that convicts nobody.
+// Expects that the changed evidence `content` convicts nobody. `change` describes the change.
 void expect_no_conviction(const HarborRig& rig, std::string content, const std::string& change) {
   const std::filesystem::path copy = rig.beside("changed.bwe");
   write_file(copy, content);
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
   const std::string original = read_file(std::ranges::min(lied.files, {}, size));
   BOOST_REQUIRE(!original.empty());
 
-  // At most this many runs of the program: of a larger file, every second or third byte.
+  // Limits the runs of the program. In a larger file, only every second or third byte is tried.
   constexpr std::size_t kMaxRuns = 400;
   for (std::size_t at = 0; at < original.size(); at += original.size() / kMaxRuns + 1) {
     std::string changed = original;
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
   BOOST_TEST(missing.exit_code == 1, missing);
 }
 
-// Convictions outlive the lie: they are in the stores of the honest.
+// Convictions outlive the lie, because the honest replicas store them.
 BOOST_AUTO_TEST_CASE(honest_again_but_not_forgiven) {
   const LiedTo lied(200);
   const HarborRig& rig = lied.rig;

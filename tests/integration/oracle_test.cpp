@@ -1,4 +1,4 @@
-// Every outcome as the independent oracle says (tests/oracle), in order: one desk, one command at a time.
+// Every outcome must match the independent oracle (tests/oracle), in order. One desk sends one command at a time.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -33,7 +33,7 @@ BOOST_DATA_TEST_CASE(outcomes_are_the_oracles, boost::unit_test::data::make(kSee
   expect_safe(rig);
 }
 
-// The comparison is awake: where the group has other suites than the oracle was told of, it objects.
+// The comparison can fail: it objects when the group and the oracle have different suites.
 BOOST_AUTO_TEST_CASE(a_wrong_expectation_is_noticed) {
   const HarborRig rig;
   rig.start();
@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(a_wrong_expectation_is_noticed) {
   };
   BOOST_REQUIRE(accepted("default=2") < accepted("default=3"));
 
-  // Voyages that exist stay as they are, so the group keeps 3 suites a class whatever the comparison says of them.
+  // Existing voyages do not change, so the group keeps 3 suites per class, whatever capacity the comparison uses.
   const Json replayed = rig.ask({"replay", trace.string(), "--desks", "1", "--capacity", "default=3"});
   BOOST_TEST(replayed["accepted"] == accepted("default=3"));
   const Finished compared = compare(rig, trace, "default=2");

@@ -27,7 +27,7 @@ std::array<int, 2> open_pipe() {
   return ends;
 }
 
-// Between fork and exec of a program that may have threads: system calls only.
+// Runs between fork and exec in a program that may have threads, so it may use only system calls.
 [[noreturn]] void become(char* const* argv, int out, int err) {
   const int in = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   ::dup2(in, STDIN_FILENO);
@@ -127,7 +127,7 @@ Finished Process::finish(std::chrono::seconds patience) {
   return result_;
 }
 
-// Both pipes to their ends, or what they hold by `deadline`.
+// Reads both pipes until they end or `deadline` passes.
 void Process::drain(Clock::time_point deadline) {
   std::array<pollfd, 2> ends{{{out_, POLLIN, 0}, {err_, POLLIN, 0}}};
   const std::array<std::string*, 2> texts{&result_.out, &result_.err};
@@ -137,7 +137,7 @@ void Process::drain(Clock::time_point deadline) {
       std::array<char, 65536> buffer;
       const ssize_t size = ::read(ends[i].fd, buffer.data(), buffer.size());
       if (size > 0) texts[i]->append(buffer.data(), static_cast<std::size_t>(size));
-      else ends[i].fd = -1;  // poll passes over it
+      else ends[i].fd = -1;  // poll ignores it
     }
   }
 }

@@ -1,4 +1,4 @@
-// A child process whose output is kept, and the patience with which tests wait for such things.
+// A child process whose output is captured, and helpers that wait for conditions.
 #pragma once
 
 #include <sys/types.h>
@@ -15,16 +15,16 @@ namespace breakwater::testing {
 using Json = nlohmann::json;
 using Words = std::vector<std::string>;
 
-// Far beyond what anything here needs: on a loaded machine a test is slow, never wrong.
+// Far longer than any test needs, so that a loaded machine makes a test slow but does not fail it.
 constexpr std::chrono::seconds kPatience{60};
 
 // True as soon as `condition` holds; false when it does not within `patience`. Asks every 20 ms.
 bool wait_until(const std::function<bool()>& condition, std::chrono::seconds patience = kPatience);
 
-// Waits until no such process is left, whoever its parent is; false when it still runs after `patience`.
+// Waits until the process is gone; it need not be our child. False if it still runs after `patience`.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds patience = kPatience);
 
-// What a process left behind.
+// The exit code and output of a process.
 struct Finished {
   std::string command;
   int exit_code = 0;  // 128 + the signal's number when it was killed
@@ -35,7 +35,7 @@ struct Finished {
 };
 std::ostream& operator<<(std::ostream& out, const Finished& finished);
 
-// One thread. The destructor kills what still runs.
+// One thread. The destructor kills the process if it still runs.
 class Process {
  public:
   // Starts `words[0]`, found in PATH. A failed exec is exit code 127.
@@ -47,11 +47,11 @@ class Process {
   pid_t pid() const { return pid_; }
   bool ended() const;
   void send_signal(int signal) const;
-  // Whether `text` is in what it has printed to stdout until now.
+  // True if the process has printed `text` to stdout so far.
   bool has_printed(const std::string& text);
-  // Waits for the end of the process and of its output: one that leaves stdout or stderr open to a grandchild never
-  // finishes. Past `patience` it is killed and the test case fails. To be called once. While it is not called, a
-  // process that prints more than a pipe holds (64 KiB) waits.
+  // Waits until the process and its output end. The output stays open while a grandchild holds stdout or stderr. After
+  // `patience`, kills the process and fails the test case. Call it once. Before this call, a process blocks if it
+  // prints more than a pipe holds (64 KiB).
   Finished finish(std::chrono::seconds patience = 2 * kPatience);
 
  private:

@@ -1,4 +1,4 @@
-// One lying replica of a real Raft group: what comes of each lie, where nobody may lie.
+// One replica of a real Raft group lies. Raft assumes that nobody does; these tests show the effect of each lie.
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -14,9 +14,9 @@ namespace {
 
 using namespace breakwater::testing;
 
-// How a lie shows to who asks for bookings; what the stores say is another matter.
+// How a lie affects the clients. The stores are checked separately.
 enum class Service { all_answered, some_answered };
-// Where it shows for certain, if anywhere.
+// The trace that a lie is certain to leave, if any.
 enum class Trace { none, logs_differ, terms_run_away };
 
 struct Case {
@@ -39,7 +39,7 @@ const Case kCases[] = {
     {0, "lie-to-clients", Service::some_answered},
     {1, "bad-transfer", Service::all_answered},
     {1, "false-requests", Service::all_answered},
-    {0, "corrupt", Service::some_answered},  // what a flipped bit hits is chance
+    {0, "corrupt", Service::some_answered},  // a flipped bit hits a random place
     {0, "random", Service::some_answered},
 };
 
@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(every_strategy_is_run_here) {
   }
 }
 
-// Everybody is answered, and the logs of two honest replicas tell two stories.
+// Every client is answered, but the logs of two honest replicas differ.
 BOOST_AUTO_TEST_CASE(an_equivocating_leader_splits_the_logs) {
   constexpr int kCommands = 400;
   const HarborRig rig(raft_with_faults());
@@ -108,14 +108,14 @@ BOOST_AUTO_TEST_CASE(an_equivocating_leader_splits_the_logs) {
   BOOST_TEST(report["accused"].empty());  // nothing is signed
   BOOST_TEST(report["accountability"] == "indeterminate");
 
-  // One store alone contradicts nobody. Another one does, also when it was put aside.
+  // A contradiction needs two stores. The second store counts even if it was put aside.
   std::filesystem::remove_all(rig.dir() / "replica-0" / "store");
   std::filesystem::rename(rig.dir() / "replica-1" / "store", rig.dir() / "replica-1" / "store.elsewhere");
   BOOST_TEST(rig.run({"audit", "--json"}).json()["verdict"] == "indeterminate");
   std::filesystem::rename(rig.dir() / "replica-1" / "store.elsewhere", rig.dir() / "replica-1" / "store.incarnation-0");
   BOOST_TEST(rig.run({"audit", "--json"}).json()["verdict"] == "violated");
 
-  // Those of a history that the group gave up are compared with no other store. Two such histories may have one name.
+  // Stores from a history that the group gave up are not compared with any other. Two such histories may share a name.
   const auto give_up = [&](const char* replica, const char* name) {
     std::filesystem::rename(rig.dir() / replica / name, rig.dir() / replica / "store.given-up-at-128");
   };
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(one_suite_is_sold_to_two_bookings) {
       rig.begin({"book", "--as", "desk-1", "reserve", "--voyage", "V", "--suite", "S12", "--booking", "8841"});
   Process two =
       rig.begin({"book", "--as", "desk-2", "reserve", "--voyage", "V", "--suite", "S12", "--booking", "8849"});
-  BOOST_TEST(one.finish().exit_code + two.finish().exit_code == 1);  // one sold, one refused: so the clients are told
+  BOOST_TEST(one.finish().exit_code + two.finish().exit_code == 1);  // the clients see one sale and one refusal
   Json first, second;
   BOOST_TEST(wait_until([&] {
     first = buyer_of(slots_of(rig, 1), "S12");
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(a_censored_client_waits_in_vain) {
 
 BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c) {
   const bool all = c.service == Service::all_answered;
-  const int commands = all ? 100 : 32;  // each that is not answered takes its whole timeout
+  const int commands = all ? 100 : 32;  // each unanswered command takes a whole timeout
   const HarborRig rig(raft_with_faults());
   rig.start({"--byzantine", std::to_string(c.liar) + "=" + c.strategy});
   const Finished replay =
@@ -175,7 +175,7 @@ BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c)
   if (c.trace == Trace::terms_run_away) {
     BOOST_TEST(wait_until([&] { return rig.status()["replicas"][0]["view"] > 1000; }));
   }
-  // The lie was told by this replica only, and nobody stopped for it.
+  // Only this replica lied, and the lie stopped no replica.
   for (const Json& replica : rig.status()["replicas"]) {
     const Json expected = replica["id"] == c.liar ? Json(c.strategy) : Json(nullptr);
     BOOST_TEST(replica["byzantine"] == expected, replica.dump());

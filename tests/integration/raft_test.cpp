@@ -1,4 +1,4 @@
-// A Raft harbor of real processes: it answers, goes on without its leader, remembers, and lets nobody vote who forgot.
+// A Raft harbor of real processes. It answers, survives its leader and restarts, and keeps out replicas that forgot.
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -29,7 +29,7 @@ int leader(const HarborRig& rig) {
   return id;
 }
 
-// The logs tell one story, up to where both have come.
+// The logs must be equal up to the end of the shorter one.
 void expect_equal_logs(const HarborRig& rig) {
   const Json first = rig.ask({"log", "--replica", "0"})["slots"];
   BOOST_TEST(!first.empty());
@@ -39,7 +39,7 @@ void expect_equal_logs(const HarborRig& rig) {
   }
 }
 
-// As if somebody had edited the file: the engine's name, and none of the settings that one engine alone knows.
+// Edits the file as a person would: changes the engine's name, and removes the engine-specific settings.
 void edit_engine(const HarborRig& rig, const std::string& engine) {
   rig.set("engine", "\"" + engine + "\"");
   std::string kept, text = read_file(rig.cluster_file());
@@ -55,7 +55,7 @@ void edit_engine(const HarborRig& rig, const std::string& engine) {
   write_file(rig.cluster_file(), kept);
 }
 
-// A replica that refuses to run: its log goes to stderr too, and the reason comes last.
+// Returns why a replica refuses to run. Its log goes to stderr too, and the reason comes last.
 std::string refusal(const HarborRig& rig, int id) {
   const Finished refused = rig.run({"replica", "--id", std::to_string(id)});
   BOOST_TEST(refused.exit_code == 2, refused);
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(one_command_and_its_reading) {
   BOOST_TEST(sold["replies"].size() == 1u);
   const Json seen = rig.ask({"book", "show", "--booking", "8841"});
   BOOST_TEST(seen["result"]["suite"] == "C-1");
-  BOOST_TEST(seen["sequence"].get<int>() >= sold["sequence"].get<int>());  // what was sold is seen
+  BOOST_TEST(seen["sequence"].get<int>() >= sold["sequence"].get<int>());  // the read sees the sale
   const Finished again = rig.run({"book", "reserve", "--voyage", "V", "--suite", "C-1", "--booking", "8842", "--json"});
   BOOST_TEST(again.exit_code == 1, again);
   BOOST_TEST(again.json()["reason"] == "suite_taken");
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(one_command_and_its_reading) {
   const Json log = rig.ask({"log", "--replica", std::to_string(leader(rig))});
   BOOST_TEST(log["engine"] == "raft");
   const Json& first = log["slots"][0];
-  BOOST_TEST(first["commands"] == Json::array());  // with which the leader began its term
+  BOOST_TEST(first["commands"] == Json::array());  // the leader began its term with this empty entry
   for (const Json& slot : log["slots"]) {
     BOOST_TEST(slot["signers"] == Json::array());
     BOOST_TEST(slot["view"].get<int>() >= 1);
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(all_die_at_once) {
   for (int id = 0; id < rig.replicas(); ++id) BOOST_TEST(accepted_in_log(rig, id) == summary["accepted"]);
 }
 
-// Further behind than what the leader holds in memory.
+// The follower lacks more entries than the leader holds in memory.
 BOOST_AUTO_TEST_CASE(a_follower_that_was_away_catches_up) {
   constexpr int kCommands = 800;
   const HarborRig rig(kRaft);
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_was_away_catches_up) {
   expect_equal_logs(rig);
 }
 
-// It may have voted in a term that it no longer knows of. One peer that remembers is enough.
+// The replica may have voted in a term that it has forgotten. One peer that remembers is enough to keep it out.
 BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
   const HarborRig rig(kRaft);
   rig.start();

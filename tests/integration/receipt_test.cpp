@@ -1,4 +1,4 @@
-// Receipts of a running group: proof in a file, checked by those who have the public keys alone.
+// Receipts of a running group. A receipt is a proof in a file, and checking it needs only the public keys.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/integration/expectations.hpp"
@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   const std::filesystem::path file = rig.beside("8841.bwr");
   const Json booked = rig.ask(reserve("S12", "8841", file));
   BOOST_TEST(booked["receipt"] == file.string());
-  const Finished again = rig.run(reserve("S13", "8842", file));  // never over another receipt, and nothing was sent
+  const Finished again = rig.run(reserve("S13", "8842", file));  // must not overwrite the receipt or send anything
   BOOST_TEST(again.exit_code == 2, again);
   BOOST_TEST(again.err.contains("exists already"), again);
   const std::filesystem::path refusal = rig.beside("refused.bwr");

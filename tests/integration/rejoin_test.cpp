@@ -35,8 +35,8 @@ void expect_nobody_accused(const HarborRig& rig) {
   BOOST_TEST(audit["certificates"]["invalid"] == 0);
 }
 
-// The group knows replica 2 by its new keys, and the replica has the old ones: no other hears it. `rejoin` says so in
-// its second line, for which there is no room, and waits.
+// Leaves replica 2 with its old keys while the group expects the new ones, so no other replica hears it. `rejoin`
+// reports that step in its second line of output. The pipe has no room for that line, so `rejoin` blocks there.
 void cut_off_a_key_change(const HarborRig& rig) {
   std::array<int, 2> pipe{};
   BOOST_REQUIRE((::pipe2(pipe.data(), O_CLOEXEC) == 0 && ::fcntl(pipe[1], F_SETPIPE_SZ, 4096) == 4096));
@@ -52,7 +52,7 @@ void cut_off_a_key_change(const HarborRig& rig) {
   for (const int end : pipe) ::close(end);
 }
 
-// Of a group that works, and goes on working.
+// Copies a store while the group keeps working.
 void copy_store(const HarborRig& rig, int id) {
   rig.stop();
   fs::copy(rig.replica_dir(id) / "store", rig.beside("copy"), fs::copy_options::recursive);
@@ -75,12 +75,12 @@ BOOST_AUTO_TEST_CASE(a_lost_disk) {
   rig.kill_replica(2);
   fs::remove_all(rig.replica_dir(2) / "store");
 
-  // It refuses to start, and says how to mend it.
+  // The replica refuses to start, and names the fix.
   const Finished refused = rig.run({"replica", "--id", "2"});
   BOOST_TEST(refused.exit_code == 2);
   BOOST_TEST(refused.err.find("is empty but the group has history") != std::string::npos, refused);
   BOOST_TEST(refused.err.find("breakwater rejoin --id 2") != std::string::npos, refused);
-  const Finished started = rig.run({"start", "--detach"});  // a quorum answers, and yet not all is well
+  const Finished started = rig.run({"start", "--detach"});  // a quorum answers, but one replica fails
   BOOST_TEST(started.exit_code == 2, started);
   BOOST_TEST(started.err.find("replica 2 ended") != std::string::npos, started);
   fs::remove(rig.replica_dir(2) / "key");
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_lost_disk) {
   BOOST_TEST(outcome["incarnation"] == 1);
   expect_all_answered(replay.finish(), kCommands);
 
-  // Without it there is no quorum now.
+  // From now on, the quorum needs the readmitted replica.
   rig.kill_replica(3);
   const Json booked = rig.ask({"book", "--as", "operator", "open", "--voyage", "V9", "--class", "Z", "--suites", "2"});
   BOOST_TEST(booked["outcome"] == "accepted");
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_was_readmitted_may_not_lose_its_store_either
     BOOST_TEST(refused.exit_code == 2);
     BOOST_TEST(refused.err.find("of this replica has begun before") != std::string::npos, refused);
     BOOST_TEST(refused.err.find("breakwater rejoin --id 1") != std::string::npos, refused);
-    BOOST_TEST(rig.run({"start", "--detach"}).exit_code == 2);  // the others do
+    BOOST_TEST(rig.run({"start", "--detach"}).exit_code == 2);  // the others start
     const Json outcome = rejoined(rig.run({"rejoin", "--id", "1", "--json"}));
     BOOST_TEST(outcome["store"] == "empty");
     BOOST_TEST(outcome["incarnation"] == incarnation);
@@ -184,7 +184,7 @@ BOOST_AUTO_TEST_CASE(keys_that_the_group_knows_are_lost) {
   expect_nobody_accused(rig);
 }
 
-// It would hold suites for longer than the others, or not at all, and sell what they do not.
+// With other rules, the replica would hold suites longer or not at all, and its sales would differ from the others'.
 BOOST_AUTO_TEST_CASE(who_begins_anew_goes_by_the_rules_of_the_group) {
   const HarborRig rig;
   rig.start();
@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(who_begins_anew_goes_by_the_rules_of_the_group) {
   expect_nobody_accused(rig);
 }
 
-// It says so, and the group is not asked for anything: it may lack a replica.
+// `rejoin` reports the old file. It asks the group for nothing, because the group may lack a replica.
 BOOST_AUTO_TEST_CASE(an_old_copy_of_the_cluster_file_and_a_lost_disk) {
   const HarborRig rig;
   rig.start();
@@ -217,7 +217,7 @@ BOOST_AUTO_TEST_CASE(an_old_copy_of_the_cluster_file_and_a_lost_disk) {
   BOOST_TEST(rig.run({"start", "--detach"}).exit_code == 2);
   rig.kill_replica(3);
   fs::remove_all(rig.replica_dir(3) / "store");
-  const Finished brought_up_to_date = rig.run({"rejoin", "--id", "2"});  // and its store is judged by nobody
+  const Finished brought_up_to_date = rig.run({"rejoin", "--id", "2"});  // nobody checks its store
   BOOST_TEST(brought_up_to_date.exit_code == 2, brought_up_to_date);
   BOOST_TEST(brought_up_to_date.err.find("Now run: breakwater start") != std::string::npos, brought_up_to_date);
   BOOST_TEST(rig.run({"start", "--detach"}).exit_code == 2);  // replica 3 has no store
@@ -226,7 +226,7 @@ BOOST_AUTO_TEST_CASE(an_old_copy_of_the_cluster_file_and_a_lost_disk) {
   expect_nobody_accused(rig);
 }
 
-// The group tells of the incarnations that the file lacks.
+// The group reports the incarnations that the file lacks.
 BOOST_AUTO_TEST_CASE(an_old_copy_of_the_cluster_file_is_brought_up_to_date) {
   const HarborRig rig;
   rig.start();
@@ -257,7 +257,7 @@ BOOST_AUTO_TEST_CASE(an_old_copy_of_a_store_is_found_and_readmitted) {
 
   const Json audit = rig.run({"audit", "--json"}).json();
   BOOST_TEST(audit["verdict"] == "safe");
-  BOOST_TEST(audit["to"] < audit["slots"]);  // of what the copy holds, and it says nothing of the rest
+  BOOST_TEST(audit["to"] < audit["slots"]);  // the verdict covers only the slots that the copy holds
   const Finished refused = rig.run({"replica", "--id", "2"});
   BOOST_TEST(refused.exit_code == 2);
   BOOST_TEST(refused.err.find("is an old copy") != std::string::npos, refused);
@@ -269,7 +269,7 @@ BOOST_AUTO_TEST_CASE(an_old_copy_of_a_store_is_found_and_readmitted) {
   expect_nobody_accused(rig);
 }
 
-// Killed at any moment, and run again: it goes on where it was.
+// `rejoin` may be killed at any moment. The next run continues where it stopped.
 BOOST_AUTO_TEST_CASE(an_interrupted_rejoin_is_taken_up) {
   const HarborRig rig;
   rig.start();
@@ -297,7 +297,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_came_back_by_itself_keeps_its_store) {
   const HarborRig rig;
   rig.start();
   rig.kill_replica(3);
-  // To find that replica 3 does not work takes longer: the group is asked for nothing.
+  // The timeout ends before `rejoin` finds that replica 3 does not work. So it asks the group for nothing.
   BOOST_TEST(rig.run({"rejoin", "--id", "3", "--timeout", "0.01"}).exit_code == 3);
   BOOST_TEST(read_file(rig.replica_dir(3) / "rejoin") == "lost\n");
   rig.start();
@@ -309,7 +309,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_came_back_by_itself_keeps_its_store) {
   expect_nobody_accused(rig);
 }
 
-// The replica has started since: what lies there now may be an old copy.
+// The replica has started since that run, so its current store may be an old copy.
 BOOST_AUTO_TEST_CASE(a_run_that_was_cut_short_vouches_for_no_later_store) {
   const HarborRig rig;
   rig.start();
@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(a_run_that_was_cut_short_vouches_for_no_later_store) {
   for (Process& other : others) BOOST_TEST(other.finish().exit_code == 0);
 }
 
-// The replica works, and yet what lies there is not what it works with.
+// The replica works, but the store on disk is not the one that it has open.
 BOOST_AUTO_TEST_CASE(a_store_that_was_put_in_place_under_a_running_replica) {
   const HarborRig rig;
   rig.start();
@@ -380,7 +380,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_lost_again_before_its_readmission_counts) {
   rig.run({"start", "--detach"});
   rig.kill_replica(2);
   fs::remove_all(rig.replica_dir(2) / "store");
-  const Finished told = rig.run({"rejoin", "--id", "2", "--json"});  // takes up the first one, and finds no store
+  const Finished told = rig.run({"rejoin", "--id", "2", "--json"});  // resumes the first run, and finds no store
   const Json outcome = told.exit_code == 0 ? told.json() : rejoined(rig.run({"rejoin", "--id", "2", "--json"}));
   BOOST_TEST(outcome["store"] == "empty");
   expect_agreement(rig);

@@ -1,4 +1,4 @@
-// The simulator as users run it; what it finds is tested in tests/sim/.
+// The simulator's command line. Its findings are tested in tests/sim/.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/integration/harbor_rig.hpp"
@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(one_seed_leaves_a_trace_and_its_diagram) {
   BOOST_TEST(
       drawn.starts_with("%% seed 3, the last 300 events: nothing violated\nsequenceDiagram\n  participant R0\n"));
   BOOST_TEST(std::ranges::count(drawn, '\n') == 2 + 4 + 300);
-  // One named as a diagram is one, with nothing beside it.
+  // If the file name is that of a diagram, only the diagram is written.
   const std::string alone = (place.path() / "alone.mmd").string();
   BOOST_TEST(sim({"--seed", "3", "--commands", "20", "--trace", alone}).exit_code == 0);
   BOOST_TEST(read_file(alone) == drawn);

@@ -34,7 +34,7 @@ void work_and_stop(const HarborRig& rig, int seed, int commands = 300) {
   rig.stop();
 }
 
-// Every replica begins anew from the checkpoint, as docs/operations.md says.
+// Every replica starts again from the checkpoint, as docs/operations.md describes.
 void restore(const HarborRig& rig, const std::string& file) {
   const std::uint64_t sequence = rig.ask({"store", "verify", file})["sequence"];
   for (int id = 0; id < rig.replicas(); ++id) {
@@ -58,8 +58,9 @@ void flip(const fs::path& file, std::size_t offset) {
   write_to_file(file, content);
 }
 
-// Where the value of `key` lies in the store's file, its checksum aside; found by its bytes. The same bytes may lie
-// elsewhere, and that far before the checksum of this value: then the archive would not be complete either.
+// Searches the store's file for `key`, and returns an offset in its value, outside the checksum. The key's bytes may
+// also occur elsewhere, so that the offset hits this value's checksum. That match is skipped: a flip there would also
+// make the archive incomplete.
 std::size_t place_of(const breakwater::Bytes& file, const breakwater::Bytes& key) {
   // The newest copy is the one that the check complains of; older ones lie in free pages.
   for (auto at = file.begin();; ++at) {
@@ -86,8 +87,8 @@ bool mentions(const std::string& text, const std::string& part) { return text.fi
 
 BOOST_AUTO_TEST_SUITE(stores)
 
-// Slots since the last checkpoint are executed again: under other rules a confirmed booking would be none, and its
-// suite sold again.
+// A restart executes the slots since the last checkpoint again. Under other rules a confirmed booking could vanish, and
+// its suite could be sold again.
 BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
   const HarborRig rig;
   rig.start();
@@ -133,8 +134,8 @@ BOOST_AUTO_TEST_CASE(a_sound_store_is_said_to_be_and_a_running_one_is_left_alone
 BOOST_AUTO_TEST_CASE(a_replica_does_not_start_on_a_damaged_store) {
   const HarborRig rig;
   work_and_stop(rig, 62);
-  // A bit of the newer meta page's transaction number: LMDB by itself would go on from the transaction before.
-  // Which check finds it depends on whether that number is odd. Both name the meta pages.
+  // Flip a bit of the newer meta page's transaction number. LMDB alone would continue from the previous transaction.
+  // Which check finds the flip depends on whether that number is odd. Both checks name the meta pages.
   const breakwater::Bytes file = content_of_file(data_file(rig, 1));
   const std::uint64_t transaction = breakwater::check_file(file).transaction;
   flip(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8);
@@ -149,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_replica_does_not_start_on_a_damaged_store) {
   BOOST_TEST(log.exit_code == 2, log);
   BOOST_TEST(mentions(log.err, "replica-1/store/data.mdb is damaged"), log.err);
   // The others are enough.
-  BOOST_TEST(rig.run({"start", "--detach"}).exit_code == 2);  // it says which one fell
+  BOOST_TEST(rig.run({"start", "--detach"}).exit_code == 2);  // it reports which replica failed
   expect_all_answered(rig.run({"replay", rig.trace(63, 50).string(), "--desks", "4", "--json"}), 50);
 }
 
@@ -160,26 +161,26 @@ void write_at(const fs::path& file, std::size_t offset, breakwater::ByteView byt
   BOOST_REQUIRE(out.flush());
 }
 
-// The archive's last page becomes its first one again: who follows the pages comes to no end.
+// Replaces the archive's last page with its first one, so that a reader who follows the pages never ends.
 void close_a_circle(const fs::path& data) {
   const breakwater::Bytes file = content_of_file(data);
   const auto pages = breakwater::lmdb::PageFile::open(file).value();
   const auto archive = pages.find(pages.newest(), pages.newest().main, breakwater::to_bytes("archive")).value().value();
   const auto root = pages.page(pages.newest(), breakwater::Reader(archive.data.subspan(40)).u64()).value();
   BOOST_REQUIRE((!root.is_leaf && root.nodes.size() > 1));
-  constexpr std::size_t kHead = 8, kChild = 6;  // of a node, before its key; of that, the child's number
+  constexpr std::size_t kHead = 8, kChild = 6;  // bytes of a node before its key, and of the child's number in them
   const auto place = [&](const auto& node) { return static_cast<std::size_t>(node.key.data() - file.data()) - kHead; };
   write_at(data, place(root.nodes.back()), breakwater::ByteView(file).subspan(place(root.nodes.front()), kChild));
 }
 
-// A disk may change what a replica checked when it started. Commands that read beside it must end, and say so.
+// A store may be damaged after the replica checked it. Commands that read the store must end and report the damage.
 BOOST_AUTO_TEST_CASE(damage_below_a_running_replica_ends_no_command_that_reads) {
   const HarborRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(64, 400).string(), "--desks", "4", "--json"}), 400);
   expect_agreement(rig);
   const pid_t replica = std::stoi(read_file(rig.replica_dir(3) / "pid"));
-  BOOST_REQUIRE(::kill(replica, SIGSTOP) == 0);  // it must not write over the damage, nor fall over it
+  BOOST_REQUIRE(::kill(replica, SIGSTOP) == 0);  // it must not overwrite the damage or crash on it
   const auto expect_named = [&] {
     const Finished audit = rig.run({"audit", "--json"});
     BOOST_TEST(audit.exit_code == 3, audit);
@@ -200,7 +201,7 @@ BOOST_AUTO_TEST_CASE(damage_below_a_running_replica_ends_no_command_that_reads) 
   BOOST_TEST(::kill(replica, SIGKILL) == 0);
 }
 
-// The files that a process opens take the lowest free descriptors: its log would go to its store.
+// New files take the lowest free descriptors. So with closed standard descriptors, the log could go into the store.
 BOOST_AUTO_TEST_CASE(closed_descriptors_do_not_reach_the_store) {
   const HarborRig rig;
   rig.start();
@@ -246,11 +247,11 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(rig.ask({"store", "verify", file})["root"] == exported["root"]);
   BOOST_TEST(rig.run({"store", "import", file, "--replica", "0"}).exit_code == 2);  // there is a store
 
-  // Another harbor has no reason to believe it; nor this one, when it is damaged.
+  // Another harbor refuses the file. This harbor refuses it too if it is damaged.
   const HarborRig stranger;
   const Finished foreign = stranger.run({"store", "import", file, "--replica", "0"});
   BOOST_TEST(foreign.exit_code == 2);
-  BOOST_TEST(mentions(foreign.err, "it is of cluster"), foreign.err);
+  BOOST_TEST(mentions(foreign.err, "it belongs to cluster"), foreign.err);
   BOOST_TEST(!fs::exists(data_file(stranger, 0)));
   const std::string damaged = rig.beside("damaged.bwc").string();
   fs::copy_file(file, damaged);
@@ -280,7 +281,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", "77002"}).exit_code == 0);
 }
 
-// The group that begins anew has never heard of them, and may not wait for the slots from which they counted.
+// The restored group has never heard of the new keys. It must not wait for the slots from which they used to count.
 BOOST_AUTO_TEST_CASE(a_group_comes_back_from_a_checkpoint_that_is_older_than_its_keys) {
   const HarborRig rig;
   work_and_stop(rig, 69);
@@ -292,7 +293,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_a_checkpoint_that_is_older_than_its
   fs::rename(rig.replica_dir(2) / "store", rig.replica_dir(2) / "store.incarnation-0");
   const Finished plain = rig.run({"store", "import", file, "--replica", "0"});
   BOOST_TEST(plain.exit_code == 2, plain);
-  BOOST_TEST(mentions(plain.err, "the latest keys of replica 1, 2; if the whole group begins anew"), plain);
+  BOOST_TEST(mentions(plain.err, "the latest keys of replica 1, 2; to restore the whole group"), plain);
   restore(rig, file);
   rig.start();
   BOOST_REQUIRE(wait_until([&] { return rig.status()["voting"] == HarborRig::kReplicas; }));
@@ -304,8 +305,8 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_a_checkpoint_that_is_older_than_its
   BOOST_TEST(rig.run({"audit"}).exit_code == 0);
 }
 
-// Two of four lie together, and the other two do not hear each other. All that was said then was signed under other
-// keys.
+// Two of four replicas collude, and the other two do not hear each other. All messages from before the restore were
+// signed under other keys.
 BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   const HarborRig rig({"--fault-injection"});
   work_and_stop(rig, 73);
@@ -338,19 +339,19 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   BOOST_TEST((audit.json()["accused_under_replaced_keys"].size() == 2u && audit.json()["accused"].empty()), audit);
   rig.stop();
 
-  // The second time, from the same checkpoint: two histories that were given up, and neither contradicts the other.
+  // Restore again from the same checkpoint. Now two histories were given up, and they do not contradict each other.
   restore(rig, file);
   rig.start();
   BOOST_TEST(rig.run({"audit", "--json"}).json()["accused_under_replaced_keys"].size() == 2u);
 }
 
-// Its old votes are for the slots that the others decide once more.
+// That replica's old votes are for slots that the others now decide again.
 BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_old_store) {
   const HarborRig rig;
   work_and_stop(rig, 71);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  work_and_stop(rig, 72);  // what the restored group will know nothing of
+  work_and_stop(rig, 72);  // the restored group will not know of this work
   for (const char* id : {"0", "1", "2"}) {
     fs::remove_all(rig.replica_dir(std::stoi(id)) / "store");
     BOOST_TEST(rig.run({"store", "import", file, "--replica", id, "--whole-group"}).exit_code == 0);
@@ -370,7 +371,7 @@ BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_ol
   BOOST_TEST(!mentions(rig.run({"audit"}).out, "VIOLATED"));
 }
 
-// Nothing readmits a Raft replica under new keys: the group that begins anew takes it back.
+// Raft cannot readmit a replica under new keys. The replica comes back when the whole group is restored.
 BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_when_a_key_went_with_its_disk) {
   const HarborRig rig({"--engine", "raft"});
   work_and_stop(rig, 70);

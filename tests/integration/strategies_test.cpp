@@ -1,4 +1,4 @@
-// Each way of lying, by a real process of a real group: everybody is answered, and nobody honest is accused.
+// A real process of a real group lies in each possible way. All clients are answered, and no honest replica is accused.
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -19,7 +19,7 @@ constexpr int kCommands = 150;
 struct Case {
   int liar;  // replica 0 is the first primary
   const char* strategy;
-  bool convicted;  // its lies are such that signatures prove them; else they may
+  bool convicted;  // true: signatures must convict the liar; false: they may
 };
 std::ostream& operator<<(std::ostream& out, const Case& c) { return out << c.liar << "=" << c.strategy; }
 
@@ -54,7 +54,7 @@ const Case kCases[] = {
     {2, "accuse", false},
 };
 
-// Their lies are told in a view change, which a silent primary brings about.
+// These strategies lie in a view change. A silent primary causes one.
 const Case kCasesInViewChanges[] = {{1, "bad-new-view", true}, {2, "bad-view-change", true}};
 
 // A silent replica cannot ask for what it missed. With an empty log there, the audit could compare nothing.
@@ -90,7 +90,7 @@ BOOST_DATA_TEST_CASE(one_liar_of_four, boost::unit_test::data::make(kCases), c) 
   const std::string lie = std::to_string(c.liar) + "=" + c.strategy;
   rig.start({"--byzantine", lie});
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
-  // The lie was told, and by this replica only.
+  // This replica lied, and no other did.
   for (const Json& replica : rig.status()["replicas"]) {
     const Json expected = replica["id"] == c.liar ? Json(c.strategy) : Json(nullptr);
     BOOST_TEST(replica["byzantine"] == expected, replica.dump());

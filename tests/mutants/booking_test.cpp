@@ -1,4 +1,4 @@
-// Directed scenarios for mutants of the booking rules that no seed meets.
+// Directed scenarios for mutants of the booking rules that no seed catches.
 #include <boost/test/unit_test.hpp>
 
 #include "sim/pbft_oracles.hpp"
@@ -8,8 +8,8 @@ namespace breakwater::testing::booking_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// A desk has the largest voyage listed, `times` in each of the requests that come `together`; all is decided in `slots`
-// slots.
+// A desk sends `together` requests at once, each of which lists the largest voyage `times` times. All are decided in
+// `slots` slots.
 void list_the_largest_voyage(std::size_t times, std::uint64_t together, std::uint64_t slots) {
   Stage stage({});
   sim::PbftOracles oracles(4, stage.cluster.config(0).cluster, stage.cluster.crypto(), [](ReplicaId) { return false; });

@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(no_high_watermark) {
   stage.judge();
 }
 
-// After a restart from a checkpoint, a request from before it comes again: it executed.
+// After a restart from a checkpoint, a request arrives again that was executed before that checkpoint.
 BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
   Stage stage({});
   stage.open_voyage();
@@ -42,8 +42,8 @@ BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
   stage.judge();
 }
 
-// A primary dies with the transaction of its first proposal, which reaches one backup at most; back again, it proposes
-// anew.
+// A primary dies during the transaction of its first proposal, which reaches one backup at most. After its restart, it
+// makes a new proposal.
 BOOST_AUTO_TEST_CASE(send_before_sync) {
   Stage stage({});
   stage.carry([](ReplicaId, ReplicaId to, const Message& m) { return m.name() != "pre-prepare" || to.value == 1; });
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(f_replies) {
   stage.judge();
 }
 
-// A client says an executed request again, after its effect was undone.
+// A client repeats an executed request after its effect was undone.
 BOOST_AUTO_TEST_CASE(re_execute) {
   Stage stage({});
   stage.open_voyage();
@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(re_execute) {
   stage.judge();
 }
 
-// A client's counter is restored from an old copy, and the client asks for the same as under that number before.
+// A client's counter is restored from an old copy. The client then sends the same command under the same number.
 BOOST_AUTO_TEST_CASE(request_without_nonce) {
   Stage stage({});
   stage.open_voyage();
@@ -102,8 +102,8 @@ BOOST_AUTO_TEST_CASE(request_without_nonce) {
   stage.judge();
 }
 
-// A booking is on its way for a while, and long answers to later requests of its client overtake it: refusals that name
-// all classes of a voyage. What was listed would be no part of the state.
+// A booking is delayed, and later requests of its client overtake it. Their answers are long: refusals that name all
+// classes of a voyage. Listings would not work here, because they are not part of the state.
 BOOST_AUTO_TEST_CASE(results_spend_numbers) {
   Stage stage({});
   stage.open_voyage();

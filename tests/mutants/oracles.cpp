@@ -1,4 +1,4 @@
-// What Stage checks besides the oracles of sim/: each from first principles, not with the engine's own rules.
+// The checks that Stage adds to the oracles of sim/. They work from first principles, not with the engine's own rules.
 #include <algorithm>
 
 #include "store/layout.hpp"
@@ -46,7 +46,7 @@ std::string Stage::decisions() {
   return problem;
 }
 
-// Whoever a correct replica accuses has lied.
+// A correct replica accuses only liars.
 std::string Stage::suspicions() {
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!is_correct(id) || !cluster.is_up(id)) continue;
@@ -80,7 +80,7 @@ std::string Stage::contradictions() const {
   return {};
 }
 
-// Bounded memory: of slots, the journal holds those of the log window. And the window starts at what a quorum
+// Bounded memory: the journal holds only slots of the log window. The window starts at a checkpoint that a quorum
 // certified.
 std::string Stage::journals() {
   const std::size_t f = (replicas_ - 1) / 3;
@@ -110,15 +110,15 @@ std::string Stage::journals() {
   return {};
 }
 
-// Exactly once, and clients believe the truth: what each was told is what a model says that applies the decided slots
-// in order, each (client, number) the first time only.
+// Requests execute exactly once, and clients learn the truth. Each answer must match a model that applies the decided
+// slots in order, and each (client, number) only the first time.
 std::string Stage::answers() const {
   booking::BookingMachine model;
   std::map<std::pair<ClientId, RequestNumber>, std::pair<SequenceNumber, booking::Result>> expected;
   AgreedTime now;
   SequenceNumber next(1);
   for (const auto& [n, batch] : log_) {
-    if (n != next) break;  // archived later than what follows it
+    if (n != next) break;  // this slot is archived later than the slots after it
     next = n.next();
     if (batch == nullptr) continue;
     now = std::max(now, batch->time);

@@ -1,6 +1,6 @@
-// How a PBFT group begins: members with empty stores ask each other whether there is a history, while any of them dies
-// at any moment, and f come late. A request makes a history as soon as somebody works. Nobody lost a store, so those
-// that are left must be a quorum.
+// How a PBFT group begins. Members with empty stores ask each other whether there is a history. Any member may die at
+// any moment, and f members come late. A request creates a history as soon as one member works. Nobody lost a store, so
+// the remaining members must form a quorum.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
@@ -45,7 +45,7 @@ class NewGroup {
     if (member.beginning->tick().value()) member.beginning.reset();
     else if (member.beginning->why_refused()) member.is_refused = true, die(id);
   }
-  // Some of what is on its way arrives.
+  // Delivers some of the messages in flight.
   void deliver(std::uint32_t percent) {
     for (std::size_t waiting = links_.size(); waiting > 0; --waiting) {
       const auto [from, to, message] = std::move(links_.front());

@@ -9,7 +9,7 @@ namespace breakwater::testing::proofs_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// Every replica has changed its keys. A thief has an old one of the primary's, and signs two proposals with it.
+// Every replica has changed its keys. A thief has an old key of the primary, and signs two proposals with it.
 BOOST_AUTO_TEST_CASE(old_key_evicts) {
   Stage stage({});
   stage.open_voyage();

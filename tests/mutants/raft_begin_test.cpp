@@ -45,7 +45,7 @@ class Beginning {
   }
   void die(std::uint32_t id) { members_[id].engine.reset(); }
 
-  // Some of what is on its way arrives.
+  // Delivers some of the messages in flight.
   void deliver(std::uint32_t percent) {
     for (std::size_t waiting = links_.size(); waiting > 0; --waiting) {
       const auto [from, to, message] = std::move(links_.front());

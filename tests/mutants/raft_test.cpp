@@ -1,6 +1,6 @@
-// Directed scenarios for the mutants of Raft. Each case has its mutant's name; without a mutant it passes, with its
-// mutant an oracle of the simulator (sim/raft_oracles.hpp) objects. The engines are real, and nothing moves but what
-// the test lets move: a tick, or the messages of one link.
+// Directed scenarios for the mutants of Raft. Each case is named after its mutant. It passes without a mutant. With its
+// mutant, an oracle of the simulator (sim/raft_oracles.hpp) objects. The engines are real, but the test drives every
+// step: a tick, or the messages of one link.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <deque>
@@ -38,7 +38,7 @@ class RaftGroup {
   }
 
   // --- what happens to messages: they wait until they are handed over, or lost
-  // What waits on this link now, but not what comes of it.
+  // Delivers the messages that wait on this link now, but not the messages that they cause.
   void hand_over(std::uint32_t from, std::uint32_t to) {
     std::deque<MessagePtr> waiting;
     std::swap(waiting, links_[{from, to}]);
@@ -48,7 +48,7 @@ class RaftGroup {
       perform(to);
     }
   }
-  // All between these, until nothing waits between them.
+  // Delivers messages between these replicas until none is left.
   void hand_over_all(const std::vector<std::uint32_t>& ids) {
     const auto waits = [&](std::uint32_t a, std::uint32_t b) { return !links_[{a, b}].empty(); };
     for (bool moved = true; moved;) {
@@ -65,14 +65,14 @@ class RaftGroup {
   void lose_all() { links_.clear(); }
 
   // --- steps of a schedule
-  // So long that nobody hears a leader any more, and every leader has stepped down. Nothing arrives meanwhile.
+  // Delivers nothing until no replica hears a leader any more, and every leader has stepped down.
   void be_silent() {
     for (std::uint32_t id = 0; id < members_.size(); ++id) {
       for (int ticks = 0; ticks < 250; ++ticks) tick(id);
     }
     lose_all();
   }
-  // With the votes of these it leads in the next term that they allow. What it then says waits.
+  // Makes `id` leader with the votes of `voters`, in the next term that they allow. Its first messages stay queued.
   void elect(std::uint32_t id, const std::vector<std::uint32_t>& voters) {
     for (int elections = 0; elections < 5 && !leads(id); ++elections) {
       tick_until_asks(id, voters.front());
@@ -85,7 +85,7 @@ class RaftGroup {
     }
     BOOST_TEST_REQUIRE(leads(id));
   }
-  // It has the other's pre-vote, and asks for votes; its question waits.
+  // `id` gets the pre-vote of `other` and asks for votes. Its vote request stays queued.
   void become_candidate(std::uint32_t id, std::uint32_t other) {
     tick_until_asks(id, other);
     hand_over(id, other);
@@ -94,7 +94,7 @@ class RaftGroup {
     BOOST_TEST_REQUIRE((question != nullptr && !question->pre_vote));
   }
 
-  // --- looking
+  // --- inspection
   std::uint64_t term(std::uint32_t id) const { return members_[id].engine->status().view.value; }
   std::uint64_t committed(std::uint32_t id) const { return members_[id].engine->status().chosen.value; }
   bool leads(std::uint32_t id) const { return members_[id].engine->status().role == "leader"; }
@@ -103,8 +103,7 @@ class RaftGroup {
         std::ranges::count_if(members_[id].journal, [](const auto& record) { return record.first.at(0) == 'e'; }));
   }
 
-  // Everything arrives from now on: in the end all have executed the same. The first property that was violated on the
-  // way is reported.
+  // Delivers everything from now on, until all have executed the same slots. Reports the first violated property.
   void judge() {
     for (int rounds = 0; rounds < 2000; ++rounds) {
       for (std::uint32_t id = 0; id < members_.size(); ++id) {
@@ -133,7 +132,7 @@ class RaftGroup {
     std::uint64_t clock_ahead_us = 0;
   };
 
-  // The last message that waits on this link, if it is a question for a vote.
+  // The last message that waits on this link, if it is a vote request.
   std::shared_ptr<const raft::RequestVote> asks(std::uint32_t id, std::uint32_t whom) {
     const auto& waiting = links_[{id, whom}];
     return waiting.empty() ? nullptr : std::dynamic_pointer_cast<const raft::RequestVote>(waiting.back());
@@ -158,7 +157,7 @@ class RaftGroup {
     tick(id);  // a process that has not ticked yet does not know the time
   }
 
-  // As the loop does: the transaction first, then what waits for it.
+  // Like the real loop: performs the transaction first, then the effects that wait for it.
   void perform(std::uint32_t id) {
     Member& member = members_[id];
     for (Ready ready = member.engine->finish_round(); !ready.empty(); ready = member.engine->finish_round()) {
@@ -199,7 +198,7 @@ class RaftGroup {
       send(id, {read.to, std::make_shared<raft::CommittedSlot>(ReplicaId(id), std::move(slot)), std::nullopt});
     }
   }
-  // Somebody is so far behind that the configuration asks for one. Every archive here begins with slot 1.
+  // True if a replica is so far behind that the configuration asks for a snapshot. Every archive here begins at slot 1.
   bool needs_snapshot(std::uint32_t id) const {
     return std::ranges::any_of(members_, [&](const Member& m) {
       return m.executed.value + config_.snapshot_lag <= members_[id].executed.value;
@@ -226,9 +225,9 @@ class RaftGroup {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// Figure 8 of the Raft paper, replicas counted from 0. An entry of term 1 comes to a majority in term 3 without an
-// entry of term 3 behind it; replica 4, of term 2, may still lead and replace it. Seeds do not come to this: a leader
-// begins its term with an entry, which goes with those before it in one message, unless exactly a full one precedes.
+// Figure 8 of the Raft paper, with replicas counted from 0. In term 3, an entry of term 1 reaches a majority without an
+// entry of term 3 after it. Replica 4, of term 2, may still lead and replace it. Seeds do not reach this case: a leader
+// begins its term with an entry, and sends it together with the earlier entries, unless those fill a message exactly.
 BOOST_AUTO_TEST_CASE(raft_commits_prior_term) {
   RaftGroup group(5);
   group.elect(0, {1, 3});  // replica 2 lags
@@ -246,10 +245,10 @@ BOOST_AUTO_TEST_CASE(raft_commits_prior_term) {
   group.elect(4, {2, 3});  // (b) another entry in its place, at replica 4 alone
   BOOST_TEST_REQUIRE(group.term(4) == 2u);
   group.be_silent();
-  group.elect(0, {1, 2});  // (c) replica 2 gets the entry of term 1; that of term 3 comes to replica 1 alone
+  group.elect(0, {1, 2});  // (c) replica 2 gets the entry of term 1; only replica 1 gets the entry of term 3
   BOOST_TEST_REQUIRE(group.term(0) == 3u);
   group.hand_over_all({0, 1});
-  for (int answers = 0; answers < 2; ++answers) {  // the question where their logs meet, then the entries
+  for (int answers = 0; answers < 2; ++answers) {  // first find where the logs match, then send the entries
     group.hand_over(0, 2);
     group.hand_over(2, 0);
   }
@@ -259,12 +258,12 @@ BOOST_AUTO_TEST_CASE(raft_commits_prior_term) {
   group.judge();
 }
 
-// Replicas 0 and 1 ask for votes in term 2. Replica 2 votes for 0, hears 0 lead, and only then hears that 1 asks: it is
-// the same term still. Its log is as short as 1's, since what 0 has to say does not fit to it yet.
+// Replicas 0 and 1 ask for votes in term 2. Replica 2 votes for 0 and hears 0 lead. Only then, in the same term, does
+// it get the request of 1. Its log is as short as that of 1, because the entries from 0 do not fit its log yet.
 BOOST_AUTO_TEST_CASE(raft_vote_cleared) {
   RaftGroup group(3);
   group.elect(0, {1, 2});
-  group.be_silent();  // the entry that 0 began its term with stays with it
+  group.be_silent();  // the first entry of replica 0's term reaches nobody
   group.become_candidate(1, 2);
   group.elect(0, {2});
   BOOST_TEST_REQUIRE(group.term(0) == 2u);
@@ -288,7 +287,7 @@ BOOST_AUTO_TEST_CASE(raft_vote_not_persisted) {
   group.judge();
 }
 
-// The leader's clock is a year ahead from one tick to the next, and a request waits.
+// The leader's clock jumps a year ahead while a request waits.
 BOOST_AUTO_TEST_CASE(raft_any_clock_leads) {
   RaftGroup group(3);
   group.elect(0, {1});
@@ -302,8 +301,8 @@ BOOST_AUTO_TEST_CASE(raft_any_clock_leads) {
   group.judge();
 }
 
-// Replica 2 has 100 slots when the leader changes, and hears nothing of the new one until it lacks 30, of which the
-// leader's memory holds fewer.
+// Replica 2 has 100 slots when the leader changes. It hears the new leader only when it lacks 30 slots, which is more
+// than the leader holds in memory.
 BOOST_AUTO_TEST_CASE(raft_needless_snapshot) {
   raft::Config config;
   config.checkpoint_interval = config.log_window = 8;

@@ -7,7 +7,8 @@ namespace breakwater::testing::readmission_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// Replica 2 changed its keys, since the old one was stolen. The thief votes with it, where two are heard by each other.
+// Replica 2 changed its keys because the old key was stolen. The thief votes with that key while only two replicas hear
+// each other.
 BOOST_AUTO_TEST_CASE(any_incarnation) {
   Stage stage({});
   stage.open_voyage();

@@ -3,10 +3,12 @@
 
     tests/mutants/run.py BUILD_DIR [--deep] [--only NAME]... [--release PROGRAM]
 
-A mutant is caught by a violated property, in a seeded world or in its directed scenario; a crash or a failed assertion
-is no catch, nor is a world that violates without the mutant, too. A few seeds come first, then the scenario, then all
-seeds. Fails when a mutant is not caught, when fewer than 24 are caught by the first 1,000 seeds, when the clean build
-violates anything, when an unknown name is accepted, and when the release program knows mutants at all.
+A mutant is caught when it violates a property, in a seeded world or in its directed scenario. A crash or a failed
+assertion does not count. Neither does a world that also violates a property without the mutant. A few seeds run first,
+then the scenario, then all seeds.
+
+The run fails if a mutant is not caught, if the first 1,000 seeds catch fewer than 24, if the clean build violates
+anything, if an unknown name is accepted, or if the release program knows any mutant.
 """
 import argparse
 import concurrent.futures
@@ -61,7 +63,7 @@ def seeds_of_command(build, engine, mutant, first, last):
         return Outcome()
     try:
         violation = json.loads(done.stdout)["violations"][0]
-        if violation["property"] == "crash":  # of a worker: no oracle's word
+        if violation["property"] == "crash":  # a worker crashed; no oracle objected
             return Outcome(crash=f"seed {violation['seed']}: {violation.get('detail', 'crash')}")
         return Outcome(caught_by=violation["property"], seed=violation["seed"])
     except (ValueError, KeyError, IndexError):
@@ -69,7 +71,7 @@ def seeds_of_command(build, engine, mutant, first, last):
 
 
 def seeds_of_suite(build, engine, mutant, first, last):
-    """The same, of PBFT alone, from the suite `sim`, for a build without that command."""
+    """Runs the seeds through the suite `sim` (PBFT only), for a build without the `sim` command."""
     done = execute([build / "tests/test_sim", "--color_output=no", "--run_test=swarm", "--", "--seeds",
                     f"{first}..{last}"], mutant, timeout_for(first, last))
     found = re.search(r"seed (\d+): (.*)", done.stdout + done.stderr)
@@ -83,7 +85,7 @@ def timeout_for(first, last):
 
 
 def seeds(build, engine, mutant, first, last):
-    """The lowest violating seed. A world that crashes hides those after it: then in small steps, past the crash."""
+    """The lowest violating seed. A crash hides later seeds, so the search then passes it in small steps."""
     knows_sim = "--first" in execute([build / "breakwater", "sim", "--help"], "").stdout
     run = seeds_of_command if knows_sim else seeds_of_suite
     outcome = run(build, engine, mutant, first, last) if knows_sim else Outcome(crash="?")

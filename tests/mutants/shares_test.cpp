@@ -1,4 +1,4 @@
-// Directed scenarios for the mutants of who gets what share of a replica.
+// Directed scenarios for the mutants of fair sharing in a replica.
 #include <boost/test/unit_test.hpp>
 
 #include "replication/intake.hpp"
@@ -11,8 +11,7 @@ void require(bool holds, const char* property) {
   if (!holds) BOOST_ERROR("violated: " << property);
 }
 
-// A slot with these requests, decided a quarter of a time-out after it was proposed: slower, and the primary is too
-// slow.
+// Decides a slot with these requests, a quarter of a timeout after its proposal. Any later would count as too slow.
 void order(EngineRig& rig, std::uint64_t slot, std::vector<RequestPtr> requests) {
   const BatchPtr batch = make_batch(AgreedTime(rig.now_us), std::move(requests));
   rig.step(rig.pre_prepare(0, slot, batch));
@@ -64,7 +63,7 @@ BOOST_AUTO_TEST_CASE(faults_forgiven) {
   require(checks < 100, "fairness: bad signatures buy checks without end");
 }
 
-// A desk has much under way, and a correct primary serves it at its turns, each a quarter of a time-out after the last.
+// A desk has many requests in flight. A correct primary gives it a turn every quarter of a timeout.
 BOOST_AUTO_TEST_CASE(turns_forgotten) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 8; ++n) rig.submit(rig.request(7, n));
@@ -100,13 +99,13 @@ BOOST_AUTO_TEST_CASE(others_first) {
   require(is_left_for(EngineRig(1).request(7, 1)), "fairness: a primary serves an accomplice alone, and stays");
 }
 
-// Of small ones the slots themselves tell.
+// Uses a large request, because the slots themselves reveal when a small request is left out.
 BOOST_AUTO_TEST_CASE(timer_reset_by_any) {
   const RequestPtr great = EngineRig(1).request(7, 1, std::string(9000, 'x'));
   require(is_left_for(great), "liveness: a request waits as long as others execute");
 }
 
-// The backups hear of a number for which the primary has no place, since the desk keeps its window full of lower ones.
+// The backups get a request that the primary has no room for, because the desk fills its window with lower numbers.
 BOOST_AUTO_TEST_CASE(given_up_is_timed) {
   EngineRig rig(1);
   rig.submit(rig.request(7, 1000));
@@ -114,7 +113,8 @@ BOOST_AUTO_TEST_CASE(given_up_is_timed) {
   require(rig.sent_of<ViewChange>().empty(), "liveness: one desk has a correct primary left");
 }
 
-// It serves all clients in turn and rests a little after each slot: no fault, and a fraction of what the group can do.
+// The primary serves all clients in turn, but rests briefly after each slot. No single rest is a fault, yet the group
+// reaches only a fraction of its throughput.
 bool is_slow_one_left(bool others_doubt) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(slow_ways_unseen) {
   require(is_slow_one_left(true), "liveness: a slow primary stays though all doubt it");
 }
 
-// Of what lies behind a gap the next primary would have to have all executed, however long that takes.
+// The next primary would have to get all slots behind a gap executed, however long that takes.
 BOOST_AUTO_TEST_CASE(votes_far_ahead) {
   EngineRig rig(1);
   for (std::uint64_t n = 2; n <= 60; ++n) rig.step(rig.pre_prepare(0, n, rig.batch(n)));
@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(votes_far_ahead) {
           "liveness: a liar leaves more work than a view has time for");
 }
 
-// What it missed waits for it: the time of the next proposal is too old, and the votes of others were lost.
+// After a pause, a replica reads old messages: the next proposal's time is too old, and the others' votes were lost.
 BOOST_AUTO_TEST_CASE(blames_from_memory) {
   EngineRig rig(1);
   const AgreedTime before(rig.now_us);

@@ -21,7 +21,7 @@ void Stage::note(ReplicaId from, const Message& message) {
   } else if (const auto* pp = dynamic_cast<const PrePrepare*>(m)) {
     said_.push_back(std::make_shared<PrePrepare>(*pp));
   } else {
-    said_.push_back(std::make_shared<Commit>(m->header));  // of the rest the statement alone is looked at
+    said_.push_back(std::make_shared<Commit>(m->header));  // for other kinds, only the statement matters
   }
 }
 
@@ -67,7 +67,7 @@ void Stage::judge(std::uint64_t limit_ms) {
   std::string problem = violation();
   carry_all();
   const bool is_live = problem.empty() && settles(limit_ms);
-  cluster.run_for(1000);  // what was decided last goes to the archives
+  cluster.run_for(1000);  // lets the last decisions reach the archives
   if (problem.empty()) problem = violation();
   if (problem.empty() && !is_live) problem = "liveness: not all clients are answered";
   if (!problem.empty()) BOOST_ERROR("violated: " << problem);

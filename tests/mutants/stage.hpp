@@ -18,13 +18,13 @@ using sim::ClusterOptions;
 
 class Stage {
  public:
-  // Liars whose strategy is kPlayed say nothing of their own: the test speaks for them.
+  // A liar with the strategy kPlayed sends nothing by itself. The test speaks for it.
   static constexpr const char* kPlayed = "silent";
   explicit Stage(ClusterOptions options);
 
   Cluster cluster;
 
-  // Which messages the network carries; every one that a replica sends is noted, carried or not.
+  // Chooses which messages the network carries. Every sent message is recorded, whether it is carried or not.
   void carry(Cluster::Filter filter) { carried_ = std::move(filter); }
   void carry_all() { carried_ = nullptr; }
 
@@ -58,10 +58,10 @@ class Stage {
   }
 
   // --- verdict
-  // The first property that does not hold of the correct replicas and of what clients were told; empty when all do.
+  // The first property that the correct replicas or the answers to clients violate. Empty if all properties hold.
   std::string violation();
-  // Everything is carried again; then violation(), or liveness when not all clients are answered. Reported as an error
-  // of the running test, "violated: ...".
+  // Lets the network carry everything again. Then checks violation(), and that all clients are answered (liveness). A
+  // failure becomes an error of the running test: "violated: ...".
   void judge(std::uint64_t limit_ms = 60'000);
 
  private:

@@ -16,7 +16,7 @@ const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2), Incarnation(1)};
 
 bool never() { return false; }
 
-// Writes 100 KB over again and again, and tells how long the file is then.
+// Overwrites 100 KB many times, and returns the file's length.
 std::uintmax_t size_after_work(TrustedStore& trusted) {
   for (int round = 0; round < 400; ++round) {
     std::vector<Record> records;
@@ -35,8 +35,7 @@ TrustedStore opened(const std::filesystem::path& directory) {
   return std::move(*trusted);
 }
 
-// What a process does that reads the store: it begins when it is told, says when it is in the middle, and goes on when
-// it is told again.
+// The reader process. It starts on a signal from the test, reports when it is mid-read, and waits for a second signal.
 [[noreturn]] void read_slowly(const std::filesystem::path& directory, bool in_one_transaction, int hears, int says) {
   char byte = 0;
   const auto pause = [&] { return ::write(says, "r", 1) == 1 && ::read(hears, &byte, 1) == 1; };
@@ -51,7 +50,7 @@ TrustedStore opened(const std::filesystem::path& directory) {
   ::_exit(0);
 }
 
-// The store's size after work beside a reader that died in a transaction, or that waits for whoever reads its output.
+// The store's size after work, while a reader has died in a transaction or is blocked on its output.
 std::uintmax_t size_beside_a_reader(const std::filesystem::path& directory, bool is_killed) {
   int to_reader[2], to_writer[2];
   BOOST_REQUIRE((::pipe(to_reader) == 0 && ::pipe(to_writer) == 0));
@@ -97,12 +96,12 @@ BOOST_AUTO_TEST_CASE(dead_readers_stay) {
   }
 }
 
-// LMDB's meta page after a write of it that failed: the new trees under the old number, which is put back so that
-// nobody reads them. The store is what it was before that transaction.
+// After a failed write, LMDB's meta page holds the new trees under the old transaction number. That number is put back
+// so that nobody reads the new trees. The store has its content from before that transaction.
 BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   const Scratch scratch;
   const auto store = scratch.path() / "store", file = store / "data.mdb";
-  constexpr std::size_t kPage = 4096, kNumber = 16 + 136 - 8;  // of the transaction, in a meta page
+  constexpr std::size_t kPage = 4096, kNumber = 16 + 136 - 8;  // offset of a meta page's transaction number
   {
     TrustedStore trusted = opened(store);
     static_cast<void>(size_after_work(trusted));
@@ -113,7 +112,7 @@ BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   const Bytes old = Writer().u64(number(newest) - 2).take();
   std::ranges::copy(old, bytes.begin() + static_cast<std::ptrdiff_t>(newest * kPage + kNumber));
   write_to_file(file, bytes);
-  // It might as well be a flipped bit, and the transaction a promise.
+  // The cause could also be a flipped bit, and the transaction could hold a promise.
   BOOST_TEST(!open_trusted(store, kOurs, std::nullopt, never).has_value());
   BOOST_REQUIRE(mark_doubtful(store));
   for (int starts = 0; starts < 2; ++starts) {
@@ -124,8 +123,8 @@ BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   }
 }
 
-// A fetch was whole while a newer checkpoint of the replica's own was not saved yet; it is saved in the round of the
-// installation.
+// A fetch completes while the replica's own newer checkpoint is not saved yet. That checkpoint is saved in the same
+// round as the installation.
 BOOST_AUTO_TEST_CASE(installs_unverified) {
   Member donor(0), follower(1);
   donor.perform(executing(1, 24));

@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(one_donor_trusted) {
   });
   stage.cluster.restart(3);
   stage.cluster.run_for(5'000);
-  book(60, 70);  // beyond a checkpoint: a false state shows, and there is nobody to mend it from
+  book(60, 70);  // pass a checkpoint: a false state shows there, and no donor can fix it
   stage.judge();
   stage.carry_all();
   book(70, 80);

@@ -7,8 +7,8 @@ namespace breakwater::testing::view_change_test {
 
 namespace {
 
-// Slot 1 is decided at replica 0 alone, which then falls silent; 2 and 3 prepared it and ask for view 1, whose primary
-// is the liar. Its proposal for slot 1 is another batch, which 0's decision forbids.
+// Only replica 0 decides slot 1, and then falls silent. Replicas 2 and 3 prepared the slot and ask for view 1, whose
+// primary is the liar. The liar proposes another batch for slot 1, which contradicts the decision of replica 0.
 class Usurper {
  public:
   Usurper() : stage(options()) {
@@ -62,11 +62,11 @@ BOOST_AUTO_TEST_CASE(new_view_skips_certificates) {
   usurper.submit(std::move(body));
 }
 
-// Its O set is not what the view-changes say.
+// The liar's set O does not follow from the view-changes.
 BOOST_AUTO_TEST_CASE(o_unchecked) { Usurper().submit({}); }
 
-// Slot 1: one batch prepared at replica 3 in view 0, another one decided at replica 0 in view 1. In view 2 the later
-// one must win.
+// In slot 1, replica 3 prepared one batch in view 0, and replica 0 decided another in view 1. In view 2 the later batch
+// must win.
 BOOST_AUTO_TEST_CASE(lowest_view_wins) {
   Stage stage({});
   std::uint64_t view = 0;
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(min_s_unproven) {
   ViewChange::Body body;
   body.stable_checkpoint =
       Certificate{without_signer(vote.statement), {{ReplicaId(0), Incarnation(0), vote.signature}}};
-  // The new primary lacks replica 3's, and reads bodies once it is in that view.
+  // The new primary lacks replica 3's view-change, and reads the bodies once it is in that view.
   stage.carry([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 1 || !m.name().starts_with("view-change");
   });
@@ -127,8 +127,8 @@ BOOST_AUTO_TEST_CASE(gaps_not_filled) {
   stage.judge();
 }
 
-// Replica 2 alone asks for view 1, since a liar has it believe that others doubt its primary as well; then the prepares
-// of view 0 arrive, late. A commit from it now would be hidden from the new view.
+// Only replica 2 asks for view 1, because a liar makes it believe that others doubt the primary too. Then the prepares
+// of view 0 arrive late. A commit from replica 2 would now be hidden from the new view.
 BOOST_AUTO_TEST_CASE(votes_after_asking) {
   Stage stage({});
   stage.carry([](ReplicaId, ReplicaId to, const Message& m) {
@@ -145,7 +145,7 @@ BOOST_AUTO_TEST_CASE(votes_after_asking) {
   stage.judge();
 }
 
-// A liar stuffs its view-changes. That costs those who hear it one signature check each, or it could stop them.
+// A liar stuffs its view-changes. Each must cost a receiver only one signature check, or the liar could stall it.
 BOOST_AUTO_TEST_CASE(bodies_unasked) {
   ClusterOptions options;
   options.byzantine[3] = Stage::kPlayed;
@@ -173,8 +173,8 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
   stage.judge();
 }
 
-// The primary is correct, and nobody's request reaches it: it leaves its view when f+1 others do. A liar is silent, so
-// that no quorum is without the primary.
+// The primary is correct, but no request reaches it. It must leave its view when f+1 others do. A liar is silent, so
+// every quorum needs the primary.
 BOOST_AUTO_TEST_CASE(no_join) {
   ClusterOptions options;
   options.byzantine[3] = Stage::kPlayed;
@@ -202,7 +202,8 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
   stage.judge();
 }
 
-// Two of seven get no proposals, and one is gone: the others are too few to decide, and the two too few to leave.
+// Of seven replicas, two get no proposals and one is gone. The rest are too few to decide, and the two are too few to
+// change the view.
 BOOST_AUTO_TEST_CASE(withheld_stays_so) {
   ClusterOptions options;
   options.replicas = 7;
@@ -216,7 +217,7 @@ BOOST_AUTO_TEST_CASE(withheld_stays_so) {
   stage.judge();
 }
 
-// One is gone, and one gives the primary no votes: it can commit only when the other backup tells it of them.
+// One backup is gone, and one sends the primary no votes. The primary can commit only if the third passes them on.
 BOOST_AUTO_TEST_CASE(words_kept) {
   Stage stage({});
   stage.carry([](ReplicaId from, ReplicaId to, const Message& m) {

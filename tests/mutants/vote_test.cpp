@@ -1,5 +1,5 @@
-// Directed scenarios for mutants of quorums and authentication. Each case has its mutant's name; without a mutant it
-// passes, with its mutant an oracle objects.
+// Directed scenarios for mutants of quorums and authentication. Each case is named after its mutant. It passes without
+// a mutant. With its mutant, an oracle objects.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/mutants/stage.hpp"
@@ -19,7 +19,7 @@ ClusterOptions options(std::map<std::uint32_t, std::string> liars, std::uint32_t
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// A lying primary votes for its own proposal: with that, one backup alone would believe it prepared.
+// A lying primary votes for its own proposal. If that vote counted, a single backup would consider the slot prepared.
 BOOST_AUTO_TEST_CASE(primary_prepare_counted) {
   Stage stage(options({{0, Stage::kPlayed}}));
   stage.cluster.run_for(50);  // a replica that has not seen the time does not vote
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(primary_prepare_counted) {
   stage.judge();
 }
 
-// n = 5: 2f+1 = 3 is no quorum. An equivocating primary and two groups of two that do not hear each other.
+// With n = 5, 2f+1 = 3 is not a quorum. The primary equivocates to two pairs of backups that do not hear each other.
 BOOST_AUTO_TEST_CASE(quorum_2f_plus_1) {
   Stage stage(options({{0, "equivocate"}}, 5));
   stage.carry([](ReplicaId from, ReplicaId to, const Message&) {
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(pre_prepare_unsigned) {
   stage.judge();
 }
 
-// Somebody asks for the next view in the others' names. When they ask themselves, they seem to contradict themselves.
+// A liar forges view-changes in the others' names. Their real view-changes then seem to contradict the forged ones.
 BOOST_AUTO_TEST_CASE(view_change_unsigned) {
   Stage stage(options({{3, Stage::kPlayed}}));
   stage.open_voyage();

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""What a trace must come to, by the contract's words alone: shares nothing with the C++ booking machine.
+"""Computes the outcome of a trace from the contract alone. Shares no code with the C++ booking machine.
 
     booking_oracle.py TRACE.csv --capacity A=60,default=6
 
-prints {"accepted", "refused": {reason: count}, "occupied": {voyage: {suite: [booking, state]}}} as JSON. True of a replay
-with one desk and bundle 1, where the trace alone fixes the order.
+prints {"accepted", "refused": {reason: count}, "occupied": {voyage: {suite: [booking, state]}}} as JSON. The result
+holds for a replay with one desk and bundle 1, where the trace alone fixes the order.
 """
 import argparse
 import csv

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Makes up a booking trace, dense with what real ones have little of: repeated confirms, cancels after confirms, second
-cancels, duplicate bookings, numbers used again after a cancel.
+"""Generates a booking trace full of cases that are rare in real traces: repeated confirms, cancels after confirms,
+second cancels, duplicate bookings, and numbers reused after a cancel.
 
     make_trace.py SEED COMMANDS > trace.csv
 """
@@ -13,7 +13,7 @@ def main():
     rng = random.Random(seed)
     voyages = [f"V{i}" for i in range(rng.randint(2, 6))]
     classes = ["A", "B", "C"][: rng.randint(1, 3)]
-    numbers = count // 4 + 2  # few, so that they meet again
+    numbers = count // 4 + 2  # few, so that numbers repeat
     home = {b: (rng.choice(voyages), rng.choice(classes)) for b in range(1, numbers)}
     print("date,action,voyage,class,booking")
     for _ in range(count):

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""The Debian package of a build that is there, unpacked and tried; nothing is built or installed.
+"""Unpacks and tests the Debian package of an existing build. Nothing is built or installed.
 
     package_test.py BUILD_DIRECTORY CPACK
 
-Exit code 77, and the reason on stdout, where the tools are not there.
+If the tools are missing, prints the reason on stdout and exits with code 77.
 """
 import pathlib
 import re
@@ -17,7 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SKIPPED = 77
 TOOLS = {"dpkg-deb": "dpkg", "dpkg-shlibdeps": "dpkg-dev", "file": "file"}
 UNIT = "usr/lib/systemd/system/breakwater-replica@.service"
-# Exit code 2 is a word to the operator, which no restart changes; SIGTERM is a clean stop.
+# Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
 SETTINGS = {"Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM", "User": "breakwater",
             "StateDirectory": "breakwater", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "CapabilityBoundingSet": "",
             "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i"}
@@ -32,7 +32,7 @@ def run(*words):
 
 
 def unit_faults(text):
-    """What a unit file lacks of the above."""
+    """The settings and bounds above that a unit file lacks."""
     settings = dict(line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#"))
     wrong = [name for name, value in SETTINGS.items() if settings.get(name) != value]
     return wrong + [name for name in BOUNDS if not re.match(r"[1-9]", settings.get(name, ""))]
@@ -82,7 +82,7 @@ class Package(unittest.TestCase):
         harbor = pathlib.Path(self.scratch.name) / "harbor"
         run(program, "init", "--dir", harbor, "--desks", "1")
         self.assertTrue((harbor / "cluster.toml").exists())
-        # The unit's own words: the options are known, and a host without a harbor is told so, exit code 2.
+        # Run the unit's command line. Its options must be known, and a missing harbor must give exit code 2.
         words = SETTINGS["ExecStart"].replace("%i", "0").split()[1:]
         words[words.index("--dir") + 1] = str(harbor.parent / "nothing")
         refused = subprocess.run([program, *words], capture_output=True, text=True)

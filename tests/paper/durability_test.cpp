@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_becomes_stable_at_a_quorum_and_frees_the_log) 
   const auto own = rig.sent_of<Checkpoint>();
   BOOST_REQUIRE_EQUAL(own.size(), 1u);
   const Digest root = own[0]->digest();
-  rig.step(rig.checkpoint(2, 8, rig.root_of(SequenceNumber(99))));  // a false digest adds to nothing
+  rig.step(rig.checkpoint(2, 8, rig.root_of(SequenceNumber(99))));  // a false digest does not count
   rig.step(rig.checkpoint(0, 8, root));
   BOOST_TEST(rig.engine->status().stable_checkpoint.value == 0u);
   rig.step(rig.checkpoint(3, 8, root));
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_becomes_stable_at_a_quorum_and_frees_the_log) 
   BOOST_TEST(rig.was_rejected(RejectReason::outside_watermarks));
 }
 
-// Many archive records share a transaction, but none waits longer than a tick or two for company.
+// Many archive records share a transaction, but none waits longer than a tick or two for the others.
 BOOST_AUTO_TEST_CASE(a_decided_slot_is_archived_within_two_ticks) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 3; ++n) rig.decide(0, n, rig.batch(n));
@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_decided_slot_is_archived_within_two_ticks) {
   BOOST_TEST(rig.disk[Table::archive].size() == 3u);
 }
 
-// An audit takes a gap for damage.
+// An audit treats a gap as damage.
 BOOST_AUTO_TEST_CASE(an_archive_that_may_keep_less_has_no_gap) {
   EngineRig rig(1);
   const auto decide = [&](std::uint64_t first, std::uint64_t last) {
@@ -139,7 +139,7 @@ BOOST_AUTO_TEST_CASE(an_archive_that_may_keep_less_has_no_gap) {
   BOOST_TEST((first() == 25u && archive.size() == 2u));
 }
 
-// The journal forgets a slot in the transaction that archives it, whoever's checkpoint made it stable.
+// The journal drops a slot in the transaction that archives it, even if only the others' checkpoints made it stable.
 BOOST_AUTO_TEST_CASE(what_the_journal_forgets_is_in_the_archive) {
   EngineRig rig(1);
   rig.answer_executions = false;  // this replica's own checkpoint is not made yet
@@ -155,8 +155,8 @@ BOOST_AUTO_TEST_CASE(what_the_journal_forgets_is_in_the_archive) {
   BOOST_TEST(in(Table::archive) == 8);
 }
 
-// Found by the simulator: a replica that died between archiving the slot of a checkpoint and voting on it took the slot
-// for executed when it came back, and never voted; with another replica gone for good the group stood still.
+// Found by the simulator: a replica died after archiving a checkpoint's slot and before voting on the checkpoint. After
+// its restart it treated the slot as executed, and never voted. With another replica gone for good, the group stalled.
 BOOST_AUTO_TEST_CASE(the_slot_of_a_checkpoint_is_archived_with_the_vote_on_it) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 7; ++n) rig.decide(0, n, rig.batch(n));
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(the_slot_of_a_checkpoint_is_archived_with_the_vote_on_it) {
   BOOST_TEST(rig.disk[Table::archive].size() == 8u);
 }
 
-// A vote whose transaction an outer world has not reported yet must not leave by way of a retransmission.
+// A retransmission must not send a vote whose transaction is not yet reported as durable.
 BOOST_AUTO_TEST_CASE(own_votes_name_their_transaction_however_often_they_are_sent) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 1, rig.batch(1)));
@@ -240,7 +240,7 @@ BOOST_AUTO_TEST_CASE(a_replica_whose_state_differs_from_the_certified_one_stops_
   BOOST_TEST(rig.sent_of<Prepare>().empty());
 }
 
-// In the window or just above it.
+// The proposal is in the log window, or just above it.
 BOOST_AUTO_TEST_CASE(proposals_far_ahead_wait_for_their_turn) {
   for (const std::uint64_t n : {20u, 33u}) {
     EngineRig rig(1);

@@ -1,4 +1,4 @@
-// A primary that proposes two batches for one slot, and voters that vote twice: found out by signatures.
+// Signatures expose a primary that proposes two batches for one slot, and voters that vote twice.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/engine_rig.hpp"
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(a_view_change_that_hides_a_commit_convicts) {
   BOOST_TEST(honest.evidence.empty());
 }
 
-// The new-view carries signed view-changes: what a liar told its primary, and what it told this replica.
+// The new-view carries signed view-changes. So this replica can compare what a liar sent to it and to the primary.
 BOOST_AUTO_TEST_CASE(another_view_change_inside_a_new_view_convicts) {
   EngineRig rig(2);
   const BatchPtr b = rig.batch(1);

@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(quorums_of_any_size_intersect_in_a_correct_replica) {
     BOOST_TEST(q.quorum == quorum);
     BOOST_TEST(q.weak == f + 1);
     BOOST_TEST(2 * q.quorum - n > f);  // two quorums share more than f replicas
-    BOOST_TEST(q.quorum <= n - f);     // the correct ones alone make one
+    BOOST_TEST(q.quorum <= n - f);     // the correct replicas alone form a quorum
   }
 }
 
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_prepares_signature_does_not_serve_as_a_commits) {
   BOOST_TEST(rig.was_rejected(RejectReason::wrong_kind));
 }
 
-// A lying primary and a client with great requests would fill the memory of all.
+// Without the bound, a lying primary and a client with large requests could fill every replica's memory.
 BOOST_AUTO_TEST_CASE(what_a_primary_has_under_way_is_bounded_in_bytes) {
   EngineRig rig(1);
   const auto great = [&](std::uint64_t first, std::uint64_t count) {
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(what_a_primary_has_under_way_is_bounded_in_bytes) {
   const std::uint64_t room = pbft::kMaxBytesAhead / kMaxRequestBodyBytes;
   BOOST_TEST((taken >= room - 1 && taken <= room + 1), taken << " slots in the room of " << room);
   rig.rejected.clear();
-  rig.step(rig.pre_prepare(0, 2, great(2, 1)));  // the next ones always have room
+  rig.step(rig.pre_prepare(0, 2, great(2, 1)));  // there is always room for the next slots
   BOOST_TEST(rig.rejected.empty());
 }
 
@@ -286,7 +286,7 @@ BOOST_AUTO_TEST_CASE(what_waits_while_a_slot_is_outstanding_goes_into_one_batch)
   BOOST_TEST(first.size() < 4u);  // not a slot per request
 }
 
-// Small clients wait for each answer before they ask again; a large one always has more to ask.
+// Small clients wait for each answer before they ask again. A large client always has more requests.
 BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_leaves_them_room) {
   EngineRig rig(0);
   rig.config.pipeline = 1;
@@ -311,7 +311,7 @@ BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_leaves_them_room) {
   BOOST_TEST(size() == 32u);  // and not a full batch
   BOOST_TEST(has_small());
   decide();
-  BOOST_TEST(opened() == 0u);  // it is about to come back
+  BOOST_TEST(opened() == 0u);  // the small client is about to ask again
   rig.submit(rig.request(2, 2));
   BOOST_REQUIRE(opened() == 1u);
   BOOST_TEST(has_small());
@@ -319,10 +319,10 @@ BOOST_AUTO_TEST_CASE(a_slot_waits_for_small_clients_and_leaves_them_room) {
   rig.tick();
   BOOST_TEST(opened() == 0u);
   rig.tick();
-  BOOST_TEST(opened() == 1u);  // who does not come back is not waited for,
+  BOOST_TEST(opened() == 1u);  // the primary stops waiting for a client that does not return,
   decide();
   BOOST_TEST(opened() == 1u);  // for a while
-  // The more of them there are, the longer it is.
+  // The more small clients there are, the larger the batch is.
   for (std::uint32_t client = 3; client < 23; ++client) rig.submit(rig.request(client, 1));
   decide();
   BOOST_TEST(size() == 40u);

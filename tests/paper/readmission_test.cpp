@@ -333,7 +333,7 @@ BOOST_AUTO_TEST_CASE(a_slot_buffered_ahead_of_the_readmission_is_judged_again) {
   BOOST_TEST(rig.engine->status().executed.value == 41u);
 }
 
-// Whoever votes on a slot has executed every readmission that may matter to it.
+// A replica that votes on a slot has executed every readmission that may matter to that slot.
 BOOST_AUTO_TEST_CASE(nobody_votes_a_log_window_beyond_what_it_executed) {
   EngineRig rig(1);
   for (const std::uint32_t id : {0u, 2u, 3u}) rig.step(rig.checkpoint(id, 32, rig.root_of(SequenceNumber(32))));
@@ -457,7 +457,7 @@ BOOST_AUTO_TEST_CASE(after_a_restart_it_leads_the_view_that_waits_for_it) {
   BOOST_TEST(rig.sent_of<NewView>().size() == 1u);
 }
 
-// Or a group that was killed in the middle of a view change never has a quorum for that checkpoint.
+// Otherwise a group that was killed during a view change would never have a quorum for that checkpoint.
 BOOST_AUTO_TEST_CASE(in_a_view_change_it_signs_the_checkpoint_that_it_reached_in_silence) {
   EngineRig rig(1);
   listen(rig);
@@ -484,7 +484,7 @@ BOOST_AUTO_TEST_CASE(after_a_restart_it_votes_once_all_were_heard_or_time_is_up)
       for (const std::uint32_t id : {0u, 2u, 3u}) rig.step(std::make_shared<Status>(ReplicaId(id)));
     }
     rig.step(rig.pre_prepare(0, 2, rig.batch(2)));
-    const auto votes = [&] {  // on slot 2; what it said before, it may say again
+    const auto votes = [&] {  // votes on slot 2; the replica may repeat earlier votes
       return std::ranges::count(rig.sent_of<Prepare>(), SequenceNumber(2), [](const auto& m) { return m->sequence(); });
     };
     BOOST_TEST(votes() == 0);

@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(a_vote_asked_for_in_the_round_that_made_it_waits_for_its_tr
   rig.step(rig.prepare(2, 0, 1, b->digest));
   rig.step(status_of(0));
   rig.perform();
-  BOOST_TEST(rig.sent_of<Prepare>().size() == 3u);  // and the other backup's
+  BOOST_TEST(rig.sent_of<Prepare>().size() == 3u);  // includes the other backup's prepare
   BOOST_TEST(rig.sent_of<Commit>().size() == 2u);
   for (const Outbound& outbound : rig.sent) {
     if (promises(outbound, ReplicaId(1))) BOOST_TEST(outbound.after.has_value());
@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(a_view_change_asked_for_in_its_round_waits_for_its_transact
   }
 }
 
-// A liar may say it to all others but that one.
+// A liar may send its vote to every replica except that peer.
 BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   const auto speakers = [](const auto& messages) {
     std::set<std::uint32_t> ids;
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   rig.step(executed);
   BOOST_REQUIRE(rig.sent_of<StableCheckpoint>().size() == 1u);
   BOOST_TEST(is_stable_certificate(rig.sent_of<StableCheckpoint>().front()->votes, rig.config));
-  // Who still needs slots gets them, unless they are gone from the archive.
+  // A peer that still needs slots gets them, unless they are gone from the archive.
   const auto behind = status_of(0);
   behind->decided = SequenceNumber(2);
   for (const std::uint64_t first : {3u, 4u}) {
@@ -89,12 +89,12 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
     BOOST_TEST(rig.sent_of<StableCheckpoint>().size() == (first == 3 ? 0u : 1u));
   }
   behind->decided = SequenceNumber(6);
-  behind->fetching = true;  // of an older checkpoint, perhaps
+  behind->fetching = true;  // perhaps it fetches an older checkpoint
   rig.clear();
   rig.step(behind);
   BOOST_TEST(rig.sent_of<StableCheckpoint>().size() == 1u);
 
-  // The view-changes of others only when the new primary did without them for long.
+  // The view-changes of others are passed on only when the new primary has lacked them for a long time.
   rig.step_all({rig.view_change(0, 2), rig.view_change(3, 2)});
   const auto primary = status_of(2, 2);
   primary->view_changing = true;
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1, 3}));
 }
 
-// By bytes; what a peer gets for many statuses is the matter of replica/peer_service.hpp.
+// The answer is limited in bytes. replica/peer_service.hpp limits what a peer gets for many statuses.
 BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
   EngineRig rig(1);
   auto greedy = status_of(2);
@@ -130,7 +130,7 @@ BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
 
 BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_again_at_each_sixteenth_of_its_time) {
   EngineRig rig(1);
-  rig.step(rig.pre_prepare(0, 1, rig.batch(99)));  // in flight: the primary has its whole time
+  rig.step(rig.pre_prepare(0, 1, rig.batch(99)));  // a slot is in flight, so the primary gets the full timeout
   rig.submit(rig.request(7, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks, pause = timeout / 16;
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_again_at_each_sixteenth_of_its
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
 
-// A lying primary tells some backups only. Their votes carry its signature, and they have the rest.
+// A lying primary sends a proposal to only some backups. Their votes carry its signature, and they have the batch.
 BOOST_AUTO_TEST_CASE(a_proposal_that_does_not_come_is_had_from_others) {
   EngineRig rig(1);
   const BatchPtr withheld = rig.batch(1);
@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_that_does_not_come_is_had_from_others) {
   BOOST_TEST((rig.sent_of<Status>().back()->wanted_batches == std::vector<Digest>{withheld->digest}));
   rig.step(std::make_shared<BatchBody>(ReplicaId(2), withheld));
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
-  // The primary's own comes late, and changes nothing.
+  // The primary's own copy arrives late, and changes nothing.
   rig.clear();
   rig.step(rig.pre_prepare(0, 1, withheld));
   rig.tick(pause);
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_that_does_not_come_is_had_from_others) {
   BOOST_TEST(rig.sent_of<Status>().back()->wanted_batches.empty());
 }
 
-// A primary that lost its memory hears of its own proposals. They are not to be taken for what it proposes next.
+// A primary that lost its memory hears of its own old proposals. It must not mistake them for its next proposals.
 BOOST_AUTO_TEST_CASE(a_primary_takes_no_proposal_from_others) {
   EngineRig rig(0);
   const BatchPtr earlier = rig.batch(1);
@@ -179,14 +179,14 @@ BOOST_AUTO_TEST_CASE(a_primary_takes_no_proposal_from_others) {
   BOOST_TEST(rig.sent_of<PrePrepare>().size() == 1u);
 }
 
-// Windows full of great requests, told by every backup at once, would keep a primary from proposing.
+// If all backups relayed whole windows of large requests at once, the primary would have no time to propose.
 BOOST_AUTO_TEST_CASE(great_requests_are_relayed_one_after_the_other) {
   EngineRig rig(1);
   constexpr std::size_t kBytes = 60'000;
-  constexpr std::uint64_t kTicks = kBytes / kMaxRelayedBytes + 1;  // from one to the next
+  constexpr std::uint64_t kTicks = kBytes / kMaxRelayedBytes + 1;  // between two relays
   for (std::uint64_t n = 1; n <= 4; ++n) rig.submit(rig.request(7, n, std::string(kBytes, 'x')));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 1u);
-  // A small one waits for none of them, and what the primary proposes meanwhile needs no relay.
+  // A small request does not wait for the large ones. A request that is proposed meanwhile needs no relay.
   rig.submit(rig.request(8, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 2u);
   rig.step(rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(7, 2, std::string(kBytes, 'x'))})));
@@ -214,10 +214,10 @@ BOOST_AUTO_TEST_CASE(decided_slots_hold_the_timers_for_a_while_only) {
     waited += step;
   }
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
-  BOOST_TEST(waited > rig.config.view_change_timeout_ticks + step);  // and they do hold them
+  BOOST_TEST(waited > rig.config.view_change_timeout_ticks + step);  // the decided slots did pause the timers
 }
 
-// Nobody sends a null request again: it stands in the new-view alone.
+// Nobody retransmits a null request: it appears only in the new-view.
 BOOST_AUTO_TEST_CASE(a_new_view_is_voted_on_after_its_state_was_fetched) {
   EngineRig rig(3);
   const SequenceNumber stable(64);

@@ -1,4 +1,4 @@
-// A primary that is slow without ever being late: PrimaryJudge.
+// Tests of PrimaryJudge: a primary that is slow, but never exceeds the timeout.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/busy.hpp"
@@ -21,7 +21,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_sits_on_a_request_is_left_before_the_timeout
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
 
-// ... also when it never sits on one of them for that long, while others wait meanwhile.
+// The primary is also replaced if it delays each request for a shorter time, while other requests wait.
 BOOST_AUTO_TEST_CASE(what_it_withholds_adds_up_over_requests_that_overlap) {
   EngineRig rig(1);
   const std::uint64_t delay = rig.config.view_change_timeout_ticks * 7 / 16;
@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(what_it_withholds_adds_up_over_requests_that_overlap) {
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
 
-// ... also when it proposed something far ahead, behind which nothing can execute.
+// An idle primary is also replaced if it proposed a slot far ahead, which cannot execute.
 BOOST_AUTO_TEST_CASE(a_proposal_far_ahead_hides_no_idle_primary) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 20, make_batch(AgreedTime(rig.now_us), {rig.request(8, 1)})));
@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_far_ahead_hides_no_idle_primary) {
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
 
-// It serves everybody in turn, a few in a slot, and rests after each: never for long, but for most of the time.
+// The primary serves all clients in turn, a few per slot. Its rests between slots are short but fill most of the time.
 BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_most_of_the_time_is_left) {
   for (const std::uint64_t rest : {3u, 9u}) {
     Busy group;
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_most_of_the_time_is_left) {
   }
 }
 
-// It orders what has executed already, over and over, so as to look busy.
+// The primary orders executed requests over and over, to look busy.
 BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
   Busy group;
   group.rig.submit(group.rig.request(7, 1));
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
   BOOST_TEST(ticks < group.rig.config.view_change_timeout_ticks);
 }
 
-// Its accomplice sends great ones, one after the other, and it orders those alone.
+// An accomplice sends one large request after another, and the primary orders only those.
 BOOST_AUTO_TEST_CASE(great_requests_make_up_for_no_others) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(great_requests_make_up_for_no_others) {
   BOOST_TEST(ticks < rig.config.view_change_timeout_ticks * 3 / 4);
 }
 
-// Its accomplice's requests are small, and as many as the group ever had. In a crowd of them that takes longer to tell.
+// An accomplice sends small requests at the group's best rate. With many accomplices, detection takes longer.
 BOOST_AUTO_TEST_CASE(a_primary_that_serves_others_first_is_left) {
   for (const std::uint32_t in_crowd : {0u, 9u}) {
     Busy group;
@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_serves_others_first_is_left) {
   }
 }
 
-// It is never late itself. But it has had some backups leave the view, so each quorum needs its accomplice.
+// The primary is never late itself. But it made some backups leave the view, so each quorum needs its accomplice.
 BOOST_AUTO_TEST_CASE(a_primary_under_whom_others_vote_late_is_left) {
   EngineRig rig(1);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
@@ -130,10 +130,10 @@ BOOST_AUTO_TEST_CASE(a_primary_under_whom_others_vote_late_is_left) {
   BOOST_TEST(slot == 32u);  // eight timeouts
 }
 
-// It leaves out one backup, so that nothing is decided without its own vote, and gives that one late: again and again,
-// and never so late that a request waits for the whole timeout.
+// The primary leaves out one backup, so that every decision needs its own vote. It always sends that vote late, but
+// never so late that a request waits for the whole timeout.
 BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_votes_is_left) {
-  for (const std::uint32_t silent : {0u, 2u}) {  // the primary; another backup, which it cannot help
+  for (const std::uint32_t silent : {0u, 2u}) {  // the primary, or another backup (not the primary's fault)
     EngineRig rig(1);
     const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
     for (std::uint64_t n = 1; n <= 6 && rig.sent_of<ViewChange>().empty(); ++n) {
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_votes_is_left) {
   }
 }
 
-// ... also when each vote is late by less than what is a fault.
+// The primary is also replaced if no single vote is late enough to count as a fault.
 BOOST_AUTO_TEST_CASE(votes_that_are_late_for_most_of_the_time_add_up) {
   for (const std::uint32_t silent : {0u, 2u}) {
     EngineRig rig(1);
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(votes_that_are_late_for_most_of_the_time_add_up) {
   }
 }
 
-// It tells this backup of its proposals long after the others.
+// The primary sends its proposals to this backup long after it sends them to the others.
 BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_proposals_is_left) {
   EngineRig rig(1);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
@@ -181,7 +181,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_proposals_is_left) {
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
 
-// Later ones come at once, with great requests in them: so no request seems to wait, and a little patience is due.
+// Later proposals come at once and hold large requests. So no request seems to wait, and the primary gets extra time.
 BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_the_next_proposal_and_no_other_is_left) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_the_next_proposal_and_no_other_is
   BOOST_TEST(ticks < 10 * timeout);
 }
 
-// It proposes what waits some slots ahead at once, and takes its time with those before it: they hold old requests.
+// The primary proposes waiting requests at once, but some slots ahead. It slowly fills the gap with old requests.
 BOOST_AUTO_TEST_CASE(what_waits_behind_a_gap_is_not_proposed) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -224,7 +224,7 @@ BOOST_AUTO_TEST_CASE(what_waits_behind_a_gap_is_not_proposed) {
   BOOST_TEST(ticks < 3 * timeout);
 }
 
-// It tells this backup at once, with a time that only the others accept, much later.
+// The primary sends this backup a proposal at once, with a time that only the others accept, much later.
 BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_is_none) {
   for (const bool is_refused : {false, true}) {
     EngineRig rig(1);
@@ -240,7 +240,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_whose_time_is_refused_is_none) {
   }
 }
 
-// Its proposals come in pairs, the later one first.
+// The proposals come in pairs, the later one first.
 BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_judged_all_the_same) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -257,7 +257,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_swaps_its_proposals_is_judged_all_the_same) 
   BOOST_TEST(ticks < rig.config.view_change_timeout_ticks * 3 / 4);
 }
 
-// Half of the throughput as ever, while somebody always waits, and every second slot comes as a decided one.
+// Throughput is half the usual, a request always waits, and every second slot arrives already decided.
 BOOST_AUTO_TEST_CASE(a_backup_that_is_fed_leaves_nobody) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -273,7 +273,7 @@ BOOST_AUTO_TEST_CASE(a_backup_that_is_fed_leaves_nobody) {
   BOOST_TEST(!group.is_left());
 }
 
-// A primary can make any backup be fed: that must not keep it in office.
+// A primary can force any backup to be fed with decided slots. That must not protect the primary.
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -284,7 +284,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
       rig.step(rig.pre_prepare(0, group.slots + 1, batch));
       group.decide(batch, true);
     }
-    // Now and then a turn, so that no request is late.
+    // Give the client a turn now and then, so that no request is late.
     if (tick % 150 == 149) {
       group.decide(group.load(group.slots + 1, rig.request(7, tick / 150 + 1)));
       rig.submit(rig.request(7, tick / 150 + 2));
@@ -293,7 +293,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_is_left_all_the_same) {
   BOOST_TEST(ticks < 3 * rig.config.view_change_timeout_ticks);
 }
 
-// Nor when nobody waits for a moment now and then.
+// Short moments in which no request waits must not protect such a primary either.
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_again_and_again_is_left) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -307,7 +307,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_again_and_again_is_left) {
   BOOST_TEST(ticks < 5 * timeout);
 }
 
-// Nor when it feeds them for half of the time only, and serves nobody meanwhile.
+// The primary is also replaced if it feeds its backups only half of the time, and serves nobody meanwhile.
 BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_by_turns_is_left) {
   Busy group;
   EngineRig& rig = group.rig;
@@ -322,7 +322,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_feeds_its_backups_by_turns_is_left) {
   BOOST_TEST(ticks < 5 * timeout);
 }
 
-// Its votes are what is missing, whether the request or its proposal came first.
+// Only the votes are missing, whether the request or its proposal came first.
 BOOST_AUTO_TEST_CASE(a_request_in_a_proposal_does_not_wait_for_the_primary) {
   for (const bool proposal_first : {false, true}) {
     Busy group;
@@ -339,7 +339,7 @@ BOOST_AUTO_TEST_CASE(a_request_in_a_proposal_does_not_wait_for_the_primary) {
 }
 
 BOOST_AUTO_TEST_CASE(a_primary_is_not_left_early_for_what_it_cannot_help) {
-  // Its window is full: the next checkpoint is not stable.
+  // The primary's window is full: the next checkpoint is not stable.
   EngineRig full(1);
   const std::uint64_t timeout = full.config.view_change_timeout_ticks;
   for (std::uint64_t n = 1; n <= full.config.log_window - full.config.checkpoint_interval; ++n) {
@@ -349,7 +349,7 @@ BOOST_AUTO_TEST_CASE(a_primary_is_not_left_early_for_what_it_cannot_help) {
   full.tick(timeout - 1);
   BOOST_TEST(full.sent_of<ViewChange>().empty());
 
-  // Demand comes and goes, each request proposed in time.
+  // Demand comes and goes, and each request is proposed in time.
   EngineRig calm(1);
   for (std::uint64_t n = 1; n <= 20; ++n) {
     calm.submit(calm.request(7, n));

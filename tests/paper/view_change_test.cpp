@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(execution_with_any_body_stops_the_timer) {
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
 }
 
-// The primary refuses it, since it has executed higher numbers of that client: it is not to blame.
+// The primary refuses the request because it has executed higher numbers of that client. It is not to blame.
 BOOST_AUTO_TEST_CASE(a_request_that_is_spent_times_nobody) {
   EngineRig rig(1);
   rig.submit(rig.request(7, 1));
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_request_that_is_spent_times_nobody) {
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
 }
 
-// Until the client's session knows it, the queue does.
+// The queue remembers the request until the client's session does.
 BOOST_AUTO_TEST_CASE(a_request_repeated_between_decision_and_execution_is_pending) {
   EngineRig rig(1);
   rig.answer_executions = false;
@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_request_repeated_between_decision_and_execution_is_pendin
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
 }
 
-// Its channel vouches that it said it, and no correct primary does.
+// The channel proves that the primary sent the garbled message, and a correct primary never does that.
 BOOST_AUTO_TEST_CASE(a_primary_that_says_garbled_things_is_left) {
   const auto garbled = [](auto message) {
     auto copy = std::make_shared<std::decay_t<decltype(*message)>>(*message);
@@ -87,15 +87,15 @@ BOOST_AUTO_TEST_CASE(a_primary_that_says_garbled_things_is_left) {
   };
   EngineRig rig(1);
   rig.step(garbled(rig.commit(2, 0, 1, rig.batch(1)->digest)));  // another backup
-  rig.step(garbled(rig.pre_prepare(1, 1, rig.batch(1))));        // itself, it seems
+  rig.step(garbled(rig.pre_prepare(1, 1, rig.batch(1))));        // seems to come from this replica
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
   rig.step(garbled(rig.pre_prepare(0, 1, rig.batch(1))));
   BOOST_TEST(rig.was_rejected(RejectReason::bad_signature));
-  rig.tick();  // others were told such things, too
+  rig.tick();  // the other backups got garbled messages, too
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
   BOOST_TEST(rig.evidence.empty());
 
-  // Of a garbled new-view somebody may have a good one.
+  // If a new-view is garbled, another replica may have a good copy.
   EngineRig other(2);
   other.step(other.view_change(1, 1));
   other.step(other.view_change(3, 1));
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_retransmission_does_not_arm_the_timer_again) {
 BOOST_AUTO_TEST_CASE(f_plus_one_others_draw_it_along_and_fewer_do_not) {
   EngineRig rig(1, 7);
   rig.step(rig.view_change(3, 5));
-  rig.step(rig.view_change(4, 1'000'000));  // one huge number moves nobody
+  rig.step(rig.view_change(4, 1'000'000));  // one request for a huge view changes nothing
   BOOST_TEST(rig.engine->status().view.value == 0u);
   rig.step(rig.view_change(5, 2));
   // The highest view that f+1 = 3 ask for or exceed is 2.
@@ -152,7 +152,7 @@ BOOST_AUTO_TEST_CASE(a_view_change_costs_one_signature_check_while_nobody_else_a
 BOOST_AUTO_TEST_CASE(a_new_primary_asks_for_the_bodies_of_those_who_asked_before_it) {
   EngineRig rig(1);
   for (const std::uint32_t r : {0u, 2u}) rig.step(rig.view_change(r, 1));
-  BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);  // f+1 others drew it along
+  BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);  // it followed f+1 others
   BOOST_TEST(rig.sent_of<NewView>().empty());
   BOOST_REQUIRE(!rig.sent_of<Status>().empty());
   BOOST_TEST((rig.sent_of<Status>().back()->view_changes == std::vector{ReplicaId(1)}));
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(min_s_is_the_highest_proved_checkpoint) {
   const auto proved = rig.view_change(2, 4, 8, body);
   BOOST_TEST(is_valid(*proved, rig.config));
   BOOST_TEST(plan_new_view({rig.view_change(1, 4), proved}).min_s.value == 8u);
-  // A low watermark without its proof, with too few signers, or with another sequence is no view-change at all.
+  // A view-change is invalid if the proof of its low watermark is missing, lacks signers, or has another sequence.
   BOOST_TEST(!is_valid(*rig.view_change(2, 4, 8), rig.config));
   body.stable_checkpoint = rig.certificate(StatementKind::checkpoint, {1, 2}, 0, 8, root);
   BOOST_TEST(!is_valid(*rig.view_change(2, 4, 8, body), rig.config));
@@ -272,7 +272,7 @@ BOOST_AUTO_TEST_CASE(a_backup_enters_a_valid_new_view_and_votes_in_it) {
   rig.step(new_view);
   BOOST_TEST(rig.engine->status().view.value == 1u);
   BOOST_TEST(rig.engine->status().role == "backup");
-  // It never held the body: it is asked for by digest.
+  // The replica never held the body, so it asks for it by digest.
   BOOST_TEST(rig.sent_of<Prepare>().empty());
   rig.tick();
   BOOST_REQUIRE_EQUAL(rig.sent_of<Status>().size(), 1u);
@@ -320,7 +320,7 @@ BOOST_AUTO_TEST_CASE(bodies_of_left_views_are_bounded) {
              kMaxBodiesPerSlot + 1);
 }
 
-// Who left alone could not vote any more, and a liar's accomplice would be needed for each quorum.
+// A backup that left the view alone could not vote any more. Each quorum would then need a liar's accomplice.
 BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
   EngineRig rig(1);
   rig.others_doubt = false;
@@ -337,7 +337,7 @@ BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
   BOOST_TEST(rig.engine->status().view.value == 1u);
 }
 
-// It would have one backup leave, whose vote the others may need.
+// Otherwise the primary could make one backup leave, whose vote the others may need.
 BOOST_AUTO_TEST_CASE(a_primary_cannot_doubt_itself) {
   EngineRig rig(1);
   rig.others_doubt = false;
@@ -349,7 +349,7 @@ BOOST_AUTO_TEST_CASE(a_primary_cannot_doubt_itself) {
   BOOST_TEST(rig.engine->status().view.value == 0u);
 }
 
-// While nobody asks for anything, a liar could fail in each of its turns, and the next one to ask would wait for long.
+// Otherwise a liar could raise the timeout in each of its turns in an idle group, and the next client would wait long.
 BOOST_AUTO_TEST_CASE(a_quiet_view_ends_the_back_off) {
   for (const bool is_quiet : {true, false}) {
     EngineRig rig(3);
@@ -385,7 +385,7 @@ BOOST_AUTO_TEST_CASE(one_quick_slot_does_not_end_the_back_off_while_others_wait)
   BOOST_TEST(rig.engine->status().view.value > 2u);
 }
 
-// While one is down, its turn would cost everybody a timeout.
+// Otherwise the turn of a replica that is down would cost everybody a timeout.
 BOOST_AUTO_TEST_CASE(whoever_is_not_heard_has_no_turn_to_lead) {
   for (const bool is_heard : {true, false}) {
     EngineRig rig(3);
@@ -401,7 +401,7 @@ BOOST_AUTO_TEST_CASE(whoever_is_not_heard_has_no_turn_to_lead) {
   }
 }
 
-// It may not go back. Though nobody asks for anything, the group would have to do without it.
+// A replica cannot return to an earlier view. So even an idle group must follow it, or lose its vote.
 BOOST_AUTO_TEST_CASE(nobody_waits_in_a_later_view_for_long) {
   for (const bool waits : {true, false}) {
     for (const bool is_new : {true, false}) {
@@ -424,7 +424,7 @@ BOOST_AUTO_TEST_CASE(a_convicted_primary_is_followed_where_others_are) {
   const auto good = rig.honest_new_view(1, {rig.view_change(1, 1), rig.view_change(2, 1), rig.view_change(3, 1)});
   rig.step(good);
   BOOST_TEST(rig.engine->status().view.value == 0u);
-  for (const std::uint32_t id : {1, 2}) {  // its own word is not enough; that of one other replica is
+  for (const std::uint32_t id : {1, 2}) {  // the primary's own status is not enough; one other replica's is
     auto there = std::make_shared<Status>(ReplicaId(id));
     there->view = ViewNumber(1);
     rig.step(there);
@@ -433,7 +433,7 @@ BOOST_AUTO_TEST_CASE(a_convicted_primary_is_followed_where_others_are) {
   }
 }
 
-// What convicts is kept, however large it came, and does not keep a replica from starting again.
+// Evidence is kept however large it is, and must not prevent a restart.
 BOOST_AUTO_TEST_CASE(large_evidence_can_be_read_back) {
   EngineRig rig(1);
   PreparedCertificate bogus = rig.prepared(0, 1, rig.batch(1)->digest, {2, 3});

@@ -42,7 +42,7 @@ BOOST_DATA_TEST_CASE(story_holds, boost::unit_test::data::make(stories()), file)
   }
 }
 
-// A story that must fail: the teller and its oracles are awake.
+// This story must fail. It shows that the story runner and its oracles detect errors.
 BOOST_AUTO_TEST_CASE(a_false_expectation_is_noticed) {
   const Told told = tell({{"replicas 4", "open V A 1", "answered 5000", "expect accepted 2"}, ""});
   BOOST_TEST(told.problems.size() == 1u);

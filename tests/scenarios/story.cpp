@@ -185,7 +185,7 @@ class Teller {
     if (found != wanted) problem("found " + std::to_string(found));
   }
 
-  // Every correct replica up holds convicting evidence against `replica` (or none against anybody).
+  // Expects that every correct, running replica holds convicting evidence against `replica` (or none against anybody).
   void expect_accused(const std::string& what, std::uint64_t replica) {
     for (std::uint32_t id = 0; id < options_.replicas; ++id) {
       if (!cluster_->is_up(id) || cluster_->is_byzantine(id)) continue;

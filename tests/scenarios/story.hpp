@@ -1,14 +1,16 @@
-// Runs a story: a text file with a world, what happens in it, and the golden trace of that.
+// Runs a story: a text file that describes a world and its events, followed by the golden trace.
 //
 //   # comment
 //   replicas 4 | seed 1 | delay 1 4 | byzantine 0 equivocate     (first: the world)
-//   open V A 3 | reserve CLIENT V A BOOKING | hold CLIENT V A BOOKING TTL | confirm CLIENT BOOKING | cancel CLIENT
-//   BOOKING run MS | answered MS (until all calls are) | converge MS (until all replicas up agree on slots, state and
-//   view) isolate R | partition 0,1 2,3 | heal | loss DROP DUPLICATE | skew R SECONDS crash R | restart R |
-//   crash-before-send R K | crash-at-commit R K | drop KIND FROM expect accepted N | refused REASON N | accused R |
-//   nobody-accused | view R N | unanswered N
+//   open V A 3 | reserve CLIENT V A BOOKING | hold CLIENT V A BOOKING TTL
+//   confirm CLIENT BOOKING | cancel CLIENT BOOKING
+//   run MS | answered MS (until all calls are answered)
+//   converge MS (until all running replicas agree on slots, state and view)
+//   isolate R | partition 0,1 2,3 | heal | loss DROP DUPLICATE | skew R SECONDS
+//   crash R | restart R | crash-before-send R K | crash-at-commit R K | drop KIND FROM
+//   expect accepted N | refused REASON N | accused R | nobody-accused | view R N | unanswered N
 //
-// After each line the oracles are asked. The trace says per line what messages were sent, and how each replica stands.
+// The oracles run after each line. For each line, the trace shows the messages sent and the state of each replica.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,5 @@
-// The prices that simulated processors ask (sim/costs.hpp) are those of this code. How long anything takes differs
-// between machines and hours; how much longer one thing takes than another hardly does.
+// Checks that the simulated processor costs (sim/costs.hpp) match this code. Absolute times vary between machines and
+// from hour to hour, but their ratios hardly do.
 #include "sim/costs.hpp"
 
 #include <time.h>
@@ -16,7 +16,7 @@
 namespace breakwater::sim::costs_test {
 namespace {
 
-constexpr double kTolerance = 3;  // times more or less: enough to see a price that belongs to other code
+constexpr double kTolerance = 3;  // a factor either way; tight enough to detect an outdated cost
 
 // Nanoseconds of processor time that `work` takes, at best.
 template <class Work>
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
 
   check_price("a signature", in_verifications(cost_of(10, [&] { (void)key.sign(statement); })), costs::kSign / price);
 
-  // A large proposal, as it comes in: decoded, its digest recomputed.
+  // The cost of receiving a large proposal: decoding it and recomputing its digest.
   std::vector<RequestPtr> requests;
   for (std::uint64_t n = 1; n <= 64; ++n) {
     const Bytes body = encode_commands({Bytes(4096, 1)});

@@ -27,7 +27,7 @@ void expect_clean(Profile profile, std::uint64_t seeds, const char* more) {
   }
 }
 
-// A group of three whose test gives the faults, and the oracles that judge it.
+// A group of three and its oracles. The test injects the faults.
 struct Group {
   explicit Group(std::uint64_t log_window = 32, std::uint64_t snapshot_lag = 256)
       : world(options(log_window, snapshot_lag)) {
@@ -77,7 +77,7 @@ struct Group {
   void expect_answered() {
     BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 30'000));
   }
-  // It is down while they are sold, and comes back; which one it was.
+  // Keeps a follower down while `count` suites are sold, then restarts it. Returns its id.
   std::uint32_t let_a_follower_miss(std::uint32_t count) {
     const std::uint32_t late = follower();
     world.crash(late);
@@ -111,15 +111,14 @@ BOOST_AUTO_TEST_SUITE(raft_worlds_suite)
 
 BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(Profile::mixed, 300, ""); }
 
-// 981, of mixed sizes: a fetch waited again and again for a donor that had died, while the others held a newer
-// checkpoint.
+// Seed 981, mixed sizes: a fetch kept waiting for a dead donor, while the others held a newer checkpoint.
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   for (const std::uint64_t seed : {981u}) {
     const Outcome outcome = run(make_plan(seed, raft_worlds(Profile::mixed)));
     BOOST_TEST(!outcome.violation.has_value(), "seed " << seed);
   }
-  // Of three replicas. 16358, 16961: the world told its oracles of what a full disk had not taken. 9606: every second
-  // part of a state was asked of the dead one.
+  // Three replicas. Seeds 16358 and 16961: the world reported writes to its oracles that a full disk had refused. Seed
+  // 9606: every second part of a state was requested from the dead replica.
   PlanOptions of_three = raft_worlds(Profile::mixed);
   of_three.replicas = 3;
   for (const std::uint64_t seed : {9606u, 16358u, 16961u}) {
@@ -130,7 +129,7 @@ BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
 
 BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(Profile::brutal, 60, "--profile brutal "); }
 
-// The canary: when one vote is a majority the checkers must object, or they sleep.
+// The canary: if one vote counts as a majority, working checkers must object.
 BOOST_AUTO_TEST_CASE(the_canary_fails) {
   std::set<std::string> properties;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
@@ -177,7 +176,7 @@ BOOST_AUTO_TEST_CASE(a_leader_without_a_majority_steps_down) {
   group.expect_one_state();
 }
 
-// Pre-vote: whoever was cut off does not depose the leader when it is back.
+// Pre-vote: a follower that was cut off does not depose the leader when it returns.
 BOOST_AUTO_TEST_CASE(an_isolated_follower_disturbs_nobody) {
   Group group;
   const std::uint32_t leader = *group.leader();
@@ -221,7 +220,7 @@ BOOST_AUTO_TEST_CASE(a_follower_far_behind_gets_a_snapshot) {
   Group group(8, 16);
   const std::uint32_t late = group.let_a_follower_miss(80);
   BOOST_TEST(group.sent["install-snapshot"] > 0u);
-  // It starts again from what it installed.
+  // The follower restarts from the state that it installed.
   group.world.crash(late);
   group.world.restart(late);
   group.sell(10);
@@ -242,7 +241,7 @@ BOOST_AUTO_TEST_CASE(reads_take_no_slot) {
   BOOST_TEST((group.world.status(*group.leader()).chosen == before));
 }
 
-// Else whoever reads without end would take the time of all others.
+// Otherwise a client that reads endlessly would take the time of all others.
 BOOST_AUTO_TEST_CASE(who_reads_much_at_once_takes_turns) {
   Group group;
   group.sell(3);
@@ -253,7 +252,7 @@ BOOST_AUTO_TEST_CASE(who_reads_much_at_once_takes_turns) {
   BOOST_TEST((group.world.status(*group.leader()).chosen > before));
 }
 
-// The state's time is that of the last slot: of a hold that has ended since, a read without a slot would not know.
+// The state's time is that of the last slot. A read without a slot must still see that a hold has expired since.
 BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
   Group group;
   group.sell(1);
@@ -279,7 +278,7 @@ BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
 
 constexpr std::int64_t kYearUs = 365ll * 86400 * 1'000'000;
 
-// Holds that run go on, and new ones last as long as they should.
+// Running holds continue, and new holds last as long as they should.
 void expect_time_goes_on(Group& group, booking::BookingNumber running) {
   group.world.submit(2, booking::Hold{{"V", std::nullopt, "A"}, running + 1, 2});
   group.expect_answered();
@@ -307,7 +306,7 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_jumps_steps_down_and_says_why) {
     BOOST_TEST(*group.leader() != astray);
     const std::string why = group.world.status(astray).waiting_for;
     BOOST_TEST(why.contains(ahead_us > 0 ? "s ahead of that of replica" : "s behind that of replica"), why);
-    // The others cannot do without it: nobody leads until its clock is mended.
+    // Now the majority needs the replica with the bad clock. Nobody leads until that clock is fixed.
     group.world.crash(*group.leader());
     group.sell(1);
     group.world.run_for(5'000);
@@ -329,7 +328,8 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_stands_still_steps_down) {
   expect_time_goes_on(group, 700);
 }
 
-// What a leader with such a clock did before there was this rule: agreed time never runs back, so it waits there.
+// Before this rule, a leader with a bad clock could drive the agreed time ahead. That time never runs back, so it
+// waits.
 BOOST_AUTO_TEST_CASE(a_group_whose_time_was_driven_ahead_goes_on) {
   Group group;
   group.sell(3);

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Runs the same 1,000 seeds with each program given and compares the hashes of what was sent: one seed is one world,
-whatever compiler and optimisation made the program, and however many processes share the work.
+"""Runs the same 1,000 seeds with each given program, and compares the hashes of the sent messages. A seed must give the
+same world with any compiler, any optimisation and any number of processes.
 
     tests/sim/same_worlds.py PROGRAM...
 """

@@ -26,7 +26,7 @@ PlanOptions mixed(Profile profile = Profile::mixed) {
   return options;
 }
 
-// Sums of many worlds, for what must have happened in some of them.
+// Totals over many worlds, to check that certain events happened in some of them.
 struct Sums {
   FaultCounts faults;
   std::uint64_t moved = 0, worlds = 0;
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     expect_clean(seed, make_plan(seed, mixed()), "--replicas mixed", sums);
   }
-  // The faults took effect, or the swarm proves nothing.
+  // The faults must have taken effect, or the swarm proves nothing.
   BOOST_TEST(sums.moved > 100u);
   for (const std::string_view name : kFaultNames) {
     if (name == kFaultNames[static_cast<std::size_t>(FaultKind::isolate)]) continue;  // counted as a partition
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
   }
 }
 
-// More than f lie. Agreement breaks, and the audit at the end of each world must say so, and name nobody else.
+// More than f replicas lie, and agreement breaks. The audit after each world must report that, and name only liars.
 BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
   Sums sums;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
   BOOST_TEST(sums.faults["slot-decided-twice"] > 10u);
 }
 
-// 3888: who catches up behind a window full of votes holds one checkpoint's more than the bound said.
+// Seed 3888: a replica that caught up behind a window full of votes exceeded the bound by one checkpoint's votes.
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   Sums sums;
   for (const std::uint64_t seed : {3888u}) expect_clean(seed, make_plan(seed, mixed()), "--replicas mixed", sums);
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(calm_worlds_have_no_view_change) {
   }
 }
 
-// What became of the commands of some worlds: "acquire accepted", "reserve under a token stale_token", ...
+// The outcomes of the commands in some worlds: "acquire accepted", "reserve under a token stale_token", ...
 std::set<std::string> outcomes_of_calm_worlds() {
   std::set<std::string> met;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
@@ -131,8 +131,8 @@ BOOST_AUTO_TEST_CASE(the_commands_meet_the_rules_of_fencing) {
   }
 }
 
-// Twins (Bano et al. 2020): two copies of one replica under one key. Every 97th of the enumerated schedules, and some
-// random ones of larger groups; all of them by `breakwater sim --profile twins --seeds 1..16384`.
+// Twins (Bano et al. 2020): two copies of one replica share one key. This runs every 97th enumerated schedule, and some
+// random ones for larger groups. To run all: `breakwater sim --profile twins --seeds 1..16384`.
 BOOST_AUTO_TEST_CASE(twins) {
   Sums sums;
   for (std::uint64_t seed = 1; seed <= 16'384; seed += 97) {
@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
   }
 }
 
-// The canary: with a quorum of two the checkers must object, or they sleep.
+// The canary: with a quorum of two, working checkers must object.
 Plan canary() {
   Plan plan = make_plan(1, {});
   plan.options.weakened_quorum = 2;

@@ -1,4 +1,4 @@
-"""Documents name only what exists: files, scripts, commands; and so do comments that point at documents."""
+"""Checks that the files, scripts and commands named in documents exist, and so do the documents named in comments."""
 import pathlib
 import re
 
@@ -28,7 +28,7 @@ def documents(root):
 
 
 def missing(root):
-    """Lines that name each thing a document or comment mentions and that is not there."""
+    """Returns one line for each thing that a document or comment mentions but that does not exist."""
     root = pathlib.Path(root)
     found = []
     known = subcommands(root)

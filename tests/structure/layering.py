@@ -29,13 +29,13 @@ ONLY_USER = {"sodium.h": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h":
 CLI11_USER = "cli/command_line.cpp"
 # node/ gets its clocks from outside.
 READS_CLOCK = re.compile(r"[cC]lock::now\(")
-# An engine is a pure state machine: none of these in pbft/, nor in what it is made of.
+# An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
 NO_WORLD = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
             "unordered_map", "unordered_set"}
 PURE = {"replication", "booking", "pbft", "raft"}
-# ... but for the map that cannot be iterated.
+# The exception is the map that cannot be iterated.
 UNORDERED = ("replication/look_up.hpp", "unordered_map")
-# Changes often; in a header it would have everything compiled again.
+# This file changes often. If a header included it, each change would recompile everything.
 NOT_IN_HEADERS = "replication/mutant.hpp"
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The shape of the code, as tests; each check is shown to be able to fail."""
+"""Tests of the code's structure. For each check, a test shows that it can fail."""
 import pathlib
 import re
 import sys
@@ -86,7 +86,7 @@ class Sources(unittest.TestCase):
         self.assertEqual(wide, [])
 
     def test_nothing_that_only_one_of_the_compilers_takes(self):
-        # Of libstdc++ 12, clang refuses these: deprecated inside.
+        # clang refuses these parts of libstdc++ 12, because they use deprecated code inside.
         found = [f"{f.relative_to(ROOT)}" for f in self.files()
                  if re.search(r"\b(stable_sort|stable_partition|inplace_merge)\b", f.read_text(encoding="utf-8"))]
         self.assertEqual(found, [])

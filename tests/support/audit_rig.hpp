@@ -113,11 +113,11 @@ struct Ledger {
     const Record erased{Table::evidence, pbft::evidence_key(evidence), std::nullopt};
     BOOST_REQUIRE(store.commit({&erased, 1}).has_value());
   }
-  // Its journal remembers a commit for that slot, whether it learnt of the decision or not.
+  // Records a commit for that slot in the journal, whether or not the replica learnt of the decision.
   void vote_on(std::uint64_t sequence) {
     put(Table::journal, Writer().u8('s').ordered_u64(sequence).u8('c').take(), to_bytes("a commit"));
   }
-  // With any certificate, valid or not.
+  // Keeps a slot with any certificate, valid or not.
   void keep(const Certificate& commits, const BatchPtr& batch) {
     const SequenceNumber n = commits.statement.sequence;
     put(Table::archive, sequence_key(n), pbft::encode_archived(commits, batch));
@@ -149,7 +149,7 @@ struct Harbor {
   static BatchPtr batch(std::uint64_t second, std::vector<RequestPtr> requests) {
     return make_batch(AgreedTime(second * kSecond), std::move(requests));
   }
-  // Decided alike by all replicas.
+  // All replicas decide the same batch.
   void decide(std::uint64_t sequence, const BatchPtr& decided) {
     for (const auto& ledger : ledgers) ledger->decide(sequence, decided);
   }
@@ -181,7 +181,7 @@ struct Harbor {
   std::vector<std::unique_ptr<Ledger>> ledgers;
 };
 
-// Two prepares that no correct replica signs both.
+// Two prepares that contradict each other. A correct replica never signs both.
 inline pbft::Evidence contradiction_of(const Keys& keys, std::uint32_t replica) {
   const auto prepare = [&](std::uint8_t digest) {
     return keys.signed_by(replica, keys.statement(StatementKind::prepare, 9, Digest{{digest}}));

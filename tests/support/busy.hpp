@@ -1,4 +1,4 @@
-// A group at work, for tests of what a backup holds against its primary.
+// A busy group, for tests of how a backup judges its primary.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -48,7 +48,8 @@ class Busy {
     }
   }
   bool is_left() const { return !rig.sent_of<ViewChange>().empty(); }
-  // Until it leaves its primary, `most` ticks if it does not. `step` comes before each.
+  // Ticks until the backup leaves its primary, at most `most` times, and returns the count. Calls `step` before each
+  // tick.
   template <class Step>
   std::uint64_t ticks_until_left(std::uint64_t most, const Step& step) {
     std::uint64_t ticks = 0;

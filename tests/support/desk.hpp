@@ -1,4 +1,4 @@
-// A client over a transport that a test holds in its hands.
+// A client over a transport that the test controls.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -33,7 +33,7 @@ class FakeTransport final : public ClientTransport {
   std::vector<std::pair<std::uint32_t, Bytes>> sent, inbox;
 };
 
-// A client with a clock in the test's hand: of a PBFT group of `replicas`, or of whatever group its guide knows.
+// A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.
 struct Desk {
   explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_guide(replicas)) {}
   explicit Desk(std::unique_ptr<Guide> guide) : client({kSelf, kCluster}, std::move(guide), transport, signer) {}

@@ -46,8 +46,8 @@ class EngineRig {
   std::vector<ArchiveRead> served;
   std::map<Table, std::map<Bytes, Bytes>> disk;
   bool answer_executions = true;
-  bool others_doubt = true;                               // the primary, whenever this replica does
-  std::vector<std::pair<ClientId, RequestNumber>> spent;  // what each execution tells
+  bool others_doubt = true;                               // the others doubt the primary whenever this replica does
+  std::vector<std::pair<ClientId, RequestNumber>> spent;  // reported by each execution
   bool one_round = false;  // effects wait for perform(), as in a loop that takes many messages at once
 
   // --- inputs
@@ -64,8 +64,8 @@ class EngineRig {
     if (result.good) engine->step(std::move(*result.good));
     if (!one_round) collect();
   }
-  // View-changes of others, and again: until it is in the view change itself, a replica looks at who asks and not at
-  // why, and then it asks for what it lacks.
+  // Delivers the view-changes of others, and then repeats them. A replica reads only their senders until it joins the
+  // view change. Then it asks for the bodies that it lacks.
   void step_all(const std::vector<ViewChangePtr>& view_changes) {
     for (int i = 0; i < 2; ++i) {
       for (const ViewChangePtr& view_change : view_changes) step(view_change);
@@ -182,7 +182,7 @@ class EngineRig {
     return std::make_shared<NewView>(sign(StatementKind::new_view, primary(view), view, min_s, digest), std::move(body),
                                      std::move(encoded));
   }
-  // What a correct primary makes of these view-changes.
+  // The new-view that a correct primary builds from these view-changes.
   std::shared_ptr<NewView> honest_new_view(std::uint64_t view, std::vector<ViewChangePtr> view_changes) const {
     const NewViewPlan plan = plan_new_view(view_changes);
     NewView::Body body{std::move(view_changes), {}};
@@ -212,7 +212,7 @@ class EngineRig {
     }
   }
 
-  // --- looking
+  // --- inspection
   template <class M>
   std::vector<std::shared_ptr<const M>> sent_of() const {
     std::vector<std::shared_ptr<const M>> out;
@@ -271,7 +271,7 @@ class EngineRig {
     for (MessagePtr& message : told) step(std::move(message));
   }
 
-  // What f other backups say then.
+  // The statuses of f other backups that share this doubt.
   std::vector<MessagePtr> shared(const Status& doubt) const {
     std::vector<MessagePtr> out;
     for (std::uint32_t id = 0; out.size() < config.quorums.f; ++id) {

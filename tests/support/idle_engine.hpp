@@ -1,4 +1,4 @@
-// An engine that takes everything and does nothing, for tests to override what they ask about.
+// An engine that accepts everything and does nothing. Tests override the methods that they need.
 #pragma once
 
 #include "replication/engine.hpp"

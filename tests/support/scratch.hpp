@@ -1,4 +1,4 @@
-// A directory of a test's own, and what lies in a file.
+// A private directory for a test, and access to the content of a file.
 #pragma once
 
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 
 namespace breakwater::testing {
 
-// Gone at the end, with everything in it.
+// The destructor removes the directory and everything in it.
 class Scratch {
  public:
   Scratch() {

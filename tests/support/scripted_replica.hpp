@@ -1,4 +1,4 @@
-// A real replica over a disk in memory, whose engine does what the test says; and donors of state for it.
+// A real replica with an in-memory disk and an engine that the test scripts, and donors of state for that replica.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -15,7 +15,7 @@
 
 namespace breakwater::testing {
 
-inline constexpr std::uint64_t kInterval = 4;  // of checkpoints
+inline constexpr std::uint64_t kInterval = 4;  // the checkpoint interval
 
 // Hands out what the test prepared, and remembers what it was told.
 struct Scripted final : IdleEngine {
@@ -58,7 +58,7 @@ inline Roster group_of_two() {
   return roster;
 }
 
-// Slot n opens voyage n. But 6 makes a booking, and 12 cancels it: checkpoint 8 has a leaf that later ones have not.
+// Slot n opens voyage n, but slot 6 makes a booking and 12 cancels it. So checkpoint 8 has a leaf that later ones lack.
 inline Committed slot(std::uint64_t n) {
   booking::Command chosen = booking::Open{"V" + std::to_string(n), "A", 1, {}};
   if (n == 6) chosen = booking::Reserve{{"V5", std::nullopt, "A"}, 77, {}};
@@ -121,7 +121,7 @@ class Member {
     BOOST_REQUIRE_MESSAGE(done.has_value(), (done ? "" : done.error().message));
     starts_again();
   }
-  // What a process that starts now would make of the disk.
+  // The state that a new process would recover from the disk now.
   Digest starts_again() {
     BOOST_TEST(check_content(disk_).value().sound());
     Store store = open();
@@ -155,7 +155,7 @@ class Member {
   std::unique_ptr<Replica> replica_;
 };
 
-// Until the follower's engine is told that the state is whole.
+// Runs the transfer until the follower's engine is told that the state is complete.
 inline void fetch(Member& donor, Member& follower) {
   for (int rounds = 0; rounds < 200 && !follower.engine().has_fetched; ++rounds) {
     for (const auto& [to, message] : follower.take_sent()) donor.hear(1, message);

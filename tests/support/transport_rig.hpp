@@ -17,7 +17,7 @@ namespace breakwater::testing {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-inline constexpr auto kPatience = 60s;  // for a condition that must come true; never waited out by a correct transport
+inline constexpr auto kPatience = 60s;  // limit for a condition to come true; a correct transport never reaches it
 
 inline sockaddr_in loopback(int port) {
   sockaddr_in address{};
@@ -49,7 +49,7 @@ class TcpSocket {
     const sockaddr_in address = loopback(port);
     BOOST_REQUIRE(::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0);
   }
-  // False when the other side does not take it at once.
+  // False if the other side does not accept the connection at once.
   bool try_to_connect(int port) {
     const timeval patience{0, 200'000};
     ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
@@ -57,13 +57,13 @@ class TcpSocket {
     return ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
   }
   void send(ByteView bytes) { static_cast<void>(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL)); }
-  // As much as the kernel takes at once. The end of its scope resets the connection.
+  // Sends as much as the kernel takes at once. Destroying the socket then resets the connection.
   void flood(ByteView bytes) {
     const linger at_once{1, 0};
     ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     static_cast<void>(::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
   }
-  // By the other side. What it said before is passed over.
+  // True if the other side has closed the connection. Discards any data that came before.
   bool has_ended() {
     char said[512];
     ssize_t size;
@@ -172,8 +172,8 @@ struct Group {
     return made;
   }
 
-  // Polls both replicas, lets clients shake hands, and does `again`, until `done`.
-  // The transport may drop anything, so that `again` sends again.
+  // Polls both replicas, lets clients shake hands, and calls `again`, until `done` holds.
+  // The transport may drop any frame, so `again` should resend.
   template <class Done, class Again>
   bool until(const Done& done, const Again& again) {
     const auto deadline = Clock::now() + kPatience;
@@ -194,7 +194,7 @@ struct Group {
     return until(done, [] {});
   }
 
-  // An honest client still gets a frame through to replica 0, and its answer back; so does replica 1.
+  // Checks that an honest client and replica 1 can still exchange frames with replica 0.
   void check_still_works() {
     const auto honest = client(client_keys[1], nodes[0].client_port);
     nodes[0].from_clients.clear();
@@ -216,12 +216,12 @@ struct Group {
   std::vector<std::weak_ptr<ClientTransport>> clients_;
 };
 
-// Sends what a client has sent, without waiting for an answer.
+// Flushes a client's frames without waiting for an answer.
 inline void let_go(ClientTransport& client) {
   client.poll(0ms, [](ReplicaId, ByteView) {});
 }
 
-// A DEALER made by hand, for what our own transport cannot be made to do.
+// A raw DEALER socket, for behavior that our own transport cannot produce.
 class RawDealer {
  public:
   RawDealer() : context_(zmq_ctx_new()), socket_(zmq_socket(context_, ZMQ_DEALER)) {
@@ -241,13 +241,13 @@ class RawDealer {
     set(ZMQ_CURVE_SERVERKEY, server.view());
   }
   void claim_routing_id(std::string_view id) { set(ZMQ_ROUTING_ID, as_bytes(id)); }
-  // Of what comes in it takes one message, unless it calls receive(); to be called before connect().
+  // Makes the socket take in only one message unless receive() is called. Call this before connect().
   void never_read() {
     const int mark = 1;
     BOOST_REQUIRE(zmq_setsockopt(socket_, ZMQ_RCVHWM, &mark, sizeof(mark)) == 0);
   }
   void connect(int port) { BOOST_REQUIRE(zmq_connect(socket_, endpoint(port).c_str()) == 0); }
-  // One message of so many equal parts. They are not copied.
+  // Sends one message of `times` equal parts, without copying them.
   void send_repeated(std::string_view part, int times) {
     for (; times > 0; --times) {
       zmq_msg_t message;

@@ -1,4 +1,4 @@
-// Who broke agreement, once more than f lied: named from what was signed, or not named at all.
+// When more than f replicas lie and agreement breaks, the audit names the liars by their signatures, or names nobody.
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/rules.hpp"
@@ -33,7 +33,7 @@ struct TwoViews : Harbor {
     const Statement s = keys.statement(StatementKind::view_change, 0, pbft::view_change_body_digest(encoded), view);
     return std::make_shared<pbft::ViewChange>(keys.signed_by(signer, s), std::move(body), std::move(encoded));
   }
-  // As its primary signs it, from V; `dropped`: it proposes nothing although V has certificates.
+  // The new-view that the primary signs for V. With `dropped`, it proposes nothing although V has certificates.
   pbft::NewView new_view(std::uint64_t view, std::vector<ViewChangePtr> view_changes, bool dropped = false) const {
     const auto primary = static_cast<std::uint32_t>(view % kReplicas);
     pbft::NewView::Body body{std::move(view_changes), {}};
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(without_transcripts_two_views_are_indeterminate) {
   BOOST_TEST(report.indeterminate_because.find("no store here kept a new-view") != std::string::npos);
 }
 
-// 0 and 1 committed in view 0 and left it as if they had prepared nothing; 3 never had.
+// Replicas 0 and 1 committed in view 0, but left it as if they had prepared nothing. Replica 3 really prepared nothing.
 BOOST_AUTO_TEST_CASE(who_hides_a_commit_on_leaving_a_view_is_named) {
   TwoViews harbor;
   harbor.keep(3, harbor.new_view(
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(who_hides_a_commit_on_leaving_a_view_is_named) {
   BOOST_TEST(report.transcripts == 1u);
 }
 
-// The decisions are three views apart, and the lie was told on the way.
+// The decisions are three views apart, and the lie was told in a view between them.
 BOOST_AUTO_TEST_CASE(the_lie_may_be_in_a_view_between) {
   TwoViews harbor(3);
   const auto later = harbor.prepared(harbor.second, 1, {0, 3});
@@ -97,12 +97,12 @@ BOOST_AUTO_TEST_CASE(the_lie_may_be_in_a_view_between) {
   Report report = harbor.examine({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((report.accountability == Accountability::complete));
-  // Without the store that kept it, the later new-view shows nothing: who carried a later certificate hid nothing.
+  // Without the store that kept the lie, the later new-view shows nothing: carrying a later certificate is honest.
   report = TwoViews(3).examine({2, 3});
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
 
-// 2 honestly carries what it prepared; the new primary proposes as if it had not.
+// Replica 2 honestly carries its prepared certificate. The new primary ignores it.
 BOOST_AUTO_TEST_CASE(a_new_view_that_drops_a_certificate_convicts_its_primary) {
   TwoViews harbor;
   const auto carried = harbor.prepared(harbor.first, 0, {1, 2});
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_new_view_that_drops_a_certificate_convicts_its_primary) {
   BOOST_TEST((report.accountability == Accountability::complete));
 }
 
-// Two batches prepared in one view, one of them decided there: the votes convict, read out of a view-change.
+// Two batches were prepared in one view, and one was decided there. The votes inside a view-change convict the liars.
 BOOST_AUTO_TEST_CASE(votes_inside_view_changes_convict) {
   TwoViews harbor;
   const auto other = harbor.prepared(harbor.second, 0, {1, 3});
@@ -129,7 +129,7 @@ BOOST_AUTO_TEST_CASE(votes_inside_view_changes_convict) {
   BOOST_TEST((report.accountability == Accountability::complete));
 }
 
-// Honest replicas carry their certificates, stand above the slot, or never committed: none of it accuses them.
+// An honest replica carries its certificate, is already past the slot, or never committed. None of these accuses it.
 BOOST_AUTO_TEST_CASE(honest_view_changes_accuse_nobody) {
   TwoViews harbor(3);
   const auto carried = harbor.prepared(harbor.first, 0, {1, 2});
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(forged_transcripts_accuse_nobody) {
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
 
-// Two replicas lied long ago, and it is known; that makes them guilty of nothing else.
+// Two replicas are known to have lied long ago. That does not make them guilty of anything else.
 BOOST_AUTO_TEST_CASE(an_old_conviction_explains_no_new_conflict) {
   TwoViews harbor;
   for (const std::uint32_t liar : {0u, 2u}) harbor[1].keep_evidence(contradiction_of(harbor.keys, liar));
@@ -190,7 +190,7 @@ class CountingChecker final : public SignatureChecker {
   Ed25519Checker checker_;
 };
 
-// A liar's store has a new-view stuffed with statements that nobody signed. To compare each with each takes minutes.
+// A liar's store has a new-view stuffed with statements that nobody signed. Comparing all pairs would take minutes.
 BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   TwoViews harbor;
   const auto asked = [&](const std::string& guilty) {
@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   Bytes encoded = pbft::encode_body(body);
   const Statement header = harbor.keys.statement(StatementKind::new_view, 0, pbft::new_view_body_digest(encoded), 9);
   harbor.keep(1, {harbor.keys.signed_by(1, header), std::move(body), std::move(encoded)});
-  BOOST_TEST(asked("1 ") <= before + 2 * kStuffed);  // who signs such a new-view lies
+  BOOST_TEST(asked("1 ") <= before + 2 * kStuffed);  // only a liar signs such a new-view
 }
 
 BOOST_AUTO_TEST_CASE(an_unsigned_copy_hides_no_view_change) {

@@ -1,4 +1,4 @@
-// Each strategy bites in a simulated group: its lies are seen and refused, and the group stays safe and answers.
+// Each strategy takes effect in a simulated group. Its lies are seen and refused, and the group stays safe and answers.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -29,7 +29,7 @@ struct Group {
     return options;
   }
 
-  // The network carries everything, but what `lost` names, and the test looks at what the liar sends.
+  // The network carries every message except those that `lost` selects. The test sees what the liar sends.
   void spy(std::function<bool(ReplicaId from, const Message&)> lost = nullptr) {
     cluster.filter([this, lost](ReplicaId from, ReplicaId, const Message& message) {
       if (from.value == liar && said) said(message);
@@ -39,7 +39,7 @@ struct Group {
   std::size_t reserve(std::uint32_t client = 1) {
     return cluster.submit(client, booking::Reserve{{"V", std::nullopt, "A"}, ++booking_});
   }
-  // One by one, so that each has a slot of its own.
+  // Sends the calls one by one, so that each gets its own slot.
   void serve(int calls, std::uint32_t client = 1) {
     for (; calls > 0; --calls) {
       reserve(client);
@@ -68,7 +68,7 @@ struct Group {
     for_each_correct([&](std::uint32_t id) { highest = std::max(highest, cluster.status(id).view.value); });
     return highest;
   }
-  // The kinds of evidence that the correct replicas hold; violation() sees to it that it is against the liar.
+  // The kinds of evidence that the correct replicas hold. violation() checks that the evidence is against the liar.
   std::set<std::string> convictions() const {
     std::set<std::string> kinds;
     for_each_correct([&](std::uint32_t id) {
@@ -85,7 +85,7 @@ struct Group {
   booking::BookingNumber booking_ = 0;
 };
 
-// Nothing is decided, though all of it is prepared, until a view whose primary is the liar has been left.
+// Lets slots be prepared but not decided, until the group has left a view whose primary is the liar.
 void make_liar_lead(Group& group) {
   group.spy([](ReplicaId, const Message& message) { return message.name() == "commit"; });
   group.reserve();
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(slow_holds_its_proposals_back_and_sends_them_in_order) {
   }
   BOOST_TEST(proposed.size() >= 15u);  // to each of three
   BOOST_TEST(std::ranges::is_sorted(proposed));
-  BOOST_TEST(group.view() == 0u);  // just under the timeout, it stays
+  BOOST_TEST(group.view() == 0u);  // the liar stays primary, because it is just under the timeout
 }
 
 BOOST_AUTO_TEST_CASE(slow_beyond_the_timeout_is_replaced) {
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(censor_serves_all_but_one_until_it_is_replaced) {
   }
   BOOST_TEST(group.is_answered(unheard + 1));
   BOOST_TEST(group.view() == 0u);
-  group.expect_answered();  // progress for others does not keep it in office
+  group.expect_answered();  // serving other clients does not protect the primary
   BOOST_TEST(group.view() == 1u);
 }
 
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(censor_cuts_out_what_it_learned_as_a_backup) {
   group.expect_answered();
 }
 
-// So no timer of theirs runs long, and it stays.
+// So the backups' timers never run for long, and the liar stays primary.
 BOOST_AUTO_TEST_CASE(aloof_orders_what_backups_pass_on) {
   Group group(0, "aloof");
   group.serve(1);
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(bad_view_change_is_refused_and_convicted) {
   for (const std::uint64_t seed : {1u, 2u, 3u}) {  // which of its lies are read depends on who asks for a view first
     Group group(2, "bad-view-change", seed);
     group.serve(10);
-    // It asks although nobody else does, which moves nobody soon.
+    // The liar asks for a view change alone. The others do not follow soon.
     group.cluster.run_for(10'000);
     BOOST_TEST(group.view() == 0u);
     for (int i = 0; i < 3; ++i) make_liar_lead(group);
@@ -228,7 +228,7 @@ BOOST_AUTO_TEST_CASE(bad_new_view_is_refused_each_time_and_convicted) {
   }
   BOOST_TEST(group.rejected(RejectReason::bad_new_view) > 0u);
   BOOST_TEST(group.convictions().contains("bad_new_view"));
-  make_liar_lead(group);  // the fourth time it tells two stories, each sound by itself
+  make_liar_lead(group);  // the fourth time it sends two versions, each valid by itself
   BOOST_TEST(told.size() == 5u);
 }
 
@@ -340,7 +340,7 @@ BOOST_DATA_TEST_CASE(every_liar_is_borne_wherever_it_sits,
                      liar) {
   Group group(static_cast<std::uint32_t>(liar), name);
   group.serve(20);
-  if (name != "silent") make_liar_lead(group);  // who is not heard has no turn
+  if (name != "silent") make_liar_lead(group);  // a silent replica gets no turn
   group.serve(20);
 }
 

@@ -78,7 +78,7 @@ struct Liar {
                                            answered.signature);
   }
 
-  // What leaves when the correct engine sends `message`.
+  // What the liar sends when the correct engine sends `message`.
   std::vector<Outbound> send(MessagePtr message, std::optional<ReplicaId> to = std::nullopt) {
     correct.ready.send.push_back({to, std::move(message), kToken});
     return engine->finish_round().send;
@@ -263,7 +263,7 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches,
                                                                                               : "order";
   BOOST_TEST(differs == expected);
 
-  // Each backup gets a commit for what it was told; all of it waits for the disk as the honest proposal does.
+  // Each backup gets a commit for the proposal that it received. All wait for the disk, like the honest proposal.
   const auto commits = addressed<pbft::Commit>(sent);
   BOOST_TEST_REQUIRE(commits.size() == 3u);
   for (std::size_t i = 0; i < 3; ++i) {
@@ -384,7 +384,7 @@ BOOST_AUTO_TEST_CASE(corrupt_spoils_every_third_message) {
     const std::vector<Outbound> sent = liar.send(honest);
     BOOST_TEST_REQUIRE(sent.size() == 1u);
     const Authenticated checked = liar.authenticate(sent[0].message);
-    // Damaged after signing: it convicts nobody.
+    // A message that was damaged after signing convicts nobody.
     BOOST_TEST(checked.dropped.has_value() == (i % 3 == 2), "message " << i);
     BOOST_TEST(checked.good.has_value() == (i % 3 != 2), "message " << i);
   }
@@ -417,7 +417,7 @@ BOOST_AUTO_TEST_CASE(replay_says_old_messages_of_itself_and_others_again) {
   sent = liar.send(second);
   BOOST_TEST_REQUIRE(sent.size() == 2u);
   BOOST_TEST(sent[0].message == first);
-  BOOST_TEST((sent[0].after == kToken));  // its own still waits for the disk
+  BOOST_TEST((sent[0].after == kToken));  // the liar's own message still waits for the disk
   BOOST_TEST(sent[1].message == second);
 }
 

@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(a_booking_that_came_and_went_has_changed_nothing) {
   BOOST_TEST((copy.take_saved() == first));
   copy.execute({cancellation(1), reservation(2), cancellation(2)});
   BOOST_TEST((copy.take_saved() == first));
-  // A number that had a leaf comes and goes again, and then one that had none.
+  // A booking is made and cancelled: first under a number that had a leaf, then under a number that had none.
   copy.execute({reservation(1)});
   BOOST_TEST((copy.take_saved() == first));
   copy.execute({cancellation(1), reservation(1), cancellation(1)});
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(a_booking_that_came_and_went_has_changed_nothing) {
   BOOST_TEST(copy.take_saved().empty());
 }
 
-// Whoever hashes in between, and whoever restarts, comes to the same root.
+// Neither hashing in between nor a restart changes the root.
 BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
   Copy copy, often;
   const auto execute_each = [&](std::uint64_t first, std::uint64_t last, Bytes (*command)(std::uint64_t)) {
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
   execute_each(1, kLeavesAtOnce - 1, reservation);
   BOOST_TEST(copy.machine.changes() == kLeavesAtOnce - 1);
   execute_each(kLeavesAtOnce, kLeavesAtOnce + 100, reservation);
-  BOOST_TEST(copy.machine.changes() == 0u);  // with that slot they were hashed
+  BOOST_TEST(copy.machine.changes() == 0u);  // that slot caused the changes to be hashed
   execute_each(1, 50, cancellation);
   BOOST_TEST((copy.application.root() == often.application.root()));
 
@@ -109,8 +109,8 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
   BOOST_TEST(copy.take_saved().empty());
 }
 
-// A session may hold 4 MiB of results: a trifle more must not encode, hash and write them again. Of listings nothing is
-// written at all.
+// A session may hold 4 MiB of results. One more small result must not cause them to be encoded, hashed and written
+// again. Listings are never written.
 BOOST_AUTO_TEST_CASE(what_did_not_change_is_not_saved_again) {
   Copy copy;
   const Bytes listing = booking::encode(booking::Show{"V", std::nullopt, std::nullopt});
@@ -130,7 +130,7 @@ BOOST_AUTO_TEST_CASE(what_did_not_change_is_not_saved_again) {
   BOOST_TEST(saved_bytes() < 5'000u);
 }
 
-// ... also when it changed something beside. The same request gets the same answers later, but for the long list.
+// A listing is not saved even if its request also changed something. A retry gets the same answers, except the listing.
 BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   Copy copy;
   const Bytes listing = booking::encode(booking::Show{"V", std::nullopt, std::nullopt});

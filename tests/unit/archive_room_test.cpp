@@ -1,4 +1,4 @@
-// The archive gives way: to its bound in bytes, and to the journal when the disk runs short.
+// The archive shrinks to keep its bound in bytes, and to leave room for the journal when the disk is nearly full.
 #include "replica/archive_room.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -11,7 +11,7 @@ namespace {
 
 struct Rig {
   explicit Rig(std::uint64_t most_bytes) : room(store, most_bytes) { BOOST_REQUIRE(store.claim()); }
-  // Slots `first` to `last` of a kilobyte each; the last checkpoint that is saved stays where it is.
+  // Archives slots `first` to `last`, a kilobyte each. The last saved checkpoint does not move.
   void archive(std::uint64_t first, std::uint64_t last) {
     for (std::uint64_t n = first; n <= last; ++n) {
       std::vector<Record> records{{Table::archive, sequence_key(SequenceNumber(n)), Bytes(1000, 1)}};

@@ -1,4 +1,4 @@
-// Stores that were put aside: what they prove counts, and what is wrong with them is told apart.
+// Stores that were put aside. Their proofs count, and their faults are reported separately.
 #include <boost/test/unit_test.hpp>
 
 #include "replica/past_history.hpp"
@@ -17,7 +17,7 @@ FormerStore put_aside(const Harbor& before, std::uint32_t id) { return {ReplicaI
 
 BOOST_AUTO_TEST_SUITE(audit_of_former_stores)
 
-// All stores were put aside, and the group was made anew: what shows the conflict lies in two of those alone.
+// All stores were put aside, and the group was created again. Only two of the former stores show the conflict.
 BOOST_AUTO_TEST_CASE(two_former_stores_contradict_each_other) {
   Harbor before;
   before[2].decide(2, before.reservation(kDesk, 11), {0, 1, 2});
@@ -40,7 +40,7 @@ BOOST_AUTO_TEST_CASE(a_former_store_contradicts_its_own_replica) {
   BOOST_TEST(examine(present, {put_aside(before, 2)}).violated());
 }
 
-// It was put aside because it is damaged, or ends early: the group's present stores are whole.
+// A store may have been put aside because it is damaged or ends early. The group's current stores are intact.
 BOOST_AUTO_TEST_CASE(what_is_wrong_with_a_former_store_raises_no_doubt) {
   Harbor before, present;
   present.decide(2, nullptr);
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(what_is_wrong_with_a_former_store_raises_no_doubt) {
   BOOST_TEST((report.from == SequenceNumber(1) && report.to == SequenceNumber(2)));
 }
 
-// It may hold anything, and whoever has the rights can look.
+// The store may hold anything, and a user with the right permissions could read it.
 BOOST_AUTO_TEST_CASE(a_former_store_that_could_not_be_read_raises_a_doubt) {
   const Harbor present;
   const Report report = present.examine_all(present.exhibits(), [](ReplicaId, SequenceNumber) {}, {}, {"run as root"});
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(what_was_decided_and_is_gone_raises_a_doubt) {
   BOOST_TEST(report.doubts.size() == 3u);
 }
 
-// Or else nobody would know how far the others should reach.
+// If the audit believed that state, it could not know how far the other stores should reach.
 BOOST_AUTO_TEST_CASE(a_state_from_nowhere_is_a_finding_of_its_store) {
   Harbor harbor;
   harbor.decide(2, nullptr);

@@ -17,7 +17,7 @@ struct RaftGroup {
       commit(id, 1, Harbor::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
     }
   }
-  // In replica `id`'s log, whatever the others' say.
+  // Commits the batch in replica `id`'s log, regardless of the other logs.
   void commit(std::uint32_t id, std::uint64_t sequence, const BatchPtr& batch, std::uint64_t term = 1) {
     Ledger& ledger = *ledgers[id];
     const SequenceNumber n(sequence);
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_SUITE(audit_of_raft_stores)
 BOOST_AUTO_TEST_CASE(equal_logs_of_different_lengths_are_safe) {
   RaftGroup group;
   for (const std::uint32_t id : {0u, 1u, 2u}) group.commit(id, 2, group.race(false));
-  for (const std::uint32_t id : {0u, 1u}) group.commit(id, 3, nullptr, 2);  // with which a leader begins its term
+  for (const std::uint32_t id : {0u, 1u}) group.commit(id, 3, nullptr, 2);  // a leader's first entry in its term
   const Report report = group.examine();
   BOOST_TEST(!report.violated());
   BOOST_TEST(report.slots == 3u);

@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
   harbor.decide(2, harbor.batch(2, {keys.request(kDesk, 1, booking::Hold{{"V", "C-1", std::nullopt}, 1, 10}),
                                     keys.request(kOtherDesk, 1, reserve_of_class(2))}));
   harbor.decide(3, nullptr);
-  // The hold is over, the reservation cancelled, and a request decided twice counts once: both suites may go again.
+  // The hold expired, the reservation was cancelled, and a request decided twice counts once. So both suites are free.
   harbor.decide(
       4, harbor.batch(
              12, {keys.request(kDesk, 2, reserve_of_class(3)), keys.request(kOtherDesk, 2, booking::Cancel{2}),
@@ -63,18 +63,18 @@ BOOST_AUTO_TEST_CASE(a_store_that_ends_before_its_replicas_votes_is_an_old_copy)
   for (const std::uint32_t id : {0u, 2u, 3u}) harbor[id].decide(2, nullptr, {0, 1, 2});
   const Report report = harbor.examine();
   BOOST_TEST(report.verdict == Verdict::safe);  // stores are copied one after the other while the group goes on
-  BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));  // and not of slot 2
+  BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));  // the verdict omits slot 2
   BOOST_REQUIRE(report.short_stores.size() == 1u);
   BOOST_TEST((report.short_stores[0].replica == ReplicaId(1)));
   BOOST_TEST(report.short_stores[0].is_old_copy());
   BOOST_TEST(report.damage.empty());
-  // With its vote, but without what it decided there: with more than f liars that may have been something else.
+  // The store has the vote but not the decision. With more than f liars, the replica may have decided another batch.
   harbor[1].vote_on(2);
   BOOST_TEST((harbor.examine().to == SequenceNumber(1)));
   BOOST_TEST(harbor.examine().verdict == Verdict::safe);
 }
 
-// One store goes back to the first slot, and took over a state after it: its sales say nothing of the others' slots.
+// One store has the first slot but adopted a state later. Its sales say nothing about the other stores' slots.
 BOOST_AUTO_TEST_CASE(sales_are_known_when_all_slots_are) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 6; ++n) harbor.decide(n, nullptr);
@@ -109,7 +109,8 @@ BOOST_AUTO_TEST_CASE(slots_that_lie_apart_make_no_sales_known) {
   BOOST_TEST(!harbor.examine().sales_are_known);
 }
 
-// With more than f liars a replica that stopped may have decided another story, and this may be its store from before.
+// With more than f liars, a stopped replica may have decided another history, and this may be an older copy of its
+// store.
 BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_a_store_does_not_reach) {
   Harbor harbor;
   for (const std::uint32_t id : {0u, 2u, 3u}) harbor[id].decide(2, nullptr, {0, 2, 3});
@@ -120,7 +121,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_a_store_does_not_reach) {
   BOOST_TEST(!report.short_stores[0].is_old_copy());
 }
 
-// Replicas may run meanwhile: what the stores that were read first decide then is in none of the comparisons.
+// Replicas may run during an audit. Slots that reach a store after it was read are not compared.
 BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_came_while_stores_were_read) {
   Harbor harbor;
   bool has_grown = false;
@@ -131,7 +132,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_came_while_stores_were_read) 
   BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));
 }
 
-// Who is not here may be the one whom liars told another story.
+// The missing replica may be the one to which the liars gave another history.
 BOOST_AUTO_TEST_CASE(without_the_store_of_a_member_nobody_can_tell) {
   Harbor harbor;
   harbor.decide(2, harbor.reservation(kDesk, 11));
@@ -148,8 +149,8 @@ BOOST_AUTO_TEST_CASE(without_the_store_of_a_member_nobody_can_tell) {
     BOOST_TEST(report.missing.empty());
     BOOST_REQUIRE(report.damage.size() == 1u);
     BOOST_TEST(report.damage[0].what == "its file is cut off");
-    BOOST_TEST(report.slots == 2u);  // the others are read all the same
-    // A proven liar's store proves nothing, and is not missed.
+    BOOST_TEST(report.slots == 2u);  // the other stores are still read
+    // A proven liar's store proves nothing, so the audit does not need it.
     harbor[(id + 1) % kReplicas].keep_evidence(contradiction_of(harbor.keys, id));
     BOOST_TEST(harbor.examine_all(stores).verdict == Verdict::safe);
     harbor[(id + 1) % kReplicas].forget_evidence(contradiction_of(harbor.keys, id));
@@ -191,7 +192,7 @@ BOOST_AUTO_TEST_CASE(one_decision_in_two_views_is_no_conflict) {
   BOOST_TEST(report.conflicts.empty());
 }
 
-// Slot 3 ends in no checkpoint: the conflict alone has to violate.
+// No checkpoint follows slot 3, so the conflict alone must count as a violation.
 BOOST_AUTO_TEST_CASE(a_batch_against_a_null_request_is_a_conflict_without_a_sale) {
   Harbor harbor;
   harbor.decide(2, nullptr);
@@ -205,7 +206,7 @@ BOOST_AUTO_TEST_CASE(a_batch_against_a_null_request_is_a_conflict_without_a_sale
   BOOST_TEST(names(report.accused) == "0 1 ");
 }
 
-// A replica that stopped before the other half of the lie has sold nothing to compare it with.
+// A replica that stopped before the second half of the lie has no sale to compare.
 BOOST_AUTO_TEST_CASE(histories_are_compared_at_the_length_that_both_have) {
   Harbor harbor;
   harbor[2].decide(2, harbor.reservation(kDesk, 11), {0, 1, 2});
@@ -257,7 +258,7 @@ Certificate good_certificate(const Keys& keys, const BatchPtr& batch) {
 
 BOOST_DATA_TEST_CASE(an_invalid_certificate_decides_nothing, kBadCertificates, bad) {
   Harbor harbor;
-  // The other stores hold another batch, so that a certificate taken for good would be a conflict.
+  // The other stores hold another batch. So wrongly accepting the certificate would show as a conflict.
   for (const std::uint32_t id : {0u, 1u, 2u}) harbor[id].decide(2, harbor.reservation(kDesk, 11));
   const BatchPtr batch = harbor.reservation(kOtherDesk, 12);
   Certificate certificate = good_certificate(harbor.keys, batch);
@@ -301,11 +302,11 @@ BOOST_AUTO_TEST_CASE(the_private_story_of_an_accused_replica_violates_nothing) {
   harbor[1].keep_evidence(contradiction_of(harbor.keys, 3));
   const Report report = harbor.examine();
   BOOST_TEST(names(report.accused) == "3 ");
-  BOOST_TEST(report.signatures.certificates_invalid == 1u);  // told all the same
+  BOOST_TEST(report.signatures.certificates_invalid == 1u);  // it is still reported
   BOOST_TEST(report.state_digests_equal);
   BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
   BOOST_TEST(report.verdict == Verdict::safe);
-  // Another one's invalid certificate is no part of its story.
+  // An invalid certificate in another replica's store is not excused.
   harbor[2].decide(3, nullptr, {0, 1});
   BOOST_TEST(harbor.examine().verdict == Verdict::indeterminate);
 }
@@ -364,7 +365,7 @@ BOOST_AUTO_TEST_CASE(roots_are_compared_with_the_state_that_the_slots_give) {
   Report report = harbor.examine();
   BOOST_TEST(!report.state_digests_equal);
   BOOST_TEST(report.verdict == Verdict::indeterminate);
-  // A quorum's word on that state is another matter.
+  // The verdict changes if a quorum signed that state.
   const Statement checkpoint = harbor.keys.statement(StatementKind::checkpoint, 2, Digest{{1}});
   Writer certificate;
   encode(certificate, harbor.keys.certificate(checkpoint, kQuorum));
@@ -448,7 +449,7 @@ BOOST_AUTO_TEST_CASE(one_contradiction_counts_once_in_however_many_stores) {
   BOOST_TEST(report.doubts.size() == 1u);
 }
 
-// Slot 3 comes after the damage: it is compared all the same.
+// Slot 3 comes after the damage, and is still compared.
 BOOST_AUTO_TEST_CASE(damage_hides_nothing_that_comes_after_it) {
   const Bytes second = sequence_key(SequenceNumber(2));
   for (const char* const what : {"no slot", "flipped", "lost"}) {
@@ -457,7 +458,7 @@ BOOST_AUTO_TEST_CASE(damage_hides_nothing_that_comes_after_it) {
     harbor[0].decide(3, harbor.reservation(kDesk, 11), {0, 2, 3});
     harbor[1].decide(3, harbor.reservation(kOtherDesk, 12), {1, 2, 3});
     for (const std::uint32_t id : {2u, 3u}) harbor[id].vote_on(3);
-    if (what[0] == 'n') harbor[1].put(Table::archive, second, to_bytes(what));  // sealed well, and still nothing
+    if (what[0] == 'n') harbor[1].put(Table::archive, second, to_bytes(what));  // valid seal, invalid content
     if (what[0] == 'f') BOOST_REQUIRE(harbor[1].disk.damage(Table::archive, second, 40, 1));
     if (what[0] == 'l') harbor[1].disk.lose(Table::archive, second);
     const Report report = harbor.examine();
@@ -476,7 +477,7 @@ BOOST_AUTO_TEST_CASE(a_slot_kept_under_another_number_is_damage) {
   BOOST_TEST(harbor.examine().damage.size() == 1u);
 }
 
-// Replicas archive every slot in order: one that is not there was taken out.
+// Replicas archive every slot in order, so a missing slot was removed.
 BOOST_AUTO_TEST_CASE(a_gap_is_damage_and_is_told) {
   Harbor harbor;
   harbor.decide(2, nullptr);
@@ -490,7 +491,7 @@ BOOST_AUTO_TEST_CASE(a_gap_is_damage_and_is_told) {
   BOOST_TEST(report.damage[0].what == "memory: slots 2 to 3 are missing");
 }
 
-// What a checkpoint covers was archived before it: a store without it has lost it, or never told.
+// Slots are archived before their checkpoint. A store without them has lost or hidden them.
 BOOST_AUTO_TEST_CASE(an_archive_that_ends_before_its_checkpoint_is_damage) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 4; ++n) harbor.decide(n, nullptr);
@@ -505,8 +506,8 @@ BOOST_AUTO_TEST_CASE(an_archive_that_ends_before_its_checkpoint_is_damage) {
   BOOST_TEST(harbor.examine().verdict == Verdict::indeterminate);
 }
 
-// A liar's store begins with a readmission that nobody decided: keys of its own for everybody, and slots signed with
-// them. Taken for true, they would decide against everybody's history, and convict who never signed them.
+// A liar's store begins with a readmission that nobody decided. It gives all replicas keys that the liar owns and signs
+// slots with. If the audit believed those slots, they would contradict every history and convict honest replicas.
 BOOST_AUTO_TEST_CASE(an_undecided_readmission_changes_nobodys_keys) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 8; ++n) harbor.decide(n, nullptr);
@@ -547,7 +548,7 @@ BOOST_AUTO_TEST_CASE(a_cancelled_sale_was_a_sale) {
   BOOST_TEST(sales(harbor.examine().double_sold) == "V/C-1: 11 12;");
 }
 
-// Histories that conflict over something else sold it to one after the other, both in the same order.
+// The histories conflict over something else. Both sold the suite to one booking after another, in the same order.
 BOOST_AUTO_TEST_CASE(a_suite_that_passes_on_is_sold_once_at_a_time) {
   Harbor harbor;
   harbor[2].decide(2, nullptr, {0, 1, 2});
@@ -561,10 +562,10 @@ BOOST_AUTO_TEST_CASE(a_suite_that_passes_on_is_sold_once_at_a_time) {
   BOOST_TEST(sales(report.double_sold) == "");
 }
 
-// Replica 3 was told another story than the others, found out, and took over their state: its own certificates are the
-// only ones that show it.
+// Replica 3 was given a different history, noticed that, and adopted the others' state. Only its own certificates show
+// the conflict.
 BOOST_AUTO_TEST_CASE(what_was_given_up_is_compared_too) {
-  for (const std::uint64_t checkpoint : {4u, 8u}) {  // where it was, or ahead of it
+  for (const std::uint64_t checkpoint : {4u, 8u}) {  // at replica 3's last slot, or ahead of it
     Harbor harbor;
     for (const std::uint32_t id : {0u, 1u, 2u}) harbor[id].decide(2, harbor.reservation(kDesk, 11), {0, 1, 2});
     harbor[3].decide(2, harbor.reservation(kOtherDesk, 12), {0, 1, 3});

@@ -11,15 +11,15 @@ namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20;
 
-// Beside 1,000 commands a second, and 10 ms, without a fault.
+// The baseline without a fault is 1,000 commands a second, and 10 ms.
 struct Story {
   const char* name;
   Attacker attacker;
   double throughput_per_s;  // under attack
-  std::uint64_t p99_us;     // likewise
+  std::uint64_t p99_us;     // under attack
   std::optional<double> settled_per_s;
   std::uint64_t memory_growth_bytes, last_view;
-  std::vector<const char*> broken;  // a word of each, in order
+  std::vector<const char*> broken;  // one word from each broken promise, in order
 };
 std::ostream& operator<<(std::ostream& out, const Story& story) { return out << story.name; }
 

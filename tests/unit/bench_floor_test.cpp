@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(checkpoints_count_in_proportion) {
   BOOST_TEST(counted.verifies == 16 + 8.0 / 128, boost::test_tools::tolerance(1e-9));
 }
 
-// docs/performance.md, "How the floor is computed": its three columns, from its unit costs.
+// Derives the three columns in docs/performance.md, "How the floor is computed", from the unit costs there.
 BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
   const UnitCosts unit{16.4, 47.6, 0};
   const auto cpu = [&](double requests_per_slot, std::uint32_t bundle) {
@@ -79,8 +79,8 @@ BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
   BOOST_TEST(!floor_of({kRaft, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 4).throughput_per_s.has_value());
 }
 
-// Three transactions and five signatures after each other; of verifications the primary's and a backup's of the
-// request, the pre-prepare's, one prepare's and two commits'.
+// The request waits for three transactions and five signatures in sequence. It also waits for these verifications: the
+// request at the primary and at a backup, the pre-prepare, one prepare, and two commits.
 BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_three_transactions) {
   const UnitCosts unit{10, 50, 1000};
   const Rung alone{kProduct, true, 1, 1, 16};
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_three_transactions) {
              boost::test_tools::tolerance(1e-9));
 }
 
-// The leader's transaction and the followers' run beside each other.
+// The transactions of the leader and the followers run in parallel.
 BOOST_AUTO_TEST_CASE(raft_waits_for_one) {
   const UnitCosts unit{10, 50, 1000};
   BOOST_TEST(floor_of({kRaft, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 1000);

@@ -1,4 +1,4 @@
-// The histogram of latencies: nothing lost, nothing more than 1/128 too high.
+// The latency histogram loses no sample, and overstates no value by more than 1/128.
 #include "bench/histogram.hpp"
 
 #include <algorithm>
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(small_values_are_exact) {
   BOOST_TEST(h.percentile(0) == 1u);
 }
 
-// At each magnitude, and on both sides of its ends.
+// Tries each magnitude, and both sides of its limits.
 BOOST_AUTO_TEST_CASE(a_value_alone_comes_back_as_it_is) {
   for (unsigned power = 0; power < 63; ++power) {
     for (const std::int64_t offset : {-1, 0, 1}) {

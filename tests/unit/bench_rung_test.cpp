@@ -1,4 +1,4 @@
-// Which rungs there are and which are chosen; what their commands are; what a report says of them.
+// Which rungs exist and which are chosen, their commands, and how a report shows them.
 #include "bench/rung.hpp"
 
 #include <algorithm>
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(names_are_unique_and_none_is_twice) {
   }
 }
 
-// 8 kinds, durable or not, 2 payloads, and of the 15 pairs of bundle and outstanding those with a whole bundle.
+// 8 kinds, durable or not, 2 payloads, and those 12 of the 15 (bundle, outstanding) pairs that allow a whole bundle.
 BOOST_AUTO_TEST_CASE(all_are_all) {
   const std::vector<Rung> all = all_rungs();
   BOOST_TEST(all.size() == 8u * 2 * 2 * 12);

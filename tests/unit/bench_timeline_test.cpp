@@ -15,11 +15,11 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t kWindow = 5;          // buckets
 constexpr double kFaultFree = 1000;         // commands per second
-constexpr std::uint64_t kFullBucket = 100;  // of them in a bucket
+constexpr std::uint64_t kFullBucket = 100;  // commands in a bucket
 
 struct Stretch {
   std::size_t buckets;
-  std::uint64_t commands;  // in each
+  std::uint64_t commands;  // in each bucket
   std::uint64_t latency_us = 1000;
 };
 
@@ -91,12 +91,12 @@ BOOST_AUTO_TEST_CASE(the_settled_median_is_of_windows) {
   const Impact impact =
       impact_of(timeline_of({{10, kFullBucket}, {10, 0}, {5, kFullBucket}, {5, 80}, {5, 90}, {5, kFullBucket}, {4, 0}}),
                 10, kFaultFree, kWindow, {});
-  BOOST_TEST(impact.settled_per_s.value() == 900);  // of 800, 900 and 1000: four buckets are no window
+  BOOST_TEST(impact.settled_per_s.value() == 900);  // from 800, 900 and 1000: four buckets are not a window
   const std::vector<double> windows = {0, 0, 1000, 800, 900, 1000};
   BOOST_TEST(impact.windows_per_s == windows, boost::test_tools::per_element());
 }
 
-// Whoever waited through the stall is answered in the first window after it.
+// Requests that waited through the stall are answered in the first window after it.
 BOOST_AUTO_TEST_CASE(latencies_of_the_whole_and_of_the_settled_part) {
   const Impact impact =
       impact_of(timeline_of({{10, kFullBucket}, {9, 0}, {1, kFullBucket, 900'000}, {20, kFullBucket, 2000}}), 10,

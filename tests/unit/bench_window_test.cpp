@@ -1,4 +1,4 @@
-// Which windows count, and why the others do not; the middle of what is left.
+// Which windows count, why the others do not, and the median of those that count.
 #include "bench/window.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -23,7 +23,7 @@ Window sound() {
 }
 
 struct Flaw {
-  const char* reason;  // a part of it
+  const char* reason;  // a part of the reason
   void (*make)(Window& window, ValidityLimits& limits);
 };
 std::ostream& operator<<(std::ostream& out, const Flaw& flaw) { return out << flaw.reason; }
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(just_within_the_limits_is_enough) {
   w.intended_commands = 1050;
   ValidityLimits open;
   open.open_loop = true;
-  w.missing_share = 1;  // says nothing where no number is wanted
+  w.missing_share = 1;  // ignored: an open loop has no target for outstanding commands
   BOOST_TEST(!why_invalid(w, open).has_value());
 }
 
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(the_gauge_weighs_by_time) {
   BOOST_TEST(gauge.missing_share(start + 400ms) == 0.25, boost::test_tools::tolerance(1e-9));
   gauge.begin(start + 400ms, 10, 0);
   BOOST_TEST(gauge.missing_share(start + 500ms) == 1.0, boost::test_tools::tolerance(1e-9));
-  gauge.begin(start, 0, 7);  // an open loop wants no number
+  gauge.begin(start, 0, 7);  // an open loop has no target
   BOOST_TEST(gauge.missing_share(start + 1s) == 0.0);
 }
 
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_rung_whose_windows_mostly_fail_says_why) {
   BOOST_TEST(*summary_of({}).invalid_reason() == "no window was measured");
 }
 
-// Floors go by what the machine can do, not by what others left of it for a while.
+// Floors depend on what the machine can do, not on what other processes left free for a while.
 BOOST_AUTO_TEST_CASE(the_better_of_two_calibrations_counts) {
   Calibration first = calibration(), second = calibration();
   second.verify_busy_us = 45;
@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(the_better_of_two_calibrations_counts) {
   BOOST_TEST(first.commit_us.at(1) == 200);
 }
 
-// What is counted, what is measured, and what is left.
+// Processor time has a counted part, a measured part, and a remainder.
 BOOST_AUTO_TEST_CASE(processor_time_adds_up) {
   Window w = sound();
   w.replica_cpu_us = 500'000;

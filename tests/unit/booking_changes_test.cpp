@@ -13,7 +13,7 @@ Bytes key(BookingNumber number) { return Writer().u8('b').u8('b').ordered_u64(nu
 
 BOOST_AUTO_TEST_SUITE(booking_changes)
 
-// What comes and goes leaves nothing behind, however often; what was known before is told, however it changed.
+// A booking that comes and goes is never reported. A booking that was known before is reported after any change.
 BOOST_AUTO_TEST_CASE(bookings_that_come_and_go_are_no_change) {
   BookingMachine machine;
   const auto does = [&](const Command& command) { return machine.apply_command(command, kOperator).accepted; };
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(bookings_that_come_and_go_are_no_change) {
   BOOST_TEST((machine.take_changed() == std::vector<Bytes>{key(1), key(2), key(3), key(40'500)}));
   BOOST_TEST(machine.changes() == 0u);
 
-  // The one that was there again, gone for good: it was known all the time.
+  // Cancel the booking that came back. It was known all the time, so it is reported.
   BOOST_TEST(does(Cancel{2}));
   BOOST_TEST((machine.take_changed() == std::vector<Bytes>{key(2)}));
 }

@@ -1,4 +1,4 @@
-// Commands and results as canonical bytes: one spelling each, and everything else refused.
+// Commands and results as canonical bytes. Each has one encoding, and all other bytes are refused.
 #include "booking/commands.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -90,7 +90,7 @@ const ResultCase kResults[] = {
     {"an epoch", {true, Reason::none, EpochView{kLast}}},
 };
 
-// Every byte changed: either refused, or another value whose one spelling these bytes are.
+// Changes each byte. The result must be refused, or be the canonical encoding of another value.
 template <class Decode>
 void check_one_spelling(const Bytes& bytes, Decode decode) {
   for (std::size_t i = 0; i < bytes.size(); ++i) {
@@ -191,7 +191,7 @@ BOOST_AUTO_TEST_CASE(a_guard_has_one_form) {
   const Command confirm = Confirm{1};
   BOOST_TEST((decode_command(under_guard(fence, confirm)) == Command(Confirm{1, fenced("J", 7)})));
   BOOST_TEST((decode_command(under_guard(epoch, confirm)) == Command(Confirm{1, in_epoch(3)})));
-  BOOST_TEST(!decode_command(under_guard(Writer().u8(0).bytes(), confirm)).has_value());  // that is none at all
+  BOOST_TEST(!decode_command(under_guard(Writer().u8(0).bytes(), confirm)).has_value());  // an empty guard
   BOOST_TEST(!decode_command(under_guard(Writer().u8(4).bytes(), confirm)).has_value());
   BOOST_TEST(!decode_command(under_guard(Writer().u8(1).text("").u64(7).bytes(), confirm)).has_value());
   BOOST_TEST(!decode_command(under_guard(epoch, Confirm{1, in_epoch(3)})).has_value());  // twice

@@ -7,7 +7,7 @@ namespace breakwater::booking::booking_leaves_test {
 
 BOOST_AUTO_TEST_SUITE(booking_leaves)
 
-// What is loaded is what leaf() gives back: else the root that was checked would not be the state's.
+// leaf() must return exactly what was loaded. Otherwise the checked root would not be the root of the state.
 BOOST_AUTO_TEST_CASE(leaves_in_another_form_are_refused) {
   const auto class_key = [](const char* name) { return Writer().u8('b').u8('c').text("V").text(name).take(); };
   const auto suites = [](const char* first, const char* second) {

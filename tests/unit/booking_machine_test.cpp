@@ -31,7 +31,7 @@ std::string told(const Result& result) {
   return view == nullptr ? "accepted" : "accepted " + view->suite;
 }
 
-// A machine that is spoken to in bytes, as the replicas do.
+// A machine that the test drives with bytes, as the replicas do.
 struct Group {
   BookingMachine machine;
   std::uint64_t now_us = 1000 * kSecond;
@@ -69,7 +69,7 @@ std::ostream& operator<<(std::ostream& out, const Refusal& refusal) { return out
 constexpr ClientRole kDesk = ClientRole::desk;
 constexpr ClientRole kOperator = ClientRole::operator_role;
 
-// Asked of full_voyage() with a second class D whose only suite is free and is called X.
+// These run on full_voyage() plus a second class D, whose only suite X is free.
 const Refusal kRefusals[] = {
     {"a desk opens", opening("E", 1), kDesk, "not_permitted"},
     {"a desk opens nothing", opening("E", 0), kDesk, "not_permitted"},
@@ -169,7 +169,7 @@ BOOST_DATA_TEST_CASE(cancel_frees_the_suite_and_the_number, boost::unit_test::da
   BOOST_TEST(group.tell(Cancel{number}) == "unknown_booking");
   BOOST_TEST(group.tell(Confirm{number}) == "unknown_booking");
   BOOST_TEST(group.tell(Reserve{any_of("C"), number}) == its_suite);
-  // The cancelled hold's time must not take the new reservation with it.
+  // The expiry of the cancelled hold must not remove the new reservation.
   group.now_us += 100 * kSecond;
   BOOST_TEST(group.tell(Reserve{any_of("C"), 9}) == (number == 3 ? "sold_out" : "accepted C-3"));
   BOOST_TEST(group.tell(show_booking(number)) == its_suite);
@@ -199,7 +199,7 @@ BOOST_DATA_TEST_CASE(a_hold_ends_exactly_at_its_expiry, kMoments, moment) {
   const bool over = moment.answer == std::string("hold_expired");
   BOOST_TEST(group.tell(Reserve{suite("C-3"), 9}) == (over ? "accepted C-3" : "suite_taken"));
   BOOST_TEST(group.tell(Reserve{any_of("C"), 3}) == (over ? "sold_out" : "booking_exists"));
-  BOOST_TEST(group.tell(Confirm{1}) == "accepted C-1");  // a reservation has no time
+  BOOST_TEST(group.tell(Confirm{1}) == "accepted C-1");  // a reservation does not expire
 }
 
 BOOST_AUTO_TEST_CASE(the_number_of_an_expired_hold_may_reserve_or_hold_again) {
@@ -219,7 +219,7 @@ BOOST_AUTO_TEST_CASE(the_number_of_an_expired_hold_may_reserve_or_hold_again) {
 BOOST_AUTO_TEST_CASE(the_longest_hold_is_a_leap_year) {
   Group group;
   group.open(opening("C", 1));
-  BOOST_TEST(group.tell(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "malformed");  // a week, when nothing is said
+  BOOST_TEST(group.tell(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "malformed");  // the default limit is a week
   group.rules.max_hold_seconds = kMaxTtlSeconds;
   BOOST_TEST(group.tell(Hold{any_of("C"), 1, kMaxTtlSeconds}) == "accepted C-1");
   group.now_us += kMaxTtlSeconds * kSecond - 1;
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(expired_holds_are_remembered_up_to_a_bound) {
   BOOST_TEST((std::ranges::count(group.machine.take_changed(), first) == 1));
 }
 
-// A number that is used again is no expired hold any more, and must not be forgotten as one.
+// A reused number no longer counts as an expired hold, and must not be dropped as one.
 BOOST_AUTO_TEST_CASE(the_bound_on_expired_holds_spares_a_number_in_use) {
   Group group;
   group.open(opening("C", 1));
@@ -323,7 +323,7 @@ BOOST_AUTO_TEST_CASE(occupied_lists_what_is_not_free) {
   BOOST_TEST((occupied[1].suite == "C-3" && occupied[1].booking == 3 && occupied[1].state == SuiteState::held));
 }
 
-// Random commands over few voyages, suites and numbers, so that they meet each other often.
+// Random commands over few voyages, suites and numbers, so that they often collide.
 class Traffic {
  public:
   explicit Traffic(std::uint32_t seed) : random_(seed) {}
@@ -387,7 +387,7 @@ Bytes answer(BookingMachine& machine, const Traffic::Asked& asked) {
 
 using Leaves = std::map<Bytes, Bytes>;
 
-// What a checkpoint does: the changed keys alone are read.
+// Reads only the changed keys, as a checkpoint does.
 void refresh(Leaves& leaves, BookingMachine& machine) {
   const std::vector<Bytes> changed = machine.take_changed();
   BOOST_TEST(std::ranges::is_sorted(changed));
@@ -420,11 +420,11 @@ BOOST_DATA_TEST_CASE(leaves_restore_an_equal_machine, kSeeds, seed) {
 
   BookingMachine restored;
   restore(restored, leaves, traffic.random());
-  BOOST_TEST(restored.take_changed().empty());  // loading is no change
+  BOOST_TEST(restored.take_changed().empty());  // loading does not count as a change
   for (const auto& [key, value] : leaves) {
-    BOOST_TEST((original.leaf(key) == value));  // no change was kept from take_changed
+    BOOST_TEST((original.leaf(key) == value));  // take_changed reported every change
     BOOST_TEST((restored.leaf(key) == value));
-    BOOST_TEST(!restored.load_leaf(key, value));  // into an empty place only
+    BOOST_TEST(!restored.load_leaf(key, value));  // a leaf cannot be loaded twice
   }
 }
 
@@ -562,7 +562,7 @@ BOOST_AUTO_TEST_CASE(leaves_that_contradict_each_other_are_refused) {
   }
 }
 
-// Computed by hand from the layout in booking/leaves.cpp: a changed leaf is another state root.
+// Computed by hand from the layout in booking/leaves.cpp. Changing a leaf changes the state root.
 BOOST_AUTO_TEST_CASE(golden_leaves) {
   Group group = full_voyage();
   const Bytes class_leaf = group.machine.leaf(Writer().u8('b').u8('c').text("V").text("C").take()).value();

@@ -10,7 +10,7 @@ constexpr std::uint64_t kSecond = 1'000'000;  // agreed time counts microseconds
 
 CommandContext context_at(std::uint64_t now_us) { return {ClientId(0), ClientRole::operator_role, AgreedTime(now_us)}; }
 
-// A read asks the state as it is, also of holds that are due: no copy may be needed for the answer.
+// A read must work on the state itself, without a copy, even when holds are due to expire.
 static_assert(!std::is_copy_constructible_v<BookingMachine> && !std::is_copy_assignable_v<BookingMachine>);
 
 BOOST_AUTO_TEST_SUITE(booking_reads)
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(a_read_sees_due_holds_as_over_and_changes_nothing) {
   BOOST_TEST((before == read_all(now)));
   BOOST_TEST((before != after));
   BOOST_TEST(machine.take_changed().empty());
-  // What a command of that time is told, which lets the hold expire.
+  // The answers must equal those of commands at that time, which let the hold expire.
   for (std::size_t i = 0; i < questions.size(); ++i) {
     BOOST_TEST((machine.apply(questions[i], context_at(due)).result == after[i]));
   }

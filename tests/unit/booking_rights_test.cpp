@@ -56,7 +56,7 @@ BOOST_DATA_TEST_CASE(nobody_else_changes_a_booking, boost::unit_test::data::xran
   }
 }
 
-// The first reason of all, also where a stale guard or an expired hold would be told.
+// This reason comes before all others, including a stale guard and an expired hold.
 BOOST_AUTO_TEST_CASE(not_permitted_comes_first) {
   Group group;
   BOOST_TEST(group.tell(kOther, Cancel{1, {std::nullopt, 7}}) == "not_permitted");
@@ -67,12 +67,12 @@ BOOST_AUTO_TEST_CASE(not_permitted_comes_first) {
   BOOST_TEST(group.tell(kOther, Confirm{9}) == "unknown_booking");
 }
 
-// Numbers are the harbor's: who uses a free one owns the new booking.
+// Booking numbers are harbor-wide. The client that uses a free number owns the new booking.
 BOOST_AUTO_TEST_CASE(a_number_that_is_free_again_is_anybodys) {
   Group group;
   BOOST_TEST(group.tell(kOther, Reserve{Group::any(), 1}) == "booking_exists");
   group.tell(kOwner, Cancel{1});
-  group.now_us += 10 * kSecond;  // and the hold of 3 is over
+  group.now_us += 10 * kSecond;  // the hold of booking 3 expires
   for (const BookingNumber number : {1u, 3u}) {
     BOOST_TEST(group.tell(kOther, Reserve{Group::any(), number}) == "accepted");
     BOOST_TEST(group.tell(kOwner, Cancel{number}) == "not_permitted");
@@ -126,9 +126,9 @@ BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
   group.rules.max_holds_per_client = 2;
   BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 4, 10}) == "accepted");
   BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 5, 10}) == "too_many_holds");
-  BOOST_TEST(group.tell(kOwner, Reserve{Group::any(), 5}) == "accepted");  // which is no hold
+  BOOST_TEST(group.tell(kOwner, Reserve{Group::any(), 5}) == "accepted");  // a reservation is not a hold
   BOOST_TEST(group.tell(kOther, Hold{Group::any(), 6, 10}) == "accepted");
-  // Confirmed, cancelled or over, it counts no more.
+  // A hold no longer counts once it is confirmed, cancelled or expired.
   BOOST_TEST(group.tell(kOwner, Confirm{4}) == "accepted");
   BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 7, 10}) == "accepted");
   BOOST_TEST(group.tell(kOwner, Hold{Group::any(), 8, 10}) == "too_many_holds");
@@ -152,7 +152,7 @@ BOOST_AUTO_TEST_CASE(a_desk_bars_nobody_from_writing) {
   const Command barring[] = {Acquire{"K", "B", 60}, Renew{"J", 1, 60}, Release{"J", 1}, AssignShard{"H", "B", 0},
                              BumpEpoch{0}};
   for (const Command& command : barring) BOOST_TEST(group.tell(kOther, command) == "not_permitted");
-  // It may write under another's lease, and ask.
+  // A desk may write under another client's lease, and may query.
   BOOST_TEST(group.tell(kOther, Reserve{Group::any(), 9, {Fence{"J", 1}, 0}}) == "accepted");
   for (const Command& asking : {Command(CheckFence{"J", 1}), Command(ShowJob{"J"}), Command(ShowEpoch{})}) {
     BOOST_TEST(group.tell(kOther, asking) == "accepted");

@@ -1,4 +1,4 @@
-// What commands cost, by count: one request has a budget, and looking up one thing costs one thing.
+// The counted cost of commands. Each request has a budget, and a single lookup has a constant cost.
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
@@ -14,7 +14,7 @@ using booking::Show;
 
 constexpr ClientId kOperator(0), kDesk(1);
 
-// One replica's state, of which each request is a slot.
+// One replica's state. Each request gets its own slot.
 struct Copy {
   static const Roster& roster() {
     static const Roster made = [] {
@@ -42,7 +42,7 @@ struct Copy {
       answer.reasons.push_back(booking::decode_result(result).value().reason);
     return answer;
   }
-  // As large as a voyage may be.
+  // Opens the largest allowed voyage.
   void open_largest() {
     for (const std::string name : {"A", "B"}) {
       BOOST_REQUIRE(ask(kOperator, {Open{"V", name, booking::kMaxSuitesPerClass, {}}}).reasons[0] == Reason::none);
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(one_request_lists_the_largest_voyage_once) {
   BOOST_TEST(often.work == kMaxCommandsPerRequest * kWorkPerCommand + booking::kMaxSuitesPerVoyage);
 }
 
-// A hundred requests that wait for the same slot would otherwise keep every replica for a second.
+// Otherwise a hundred requests in the same slot would keep every replica busy for a second.
 BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
   Copy copy;
   copy.open_largest();
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
   BOOST_TEST((copy.ask(kDesk, {kWhole}).reasons[0] == Reason::none));  // the next slot
 }
 
-// Whatever a request has listed, commands that cost nothing more go on.
+// Commands without extra cost still run, however much the request has listed.
 BOOST_AUTO_TEST_CASE(a_spent_budget_bars_listings_alone) {
   Copy copy;
   copy.open_largest();
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(opening_suites_is_work_too) {
   const Copy::Answer answer = copy.ask(kOperator, {first, second});
   BOOST_TEST((answer.reasons == std::vector{Reason::none, Reason::too_much_at_once}));
   BOOST_TEST((copy.ask(kOperator, {second}).reasons[0] == Reason::none));
-  BOOST_TEST(copy.ask(kDesk, {first}).work == kWorkPerCommand);  // refused at a glance
+  BOOST_TEST(copy.ask(kDesk, {first}).work == kWorkPerCommand);  // refused without extra work
 }
 
 BOOST_AUTO_TEST_CASE(looking_up_one_thing_costs_one_thing) {
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(looking_up_one_thing_costs_one_thing) {
   for (const booking::Command& command : each) BOOST_TEST(copy.ask(kDesk, {command}).work == kWorkPerCommand);
 }
 
-// A user's mistake is answered with what there is instead.
+// The answer to a user's mistake lists the classes that exist.
 BOOST_AUTO_TEST_CASE(an_unknown_suite_is_told_with_the_classes_there_are) {
   booking::BookingMachine machine;
   const auto ask = [&](const booking::Command& command) {

@@ -1,4 +1,4 @@
-// The encrypted channel against a hostile other end. That libzmq understands it: transport_test.cpp, link_test.cpp.
+// The encrypted channel against a hostile peer. transport_test.cpp and link_test.cpp check that libzmq understands it.
 #include "net/channel.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -33,7 +33,7 @@ struct Pair {
     }
     return client.is_open() && server.is_open();
   }
-  // As the owner of the server's key can make it, whatever is inside.
+  // A WELCOME with any content, as the owner of the server's key can make it.
   Bytes welcome(ByteView text) const {
     const auto transient = CurvePublicKey::from(ByteView(hello).subspan(kGreetingBytes + 2 + 80, 32)).value();
     const Bytes rest(16, 1);
@@ -116,7 +116,7 @@ BOOST_FIXTURE_TEST_CASE(no_step_of_the_handshake_can_be_left_out, Pair) {
   BOOST_TEST(early.is_broken());
 }
 
-// libzmq ends the process.
+// On such a key, libzmq ends the process.
 BOOST_FIXTURE_TEST_CASE(a_transient_key_of_zeros_is_refused, Pair) {
   Channel other = client;
   BOOST_TEST(!answer_of(other, welcome(Bytes(128, 9))).empty());

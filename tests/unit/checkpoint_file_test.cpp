@@ -12,14 +12,14 @@
 namespace breakwater::audit::testing::checkpoint_file_test {
 namespace {
 
-// A group at a stable checkpoint: slot 2, as the interval of the rig's keys is.
+// A group at a stable checkpoint. The rig's checkpoint interval is 2, so that is slot 2.
 struct Stage {
   Stage() : checker(harbor.keys.roster), group{{harbor.keys.roster, decode_pbft_slot, {2}}, std::nullopt} {
     group.signatures.emplace(checker, harbor.keys.config);
     harbor.decide(2, harbor.reservation(kDesk, 11));
     for (std::uint32_t id = 0; id < kReplicas; ++id) keep_checkpoint(harbor[id], 2);
   }
-  // As a replica does: leaves, root and the certificate.
+  // Stores the leaves, the root and the certificate, as a replica does.
   void keep_checkpoint(Ledger& ledger, std::uint64_t sequence) {
     std::vector<Record> leaves = ledger.application.take_unsaved();
     BOOST_REQUIRE(ledger.store.commit_sealed(leaves));
@@ -95,10 +95,10 @@ BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
   BOOST_TEST(stage.refusal(bad) == "its leaves are out of order");
   bad = good;
   bad.cluster = Digest{{9}};
-  BOOST_TEST(mentions(stage.refusal(bad), "it is of cluster 09"), stage.refusal(bad));
+  BOOST_TEST(mentions(stage.refusal(bad), "it belongs to cluster 09"), stage.refusal(bad));
   bad = good;
   bad.engine = "raft";
-  BOOST_TEST(mentions(stage.refusal(bad), "of the engine raft"));
+  BOOST_TEST(mentions(stage.refusal(bad), "for engine raft"));
   bad = good;
   bad.certificate.reset();
   BOOST_TEST(mentions(stage.refusal(bad), "no certificate"));
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
   bad.sequence = SequenceNumber(4);
   BOOST_TEST(stage.refusal(bad) == "its last slot is not the checkpoint's");
   bad.slot.clear();
-  BOOST_TEST(stage.refusal(bad) == "its certificate is of another state");
+  BOOST_TEST(stage.refusal(bad) == "its certificate is for another state");
 }
 
 BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
   ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
   const auto read = read_checkpoint(ledger.store, stage.harbor.keys.cluster, "pbft", stage.group);
   BOOST_REQUIRE(!read.has_value());
-  BOOST_TEST(mentions(read.error().message, "its state is of checkpoint 4, the last certified is checkpoint 2"),
+  BOOST_TEST(mentions(read.error().message, "its state is at checkpoint 4, the last certified is checkpoint 2"),
              read.error().message);
 }
 
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(an_imported_store_says_so_until_its_replica_begins) {
   BOOST_TEST(!not_begun(again).value().has_value());
 }
 
-// Without its identity a store is nobody's: a crash before the end of an import leaves one that no replica takes.
+// A crash before the end of an import leaves a store without an identity. No replica accepts such a store.
 BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
   Stage stage;
   const CheckpointFile file = stage.file();

@@ -1,4 +1,4 @@
-// The client of a Raft group: one answer is enough, and the leader is found by what replicas say of it.
+// The client of a Raft group. One answer is enough, and the client finds the leader from what the replicas report.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/desk.hpp"
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_redirection_is_followed_at_once_and_is_no_outcome) {
   BOOST_TEST(desk.sent() == "0 0 ");
   desk.hear_redirection(0, 4, 2);
   BOOST_TEST(!desk.concluded());
-  BOOST_TEST(desk.sent() == "2 2 ");  // all that waits, not only the one that was turned away
+  BOOST_TEST(desk.sent() == "2 2 ");  // all waiting requests, not only the redirected one
   desk.hear_redirection(0, 4, 2, 4);
   BOOST_TEST(desk.sent() == "");
   desk.submit(5);
@@ -106,9 +106,9 @@ BOOST_AUTO_TEST_CASE(who_answered_last_is_asked_until_more_is_known) {
   desk.sent();
   desk.submit(4);
   BOOST_TEST(desk.sent() == "1 ");
-  desk.hear_redirection(1, 3, 2, 4);  // it had only remembered the answer
+  desk.hear_redirection(1, 3, 2, 4);  // replica 1 had only remembered the answer
   BOOST_TEST(desk.sent() == "2 ");
-  desk.hear_executed(0, 3, 4);  // so does this one
+  desk.hear_executed(0, 3, 4);  // replica 0 only remembers the answer, too
   desk.submit(5);
   BOOST_TEST(desk.sent() == "2 ");
 }
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(a_later_term_counts_more) {
   BOOST_TEST(desk.sent() == "1 ");
 }
 
-// Two replicas that point at each other, as long as they like.
+// Two replicas may redirect to each other endlessly.
 BOOST_AUTO_TEST_CASE(redirections_are_no_game_of_ping_pong) {
   RaftDesk desk;
   desk.submit();
@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_steps_down_and_its_followers_are_none_either)
   desk.sent();
   for (int i = 0; i < 100; ++i) {
     desk.hear_redirection(1, 3, std::nullopt);
-    desk.hear_redirection(0, 3, 1);  // it has not heard
+    desk.hear_redirection(0, 3, 1);  // replica 0 still names the old leader
   }
   BOOST_TEST(desk.sent() == "");
   desk.hear_status(1, 3, "leader");  // its own word counts
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(without_a_leader_it_looks_for_one_now_and_then) {
   desk.submit();
   desk.sent();
   desk.after(10ms);
-  BOOST_TEST(desk.sent() == "");  // nobody has said that there is none
+  BOOST_TEST(desk.sent() == "");  // no replica has said that there is no leader
   for (const std::uint32_t id : {0u, 1u, 2u}) desk.hear_redirection(id, 3, std::nullopt);
   desk.after(1ms);
   BOOST_TEST(desk.sent() == "0? 1? 2? ");
@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(a_leader_that_does_not_exist_is_not_believed) {
   desk.submit();
   desk.sent();
   desk.hear_redirection(1, 3, 3);
-  desk.hear_redirection(1, 3, 1);  // itself
+  desk.hear_redirection(1, 3, 1);  // it names itself
   BOOST_TEST(desk.sent() == "");
   desk.submit(4);
   BOOST_TEST(desk.sent() == "0 1 2 ");

@@ -1,4 +1,4 @@
-// The client that wants a receipt: it waits for f+1 signed replies, asks again, and takes no lie into it.
+// A client that wants a receipt waits for f+1 signed replies, asks again, and keeps lies out of the receipt.
 #include <boost/test/unit_test.hpp>
 
 #include "client/client.hpp"
@@ -77,7 +77,7 @@ struct Desk {
     now += time;
     client.drive(now);
   }
-  // Done, with a receipt that proves the honest outcome.
+  // True if the request is done and its receipt proves the honest outcome.
   bool has_receipt() const {
     return outcomes.size() == 1 && outcomes[0].receipt && judge(*outcomes[0].receipt, roster, checker) &&
            outcomes[0].receipt->results == std::vector<Bytes>{to_bytes("done")};
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(no_lie_gets_into_a_receipt) {
   BOOST_TEST((desk.outcomes[0].receipt->replies.entries[1].signer == ReplicaId(2)));
 }
 
-// Retries, duplicates and a replica that forgot its proof meanwhile: the same bytes as when all goes well.
+// The receipt has the same bytes despite retries, duplicates and a replica that forgot its proof.
 BOOST_AUTO_TEST_CASE(retries_and_duplicates_give_the_same_receipt) {
   Desk plain, bumpy;
   for (const std::uint32_t id : {0u, 1u}) plain.hear(plain.signed_reply(id));

@@ -1,4 +1,5 @@
-// Requests under numbers of their own: above what the group has seen, never twice, and none lost from the window.
+// A session numbers its requests. Numbers are above those that the group has seen, never repeat, and stay in the
+// window.
 #include "client/session.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -62,7 +63,7 @@ using Numbers = std::vector<std::uint64_t>;
 
 BOOST_AUTO_TEST_SUITE(client_session)
 
-// One liar's word does not push the counter up, nor does one's keep it down.
+// A single liar can neither push the counter up nor keep it down.
 BOOST_AUTO_TEST_CASE(the_first_number_is_above_what_a_weak_quorum_has_executed) {
   SessionDesk desk;
   desk.ask();
@@ -87,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_question_that_was_lost_is_asked_again) {
   BOOST_TEST(desk.transport.receivers() == "0 1 2 3 ");
 }
 
-// What had its number was another request: this one has not run.
+// Another request had used that number, so this request has not run.
 BOOST_AUTO_TEST_CASE(a_request_whose_number_was_used_gets_the_next_one) {
   SessionDesk desk;
   desk.ask();
@@ -105,7 +106,7 @@ BOOST_AUTO_TEST_CASE(a_request_whose_number_was_used_gets_the_next_one) {
   BOOST_TEST(desk.session.outstanding() == 0u);
 }
 
-// It may have run: only its caller can find out.
+// The request may have run. Only its caller can find out.
 BOOST_AUTO_TEST_CASE(an_expired_request_is_not_sent_again) {
   SessionDesk desk;
   desk.ask();

@@ -1,4 +1,4 @@
-// The client: what f+1 replicas say alike is the outcome, and nothing less.
+// The client accepts an outcome only when f+1 replicas give the same answer.
 #include "client/client.hpp"
 
 #include <algorithm>
@@ -70,7 +70,7 @@ BOOST_DATA_TEST_CASE(fewer_than_a_weak_quorum_conclude_nothing, boost::unit_test
   desk.submit();
   for (std::uint32_t id = 0; id < f; ++id) desk.hear(Desk::reply(id));
   BOOST_TEST(!desk.concluded());
-  for (int i = 0; i < 5; ++i) desk.hear(Desk::reply(0));  // one voice, however often it speaks
+  for (int i = 0; i < 5; ++i) desk.hear(Desk::reply(0));  // one replica counts once
   BOOST_TEST(!desk.concluded());
   desk.hear(Desk::reply(f));
   BOOST_TEST(desk.concluded());
@@ -82,7 +82,7 @@ struct Voiceless {
 };
 std::ostream& operator<<(std::ostream& out, const Voiceless& voiceless) { return out << voiceless.what; }
 
-// Each of three replicas sends it, so that a reply that counted would conclude.
+// Three replicas send each of these replies. So if such a reply counted, the client would accept it.
 const Voiceless kVoiceless[] = {
     {"another request", [](Reply& r) { r.request.bytes[0] ^= 1; }},
     {"no admission",
@@ -160,7 +160,7 @@ BOOST_DATA_TEST_CASE(replies_that_differ_never_add_up, kDifferences, difference)
   BOOST_TEST((desk.outcomes[0].sequence == SequenceNumber(17)));
 }
 
-// A replica that changes its mind is not two voices: its last word counts.
+// A replica that changes its answer does not count twice. Only its last answer counts.
 BOOST_AUTO_TEST_CASE(the_last_word_of_a_replica_counts) {
   Desk desk;
   desk.submit();
@@ -294,7 +294,7 @@ BOOST_AUTO_TEST_CASE(an_outcome_may_submit_the_next_request) {
   BOOST_TEST(desk.client.outstanding() == 2u);
 }
 
-// Whom the client asked for silence and whom not, in its last round: "silence 2 3, answers 0 1".
+// Which replicas the client asked to be silent, and which to answer, in its last round: "silence 2 3, answers 0 1".
 std::string told(const Desk& desk) {
   std::string silence, answers;
   for (const auto& [to, frame] : desk.transport.sent) {
@@ -305,7 +305,7 @@ std::string told(const Desk& desk) {
   return "silence" + silence + ", answers" + answers;
 }
 
-// Outcomes one after the other, each with an answer of everybody, until the client asks some for silence.
+// Completes requests, each answered by all replicas, until the client asks some replicas to be silent.
 void settle(Desk& desk, std::uint64_t first) {
   for (std::uint64_t number = first; number < first + Respondents::kFirstTrial + 1; ++number) {
     desk.transport.sent.clear();
@@ -316,7 +316,7 @@ void settle(Desk& desk, std::uint64_t first) {
   }
 }
 
-// 0 is the primary, which is asked itself.
+// Replica 0 is the primary, which gets the request directly.
 BOOST_AUTO_TEST_CASE(a_client_that_knows_the_replicas_asks_some_for_silence) {
   Desk desk;
   settle(desk, 1);
@@ -341,7 +341,7 @@ BOOST_AUTO_TEST_CASE(answers_that_disagree_make_it_ask_everybody_at_once) {
   BOOST_TEST(desk.transport.receivers() == "0 1 2 3 0 1 2 3 ");  // and the request itself
   desk.hear(Desk::reply(3, 100));
   BOOST_TEST(desk.client.outstanding() == 0u);
-  // Who lied is not chosen again.
+  // A replica that lied is not chosen again.
   settle(desk, 200);
   settle(desk, 300);
   BOOST_TEST(told(desk) == "silence 0 1 3, answers 2");
@@ -374,7 +374,7 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
     desk.submit(number);
     desk.after(4ms);
     desk.hear(Desk::reply(0, number));
-    desk.after(45ms);  // nothing is sent again: what is usual has not changed by it
+    desk.after(45ms);  // nothing is resent: the late answers did not change the usual latency
     desk.hear(Desk::reply(1, number));
   }
   BOOST_TEST(number == 100 + Respondents::kOftenLate);
@@ -384,7 +384,7 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
   BOOST_TEST(told(desk) == "silence 0 1 3, answers 2");
 }
 
-// For one request each time, the answer `after` all were told: who is told of the next one?
+// Each answer arrives `after` the client resent its request to all replicas. Returns who gets the next request.
 std::string told_after_late_answers(std::chrono::milliseconds after) {
   Desk desk;
   settle(desk, 1);
@@ -399,7 +399,7 @@ std::string told_after_late_answers(std::chrono::milliseconds after) {
   return desk.transport.receivers();
 }
 
-// A busy group is made busier when all are told of everything: that took a third of its throughput.
+// Sending every request to all replicas makes a busy group busier. That once cost a third of its throughput.
 BOOST_AUTO_TEST_CASE(where_the_answer_was_about_to_come_all_are_told_needlessly) {
   BOOST_TEST(told_after_late_answers(0ms) == "0 ");
   BOOST_TEST(told_after_late_answers(4ms) == "0 1 2 3 ");
@@ -421,7 +421,7 @@ BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
   report.role = "backup";
   report.view = ViewNumber(6);
   report.replica = ReplicaId(3);
-  desk.hear(2, encode_frame(report));  // another's
+  desk.hear(2, encode_frame(report));  // another replica's report
   desk.hear(3, encode_frame(report));
   desk.transport.sent.clear();
   desk.submit();

@@ -1,4 +1,4 @@
-// cluster.toml and secret key files: what is accepted, and that each refusal names the file, the key and the mend.
+// cluster.toml and secret key files: what is accepted, and that each refusal names the file, the key and the fix.
 #include "node/cluster_config.hpp"
 
 #include <sys/stat.h>
@@ -59,7 +59,7 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
                                      SequenceNumber(i % 2 == 0 ? 0 : 100),
                                      SequenceNumber(i % 2 == 0 ? 0 : 384),
                                      {}};
-    // The odd ones have been readmitted.
+    // Replicas with odd ids have been readmitted.
     if (i % 2 == 1) {
       config.replicas[ReplicaId(i)].earlier.push_back(
           {{}, filled<PublicKey>(0x60 + static_cast<int>(i)), filled<CurvePublicKey>(0x70 + static_cast<int>(i))});
@@ -85,7 +85,7 @@ std::string fault_of(const std::string& text) {
   return parsed ? "accepted" : parsed.error().message;
 }
 
-// The sample with the first `from` replaced. The caller guarantees that it is there, or is told.
+// The sample with the first `from` replaced. Reports an error if the sample does not contain `from`.
 std::string sample_with(const std::string& from, const std::string& to, const ClusterConfig& config = sample()) {
   std::string text = to_toml(config);
   const std::size_t at = text.find(from);
@@ -170,7 +170,7 @@ BOOST_AUTO_TEST_CASE(fault_injection_is_off_unless_it_is_asked_for) {
   BOOST_TEST(!parsed->fault_injection);
 }
 
-// The section is not there unless something in it is on; only what the engine can leave out is known to it.
+// The section is written only if one of its settings is on. An engine knows only the settings that apply to it.
 BOOST_AUTO_TEST_CASE(what_a_measured_harbor_leaves_out_is_written_and_read_back) {
   BOOST_TEST(!mentions(to_toml(sample()), "bench"));
   BOOST_TEST(sample().bench.warning() == "");
@@ -303,7 +303,7 @@ BOOST_DATA_TEST_CASE(a_fault_is_refused_by_file_and_key, kFaults, fault) {
   BOOST_TEST(mentions(message, fault.named), message);
 }
 
-// Two sockets cannot listen at one place: the second replica of a host would fail to start, long after the mistake.
+// Two sockets cannot share a port. The second replica of a host would fail to start, long after the mistake.
 const Fault kPorts[] = {
     {"replica_port = 7002", "replica_port = 7003", "replica[1]"},
     {"host = \"host-1\"\nreplica_port = 7002", "host = \"host-0\"\nreplica_port = 7000", "replica[1]"},
@@ -335,7 +335,7 @@ BOOST_AUTO_TEST_CASE(a_text_that_is_no_toml_is_refused_by_file_and_line) {
   BOOST_TEST(mentions(fault_of(sample_with("tick_ms = 20", "tick_ms = 20\ntick_ms = 30")), "cluster.toml:"));
   std::string deep = "a";  // the parser would follow it until its stack ends
   for (int i = 0; i < 100'000; ++i) deep += ".a";
-  BOOST_TEST(mentions(fault_of(deep + " = 1\n" + text), "cluster.toml:1: is too long a line"));
+  BOOST_TEST(mentions(fault_of(deep + " = 1\n" + text), "cluster.toml:1: the line is too long"));
 }
 
 BOOST_AUTO_TEST_CASE(a_group_needs_a_roster_of_four) {
@@ -365,7 +365,7 @@ BOOST_AUTO_TEST_CASE(a_raft_group_is_written_and_read_back) {
   BOOST_TEST(to_toml(*parsed) == to_toml(written));
 }
 
-// A setting that has no effect would be a promise that nobody keeps.
+// A setting without any effect would mislead the operator.
 const Fault kRaftFaults[] = {
     {"heartbeat_ms = 30", "heartbeat_ms = 30\nview_change_timeout_ms = 1000", "protocol.view_change_timeout_ms is not"},
     {"heartbeat_ms = 30", "heartbeat_ms = 30\nverify_threads = 1", "protocol.verify_threads is not a known key"},
@@ -495,7 +495,7 @@ BOOST_DATA_TEST_CASE(a_malformed_key_is_refused, kKeyFiles, text) {
   BOOST_TEST(!mentions(loaded.error().message, hex_of(1).substr(0, 8)));  // no secret in a message
 }
 
-// Whatever a damaged file holds: an error is a line, and nothing of the file drives the terminal.
+// Whatever a damaged file holds, the error is one line and has no control characters from the file.
 BOOST_AUTO_TEST_CASE(an_error_is_one_line_of_plain_text) {
   for (const char* text : {"\"a\\nb\\u001b\" = 1", "[cluster]\nid = \"7\x1b[2J", "[clus\x01ter]"}) {
     const auto parsed = parse_cluster_config(text, "f");

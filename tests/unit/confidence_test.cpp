@@ -1,4 +1,4 @@
-// When a client tells all replicas at once.
+// When a client sends a request to all replicas at once.
 #include "client/confidence.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -6,7 +6,7 @@
 namespace breakwater::confidence_test {
 namespace {
 
-// How many of the next `requests` go to one replica alone; one in `good` of those is answered in time, or none.
+// Counts how many of the next `requests` go to only one replica. One in `good` of those, or none, is answered in time.
 int told_one(Confidence& confidence, int requests, int good) {
   int alone = 0;
   for (int i = 0; i < requests; ++i) {
@@ -30,18 +30,18 @@ BOOST_AUTO_TEST_CASE(whoever_is_not_enough_is_seldom_tried) {
     Confidence confidence;
     const int alone = told_one(confidence, 10'000, good);
     BOOST_TEST(alone < 100, good << ": " << alone);
-    // And when it is enough again, that is seen.
+    // The client notices when one replica is enough again.
     BOOST_TEST(told_one(confidence, 2 * Confidence::kLongest, 1) >= Confidence::kLongest);
   }
 }
 
-// Many under way are late together: that is one sign, not many.
+// Many requests in flight are late together. That counts as one failure.
 BOOST_AUTO_TEST_CASE(what_was_under_way_before_counts_once) {
   Confidence confidence;
   for (int i = 0; i < 200; ++i) BOOST_TEST(confidence.is_given());
   for (int i = 0; i < 200; ++i) confidence.judge(false);
   BOOST_TEST(told_one(confidence, Confidence::kShortest, 1) == 0);
-  // And one request is enough to try it again.
+  // The client tries a single replica again with only one request.
   BOOST_TEST(confidence.is_given());
   for (int i = 0; i < 10; ++i) BOOST_TEST(!confidence.is_given());
   confidence.judge(true);

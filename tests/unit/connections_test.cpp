@@ -1,4 +1,4 @@
-// Who stays when more connections come than there is room for.
+// Which connections stay when more arrive than there is room for.
 #include "replication/connections.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -11,7 +11,7 @@ constexpr std::uint32_t kDesk = 1, kOther = 2;
 
 BOOST_AUTO_TEST_SUITE(connections)
 
-// After a crash its old connections may look alive for a while.
+// After a peer crashes, its old connections may look alive for a while.
 BOOST_AUTO_TEST_CASE(the_newest_of_a_key_displaces_the_oldest) {
   Connections connections(kRoom);
   for (Connections::Id id = 1; id <= 3; ++id) {
@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(strangers_displace_those_of_the_same_address) {
   BOOST_TEST(!connections.belongs_to(1, kDesk));
 }
 
-// From a network of their own strangers come with a new address each time.
+// Strangers who own a network can use a new address each time.
 BOOST_AUTO_TEST_CASE(of_equals_the_oldest_goes) {
   Connections connections(kRoom);
   Connections::Id id = 0;
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(of_equals_the_oldest_goes) {
     ++id;
     BOOST_TEST((connections.came(id, "flood " + std::to_string(id)) == gone));
   }
-  BOOST_TEST(!connections.belongs_to(kRoom.strangers + 1, kDesk));  // it had its time
+  BOOST_TEST(!connections.belongs_to(kRoom.strangers + 1, kDesk));  // its connection was already displaced
 }
 
 BOOST_AUTO_TEST_CASE(when_all_are_too_many_the_one_with_most_loses_one) {

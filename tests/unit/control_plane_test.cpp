@@ -31,7 +31,7 @@ std::string told(const Result& result) {
   return "accepted";
 }
 
-// A machine that is spoken to in bytes, as the replicas do.
+// A machine that the test drives with bytes, as the replicas do.
 struct Group {
   BookingMachine machine;
   std::uint64_t now_us = kStart;
@@ -73,9 +73,9 @@ BOOST_AUTO_TEST_CASE(a_shard_has_one_owner_by_its_own_epoch) {
   BOOST_TEST(group.tell(AssignShard{"H", "B", 2}) == "stale_epoch");
   BOOST_TEST(group.tell(ShowShard{"H"}) == "H A 1");
   BOOST_TEST(group.tell(AssignShard{"H", "B", 1}) == "H B 2");
-  BOOST_TEST(group.tell(AssignShard{"H", "B", 2}) == "H B 3");  // its owner again: another epoch all the same
+  BOOST_TEST(group.tell(AssignShard{"H", "B", 2}) == "H B 3");  // the same owner still gets a new epoch
   BOOST_TEST(group.tell(AssignShard{"I", "A", 0}) == "I A 1");
-  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 0");  // the harbor's is another thing
+  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 0");  // the harbor's epoch is separate
 }
 
 BOOST_AUTO_TEST_CASE(the_epoch_is_bumped_by_who_knows_it) {
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_token_only_grows) {
   Group group;
   BOOST_TEST(group.tell(ShowJob{"J"}) == "J 0 free");
   BOOST_TEST(group.tell(Acquire{"J", "A", 5}) == "J 1 A until 5");
-  BOOST_TEST(group.tell(Acquire{"K", "A", 5}) == "K 1 A until 5");  // each job counts for itself
+  BOOST_TEST(group.tell(Acquire{"K", "A", 5}) == "K 1 A until 5");  // each job has its own tokens
   BOOST_TEST(group.tell(Release{"J", 1}) == "J 1 free");
   BOOST_TEST(group.tell(ShowJob{"J"}) == "J 1 free");
   BOOST_TEST(group.tell(Acquire{"J", "A", 5}) == "J 2 A until 5");  // released, and by the same candidate
@@ -104,7 +104,8 @@ BOOST_AUTO_TEST_CASE(a_token_only_grows) {
   BOOST_TEST(group.tell(Acquire{"J", "C", 5}) == "J 4 C until 1000005");
 }
 
-// For its own candidate too: of two processes under one name, both would hold the token, and no fence could part them.
+// Even its own candidate is refused. Otherwise two processes with one name would share a token, and both pass the
+// fence.
 BOOST_AUTO_TEST_CASE(a_running_lease_is_held_against_everybody) {
   Group group;
   group.tell(Acquire{"J", "A", 5});
@@ -124,7 +125,7 @@ BOOST_AUTO_TEST_CASE(renew_counts_from_now_and_repeats_the_last_ttl) {
   group.tell(Acquire{"J", "A", 10});
   group.at(4);
   BOOST_TEST(group.tell(Renew{"J", 1, std::nullopt}) == "J 1 A until 14");
-  BOOST_TEST(group.tell(Renew{"J", 1, 3}) == "J 1 A until 7");  // shorter, if one says so
+  BOOST_TEST(group.tell(Renew{"J", 1, 3}) == "J 1 A until 7");  // a renewal may shorten the lease
   group.at(6);
   BOOST_TEST(group.tell(Renew{"J", 1, std::nullopt}) == "J 1 A until 9");
   BOOST_TEST(group.tell(Renew{"J", 1, kMaxTtlSeconds}) == "J 1 A until " + std::to_string(6 + kMaxTtlSeconds));
@@ -136,12 +137,12 @@ BOOST_DATA_TEST_CASE(a_lease_has_a_length, boost::unit_test::data::make(kBadTtls
   Group group = deposed();
   BOOST_TEST(group.tell(Acquire{"K", "A", ttl}) == "malformed");
   BOOST_TEST(group.tell(Renew{"J", 2, ttl}) == "malformed");
-  BOOST_TEST(group.tell(Renew{"J", 1, ttl}) == "malformed");  // before it is stale
+  BOOST_TEST(group.tell(Renew{"J", 1, ttl}) == "malformed");  // "malformed" is reported before a stale token
   BOOST_TEST(group.tell(ShowJob{"J"}) == "J 2 B until 10");
   BOOST_TEST(group.tell(ShowJob{"K"}) == "K 0 free");
 }
 
-// Under every one of these tokens everything is refused; nothing else is changed by it.
+// Every command under one of these tokens is refused and changes nothing.
 struct Stale {
   const char* what;
   std::uint64_t second;
@@ -204,7 +205,7 @@ BOOST_DATA_TEST_CASE(at_another_epoch_nothing_is_accepted, boost::unit_test::dat
   BOOST_TEST(group.machine.occupied().size() == 1u);
 }
 
-// The contract's order: what is stale is told last.
+// The contract orders the reasons: a stale guard is reported last.
 BOOST_AUTO_TEST_CASE(every_other_reason_comes_before_a_stale_guard) {
   Group group = deposed();
   group.tell(Hold{{"V", "C-5", std::nullopt}, 5, 1});
@@ -225,7 +226,7 @@ BOOST_AUTO_TEST_CASE(every_other_reason_comes_before_a_stale_guard) {
   BOOST_TEST(group.tell(reserve(2, stale)) == "stale_token");
 }
 
-// A refused attempt must not take the number out of the expired ones.
+// A refused attempt must not remove the number from the expired holds.
 BOOST_AUTO_TEST_CASE(a_stale_reserve_of_an_expired_number_changes_nothing) {
   Group group = deposed();
   group.tell(hold(5, {}));
@@ -235,7 +236,7 @@ BOOST_AUTO_TEST_CASE(a_stale_reserve_of_an_expired_number_changes_nothing) {
   BOOST_TEST(group.tell(reserve(5)) == "C-2");
 }
 
-// A desk could otherwise fill the memory of every replica: what was once named is never forgotten.
+// Jobs and shards are never forgotten. Without a bound, a desk could fill the memory of every replica.
 BOOST_AUTO_TEST_CASE(jobs_and_shards_are_bounded) {
   Group group;
   for (std::size_t i = 0; i < kMaxJobs; ++i) {
@@ -251,7 +252,7 @@ BOOST_AUTO_TEST_CASE(jobs_and_shards_are_bounded) {
   BOOST_TEST(group.tell(AssignShard{"H7", "B", 1}) == "H7 B 2");
 }
 
-// --- against a model apart
+// --- against an independent model
 
 // Random commands over few jobs, shards and numbers; the model sees every result.
 BOOST_DATA_TEST_CASE(the_model_of_fencing_objects_to_nothing, boost::unit_test::data::xrange(1u, 41u), seed) {
@@ -268,7 +269,7 @@ BOOST_DATA_TEST_CASE(the_model_of_fencing_objects_to_nothing, boost::unit_test::
       return group.machine.apply_command(command, {ClientId(1), ClientRole::coordinator, AgreedTime(group.now_us)})
           .view;
     };
-    // Mostly the present ones, else the ones before or after them.
+    // Usually the current values, sometimes the previous or next ones.
     const Token token = std::get<JobView>(shown(ShowJob{job})).token + (pick(3) == 0 ? pick(3) : 1) - 1;
     const Epoch epoch = std::get<EpochView>(shown(ShowEpoch{})).epoch + (pick(3) == 0 ? pick(3) : 1) - 1;
     const Guard guard{pick(3) == 0 ? std::nullopt : std::optional(Fence{job, token}),
@@ -301,7 +302,7 @@ const Bytes kJob = Writer().u8('b').u8('j').text("J").take();
 const Bytes kShard = Writer().u8('b').u8('s').text("H").take();
 const Bytes kEpoch = Writer().u8('b').u8('e').take();
 
-// Written by hand from the layout: a changed leaf is another state root.
+// Written by hand from the layout. Changing a leaf changes the state root.
 BOOST_AUTO_TEST_CASE(golden_leaves) {
   Group group;
   for (const Bytes& key : {kJob, kShard, kEpoch}) BOOST_TEST(!group.machine.leaf(key).has_value());

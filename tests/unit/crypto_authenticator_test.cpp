@@ -1,4 +1,4 @@
-// What authentication makes of a message: good, spoiled (its sender is convicted) or dropped, and why.
+// How authentication classifies a message: good, spoiled (its sender is convicted) or dropped, and why.
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/authenticator.hpp"

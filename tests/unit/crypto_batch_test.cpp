@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(golden_bytes_and_digests) {
              "ceb645493b9f44438c87f44f073e76c76a332b5fd4509a783367812a450e06d7");
 }
 
-// Under the fault model of crashes clients sign nothing, and nobody stores that 64 bytes at a time.
+// In the crash fault model clients sign nothing. So a batch does not waste 64 bytes on each request.
 BOOST_AUTO_TEST_CASE(a_batch_that_nobody_signed_has_no_room_for_signatures) {
   const BatchPtr batch = make_batch(AgreedTime(0x1122334455667788), {unsigned_request()});
   BOOST_TEST(to_hex(batch->encoded) ==
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_batch_that_nobody_signed_has_no_room_for_signatures) {
   BOOST_TEST((*decoded->requests[0] == *unsigned_request()));
   BOOST_TEST((decoded->encoded == batch->encoded));
 
-  // One signature among them, and all have room for theirs.
+  // If one request is signed, every request has room for a signature.
   const BatchPtr mixed = make_batch(AgreedTime(1), {unsigned_request(), request_of(8, 1, {Bytes{}})});
   const BatchPtr again = decode_batch(mixed->encoded);
   BOOST_REQUIRE(again != nullptr);
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(a_count_that_the_bytes_cannot_hold_is_refused) {
   }
 }
 
-// Neither kind passes for the other.
+// Neither kind of batch decodes as the other.
 BOOST_AUTO_TEST_CASE(the_mark_of_a_batch_without_signatures_is_not_to_be_flipped) {
   for (Bytes bytes : {small_batch()->encoded, unsigned_batch(3)->encoded}) {
     BOOST_REQUIRE((decode_batch(bytes) != nullptr));

@@ -1,4 +1,4 @@
-// Certificates: distinct signers on one statement, one spelling, bounded.
+// Certificates: distinct signers on one statement, one encoding, bounded size.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -45,7 +45,7 @@ std::optional<Certificate> decoded(ByteView bytes) {
 
 struct Case {
   std::vector<std::uint32_t> signers;
-  bool holds;  // as three distinct signers of four
+  bool holds;  // whether it counts as three distinct signers of four
 };
 std::ostream& operator<<(std::ostream& out, const Case& c) {
   for (const std::uint32_t id : c.signers) out << id << ' ';
@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(each_entry_is_the_statement_with_its_signer_put_in) {
     BOOST_TEST((item.carriage == Carriage::covered));
     BOOST_TEST(checker.holds(item.signed_statement));
   }
-  certificate.statement.kind = StatementKind::prepare;  // votes of one kind do not serve as another's
+  certificate.statement.kind = StatementKind::prepare;  // votes of one kind do not count as another kind
   for (const Certificate::Entry& entry : certificate.entries) BOOST_TEST(!checker.holds(certificate.signed_by(entry)));
 }
 

@@ -40,7 +40,7 @@ struct Cluster {
 
 BOOST_AUTO_TEST_SUITE(crypto_keys)
 
-// What a memory of verified signatures must reckon with.
+// A cache of verified signatures must allow for this.
 BOOST_AUTO_TEST_CASE(a_signer_can_mint_many_signatures_that_hold) {
   const Seed seed = seed_of(7);
   const PublicKey key = SigningKey::from_seed(seed).public_key();
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_signature_holds_for_one_statement_only) {
   BOOST_TEST(refused_with([](Statement& s) { s.digest.bytes[0] ^= 1; }));
 }
 
-// The signature itself is good: it is the roster that must say no, before any verification is paid for.
+// The signature itself is valid. The roster must refuse it before any time is spent on verification.
 BOOST_AUTO_TEST_CASE(another_cluster_and_unknown_signers_cost_no_verification) {
   Cluster cluster;
   const Ed25519Checker checker(cluster.roster);
@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(another_cluster_and_unknown_signers_cost_no_verification) {
   BOOST_TEST(!checker.knows({SignerRole::client, 3, Incarnation(0)}));
 }
 
-// Its own pre-prepare comes back to a primary inside every prepare.
+// A primary gets its own pre-prepare back inside every prepare.
 BOOST_AUTO_TEST_CASE(what_was_signed_here_is_not_verified) {
   Cluster cluster;
   Ed25519Checker checker(cluster.roster);
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(the_memo_keeps_one_digest_a_place) {
   BOOST_TEST(!memo.contains(Digest{}));  // an empty place holds nothing
   for (const int n : {1, 2, 3, 3}) memo.insert(key(n));
   for (const int n : {1, 2, 3}) BOOST_TEST(memo.contains(key(n)));
-  memo.insert(key(4));  // the place of 1
+  memo.insert(key(4));  // replaces key 1
   BOOST_TEST(!memo.contains(key(1)));
   for (const int n : {2, 3, 4}) BOOST_TEST(memo.contains(key(n)));
 }

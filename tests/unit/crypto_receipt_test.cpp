@@ -1,4 +1,4 @@
-// Receipts: one fact, one canonical form, and nothing else proves anything.
+// A receipt proves one fact, in one canonical form. Any other form proves nothing.
 #include "crypto/receipt.hpp"
 
 #include <algorithm>
@@ -116,7 +116,7 @@ const Change kChanges[] = {
     {"another place in the slot", [](Group& g) { g.receipt.path.index = 0; }},
     {"another number of requests", [](Group& g) { g.receipt.path.leaves = 4; }},
     {"a sibling more", [](Group& g) { g.receipt.path.siblings.emplace_back(); }},
-    // Signed anew by the signers themselves: well signed, and no reply.
+    // The real signers sign again. The signatures are valid, but the statement is not a reply.
     {"a commit instead of a reply",
      [](Group& g) {
        g.receipt.replies.statement.kind = StatementKind::commit;
@@ -151,14 +151,14 @@ BOOST_AUTO_TEST_CASE(a_larger_group_needs_more_signers_and_a_small_one_proves_no
   BOOST_TEST(!seven.proves());
   seven.sign({0, 2, 6});
   BOOST_TEST(seven.proves());
-  Group three(3);  // as a Raft group may have: no liar can be borne, so no number of signatures is enough
+  Group three(3);  // a Raft-sized group tolerates no liar, so no number of signatures is enough
   for (const auto& signers : {std::vector<std::uint32_t>{0}, {0, 1}, {0, 1, 2}}) {
     three.sign(signers);
     BOOST_TEST(!three.proves());
   }
 }
 
-// Whoever finds an old key must not make receipts with it for what happened since.
+// A person who finds an old key must not be able to make receipts for later slots.
 BOOST_AUTO_TEST_CASE(a_replaced_key_vouches_for_its_own_slots_alone) {
   for (const std::uint64_t effective : {16u, 17u, 18u}) {
     Group group;  // its receipt is of slot 17

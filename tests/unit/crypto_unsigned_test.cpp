@@ -1,5 +1,5 @@
-// Signatures left out for measurement: what is waived passes, the rest is checked as ever, and nothing of it holds
-// where signatures count.
+// Measurements may leave out signatures. Waived signatures pass, and the rest are checked as usual. A placeholder is
+// never valid where signatures count.
 #include "crypto/unsigned.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -26,7 +26,7 @@ const StatementKind kKinds[] = {StatementKind::request,  StatementKind::pre_prep
                                 StatementKind::commit,   StatementKind::checkpoint,  StatementKind::view_change,
                                 StatementKind::new_view, StatementKind::reply};
 
-// Knows everybody's name and nobody's signature.
+// Knows every signer, and refuses every signature.
 struct Refusing final : SignatureChecker {
   bool holds(const SignedStatement&) const override { return false; }
   bool knows(const Signatory& signer) const override { return signer.id < 4; }
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(strangers_stay_strangers) {
   BOOST_TEST(!waiving.knows({SignerRole::client, 9, Incarnation(0)}));
 }
 
-// Not zero, which an engine takes for a vote that is still to be signed; and good for nothing where keys are looked at.
+// A placeholder is not zero, because an engine treats zero as a vote that is still unsigned. It fails every real check.
 BOOST_DATA_TEST_CASE(a_placeholder_proves_nothing, boost::unit_test::data::make(kKinds), kind) {
   PlaceholderSigner signer(kReplica);
   SignedStatement statement = of(kind);
@@ -65,7 +65,7 @@ BOOST_DATA_TEST_CASE(a_placeholder_proves_nothing, boost::unit_test::data::make(
   BOOST_TEST(!ed25519_holds(key, statement.statement.encode(), statement.signature));
 }
 
-// Raft with signed requests: members by their channel, clients by their signature.
+// Raft with signed requests authenticates members by their channel, and clients by their signature.
 BOOST_AUTO_TEST_CASE(requests_alone_may_be_checked) {
   Roster roster(kCluster);
   const SigningKey key = SigningKey::from_seed(Seed{{5}});

@@ -1,6 +1,5 @@
-// Every order in which the contract of an engine lets effects of several kinds meet in one round
-// (replication/engine.hpp), over a real replica whose engine does what the test says. Both real engines:
-// tests/unit/long_rounds_test.cpp.
+// The engine contract (replication/engine.hpp) lets several kinds of effect meet in one round. These tests try every
+// allowed order, on a real replica with a scripted engine. tests/unit/long_rounds_test.cpp covers both real engines.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -14,8 +13,8 @@ using namespace testing;
 
 BOOST_AUTO_TEST_SUITE(effect_orders)
 
-// Bits of `order`: the replica's own checkpoint 8 is applied while it fetches; that checkpoint is saved before the
-// fetch is whole; the round of the installation has a transaction; it has slots; one of them is a checkpoint's.
+// The bits of `order` mean: the replica applies its own checkpoint 8 while it fetches; it saves that checkpoint before
+// the fetch completes; the installation's round has a transaction; that round has slots; one of them ends a checkpoint.
 BOOST_DATA_TEST_CASE(an_installation_takes_the_place_of_whatever_else_the_round_holds,
                      boost::unit_test::data::xrange(32), order) {
   const auto has = [&](int bit) { return (order >> bit & 1) != 0; };

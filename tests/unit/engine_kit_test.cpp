@@ -1,5 +1,5 @@
-// What a replica process does differently for each engine: frames, the question of an empty store, and what peers say
-// of the group's history.
+// What a replica process does differently for each engine: frames, the question that it asks when its store is empty,
+// and how peers report the group's history.
 #include "node/engine_kit.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(who_asks_says_whether_it_has_joined) {
   }
 }
 
-// After an import, only what goes beyond the file is history; and who was given nothing sees that others were.
+// After an import, only slots beyond the file count as history. A replica without the file sees the import as history.
 BOOST_DATA_TEST_CASE(imported_history_is_no_news_to_its_equals, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
   const GivenHistory given{SequenceNumber(64), ViewNumber(engine == std::string("raft") ? 3 : 0)};
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   BOOST_TEST((pbft.kit->decode(raft.kit->encode(*raft.kit->question({}))).error() == RejectReason::malformed));
 }
 
-// A liar alone can do the rest, and a new group waits for hosts that come late.
+// A single liar can cause the other signs of activity, and a new group must wait for hosts that come late.
 BOOST_AUTO_TEST_CASE(proposals_are_pbfts_history) {
   const Bench bench("pbft");
   const auto shows = [&](auto change) {
@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(raft_signs_nothing) {
   BOOST_TEST((Bench("raft").kit->reply_signer() == nullptr));
 }
 
-// A harbor made for measurement: a request without a signature is taken where that is waived, and only there.
+// In a harbor made for measurement, an unsigned request is accepted only if request signatures are waived.
 BOOST_AUTO_TEST_CASE(requests_are_checked_unless_that_is_waived) {
   const auto request = std::make_shared<const Request>(
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("command")}), {}));

@@ -1,5 +1,5 @@
-// Every kind of evidence, signed by everybody who has a key or might claim one: only a member's statement convicts a
-// member, and only the one whose key it was.
+// Tries every kind of evidence with every signer that has or might claim a key. Only a member's statement convicts, and
+// it convicts only the owner of the key.
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -49,7 +49,7 @@ SignedStatement sign(const Author& author, StatementKind kind, std::uint64_t vie
   return {s, key_of(author.signer).sign(s.encode())};
 }
 
-// What two authors say together, if it takes two statements; what the first says, if it takes one.
+// Makes evidence from a statement of each author. Evidence that needs only one statement uses the first author.
 using Make = Evidence (*)(const Author& first, const Author& second);
 
 template <EvidenceKind kind, StatementKind a, StatementKind b>
@@ -64,7 +64,7 @@ Evidence hidden(const Author& first, const Author& second) {
   return {EvidenceKind::hidden_prepared, sign(first, StatementKind::commit, 0, 5, Digest{{1}}),
           sign(second, StatementKind::view_change, 1, 0, view_change_body_digest(body)), body};
 }
-// Of view 1. It repeats the slots from 1 to `last`.
+// A new-view for view 1 that repeats the slots from 1 to `last`.
 Bytes new_view_by(const Author& author, std::uint64_t last) {
   NewView::Body body;
   for (std::uint64_t n = 1; n <= last; ++n) {
@@ -143,7 +143,7 @@ BOOST_DATA_TEST_CASE(only_the_member_that_signed_is_convicted, boost::unit_test:
     BOOST_TEST((judged->accused == ReplicaId(author.signer.id)));
     BOOST_TEST((judged->incarnation == author.signer.incarnation));
   }
-  // The closed list has no kind that this test does not try.
+  // This test must try every kind of evidence.
   for (int kind = 0; kind < 256; ++kind) {
     Bytes bytes = encode(kKinds[0](kAuthors[0], kAuthors[0]));
     bytes[std::string_view("breakwater-evidence/1\n").size()] = static_cast<std::uint8_t>(kind);
@@ -152,7 +152,7 @@ BOOST_DATA_TEST_CASE(only_the_member_that_signed_is_convicted, boost::unit_test:
   }
 }
 
-// Two who say different things contradict each other, and nobody himself.
+// Two authors may contradict each other. Neither contradicts itself by that.
 BOOST_AUTO_TEST_CASE(statements_of_two_authors_convict_neither) {
   const Group group;
   for (const Make make : kKinds) {
@@ -166,7 +166,7 @@ BOOST_AUTO_TEST_CASE(statements_of_two_authors_convict_neither) {
   }
 }
 
-// It has their word that a quorum prepared it, and its digest; not the batch.
+// The new primary has only the batch's digest and the others' claim that a quorum prepared it. It lacks the batch.
 BOOST_AUTO_TEST_CASE(what_a_new_primary_repeats_from_others_convicts_it_of_nothing) {
   const Group group;
   const Author honest{"a replica", {SignerRole::replica, 1, Incarnation(0)}, kCluster, true};
@@ -180,8 +180,8 @@ BOOST_AUTO_TEST_CASE(what_a_new_primary_repeats_from_others_convicts_it_of_nothi
   }
 }
 
-// Whoever checks an evidence file may hold a cluster.toml that was copied in part, or edited. What an honest replica
-// signed convicts it under none.
+// An evidence file may be checked against a cluster.toml that is incomplete or edited. No such file may convict an
+// honest replica.
 BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   Group group;
   const Author honest{"a replica", {SignerRole::replica, 2, Incarnation(0)}, kCluster, true};
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
       BOOST_TEST(!judged.has_value(), (judged ? judged->why : ""));
     }
   }
-  // A liar is convicted all the same, by who has its victim's key.
+  // A checker that has the victim's key still convicts a liar.
   BOOST_TEST(audit::judge_by_roster(forged(honest, honest), group.roster, group.config).has_value());
   BOOST_TEST(audit::judge_by_roster(unproved_view_change(honest, honest), cut, group.config).has_value());
 }

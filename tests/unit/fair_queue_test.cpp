@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(who_comes_now_and_then_goes_first) {
   }
 }
 
-// With one at a time in the queue, it has left whenever it is charged.
+// A key with one item at a time has always left the queue when it is charged.
 BOOST_AUTO_TEST_CASE(who_leaves_before_it_is_charged_owes_all_the_same) {
   Queue queue(kAmple);
   for (int i = 0; i < 500; ++i) queue.push('a', i, 1);
@@ -97,10 +97,10 @@ BOOST_AUTO_TEST_CASE(bytes_are_room_as_well) {
   Queue queue({1000, 100});
   for (int i = 0; i < 50; ++i) queue.push('m', i, 1);
   BOOST_TEST(!queue.push('g', 0, 50));
-  BOOST_TEST(queue.push('m', 50, 1)->key == 'm');  // they hold as many bytes, and more items
+  BOOST_TEST(queue.push('m', 50, 1)->key == 'm');  // 'm' holds as many bytes as 'g', and more items
   BOOST_TEST(queue.push('g', 1, 50)->item == 1);
   Queue empty({1000, 100});
-  BOOST_TEST(!empty.push('g', 0, 5000));  // one alone always fits
+  BOOST_TEST(!empty.push('g', 0, 5000));  // a single item always fits
 }
 
 BOOST_AUTO_TEST_CASE(what_is_dropped_makes_room) {

@@ -1,4 +1,4 @@
-// The model of who may write: it objects to each thing that it is there for, and to nothing else.
+// The model of who may write must object to each violation that it covers, and to nothing else.
 #include "audit/fencing.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(an_epoch_that_is_over_is_seen) {
   BOOST_TEST(book.note(BumpEpoch{0}, EpochView{1}) == "");
   BOOST_TEST(book.confirm({std::nullopt, 0}) == "accepted at epoch 0 in epoch 1");
   BOOST_TEST(book.note(BumpEpoch{0}, EpochView{1}) == "accepted at epoch 0 in epoch 1");
-  BOOST_TEST(book.note(BumpEpoch{1}, EpochView{3}) == "epoch 2 was passed over");
+  BOOST_TEST(book.note(BumpEpoch{1}, EpochView{3}) == "epoch 2 was skipped");
 }
 
 BOOST_AUTO_TEST_CASE(a_shard_with_two_owners_in_one_epoch_is_seen) {

@@ -1,4 +1,4 @@
-// Space that is taken before it is needed.
+// Preallocation of disk space.
 #include "store/file_room.hpp"
 
 #include <sys/stat.h>

@@ -70,14 +70,14 @@ BOOST_AUTO_TEST_CASE(a_store_with_a_history_needs_none_nor_does_the_first_incarn
   BOOST_TEST(store_of(fresh, 0).was_empty());  // it has to ask first
 }
 
-// Three hosts with new disks began a group of their own, since the checkpoint was imported on the fourth one alone.
+// Three hosts with new disks once began their own group, because only the fourth host had imported the checkpoint.
 BOOST_AUTO_TEST_CASE(no_group_is_new_whose_keys_count_from_a_later_slot) {
   const Scratch scratch;
   MemoryDisk disk;
   Store fresh = store_of(disk, 0);
   const auto begun = begin_incarnation(scratch.path(), fresh, SequenceNumber(16));
   BOOST_REQUIRE(!begun.has_value());
-  BOOST_TEST(begun.error().contains("import that here, too"), begun.error());
+  BOOST_TEST(begun.error().contains("import that here too"), begun.error());
 }
 
 BOOST_AUTO_TEST_CASE(a_mark_vouches_for_one_file_as_it_was) {
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_mark_vouches_for_one_file_as_it_was) {
   BOOST_TEST(!is_marked_as_sound(scratch.path()));
   BOOST_REQUIRE(mark_as_sound(scratch.path()));
   BOOST_TEST(is_marked_as_sound(scratch.path()));
-  std::filesystem::rename(copy, store);  // another one, put in its place
+  std::filesystem::rename(copy, store);  // another store replaces it
   BOOST_TEST(!is_marked_as_sound(scratch.path()));
   BOOST_REQUIRE(mark_as_sound(scratch.path()));
   take_mark_away(scratch.path());

@@ -1,4 +1,4 @@
-// Which stores of before an audit is told of.
+// Which former stores an audit is given.
 #include "node/former_stores.hpp"
 
 #include <boost/test/unit_test.hpp>

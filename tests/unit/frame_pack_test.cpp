@@ -76,7 +76,7 @@ BOOST_AUTO_TEST_CASE(count_and_bytes_are_bounded) {
   while (narrow.has_room(big)) narrow.add(big);
   BOOST_TEST(narrow.frames() == 1u);
 
-  // One more than a pack may hold, whatever a hostile sender writes.
+  // A hostile sender writes one frame more than a pack may hold.
   Bytes many;
   for (std::size_t i = 0; i <= kMaxFramesPerPack; ++i) {
     const Bytes one = packed({small});

@@ -1,4 +1,4 @@
-// What a donor of state gives from: a table as it was, while others change and the disk grows.
+// A donor serves state from a frozen table. That table stays the same while others change and the disk grows.
 #include <boost/test/unit_test.hpp>
 
 #include "store/lmdb_disk.hpp"
@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(it_outlives_a_disk_that_grows_as_long_as_it_is_the_present)
   BOOST_TEST(!frozen->scan({}, [](ByteView, ByteView) { return true; }).value());
 }
 
-// The pages of old transactions are needed again there, and whoever reads keeps them.
+// A small disk must reuse the pages of old transactions, but a reader keeps those pages in use.
 BOOST_AUTO_TEST_CASE(it_does_not_fill_a_small_disk) {
   const Scratch scratch;
   const auto disk = with_a_leaf(scratch, 8 * kSmall);

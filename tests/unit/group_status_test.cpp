@@ -1,4 +1,4 @@
-// Who of a group votes, as far as its replicas can tell.
+// Which replicas of a group vote, as far as the replicas can tell.
 #include "harbor/group_status.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -8,7 +8,7 @@ namespace {
 
 BOOST_AUTO_TEST_SUITE(group_status)
 
-// Its backups refuse what it proposes, and it refuses what they do.
+// The others refuse that replica's proposals, and it refuses theirs.
 BOOST_AUTO_TEST_CASE(whose_clock_is_too_far_off_does_not_vote) {
   using std::chrono::milliseconds;
   GroupStatus group;
@@ -23,13 +23,13 @@ BOOST_AUTO_TEST_CASE(whose_clock_is_too_far_off_does_not_vote) {
   BOOST_TEST((group.voting() == std::set{ReplicaId(1), ReplicaId(2), ReplicaId(3)}));
   BOOST_TEST((group.astray.at(ReplicaId(0)) == milliseconds(59'000)));
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
-  // Under Raft it follows, and the group could do without one more only if it could lead.
+  // In Raft the replica still follows. But it cannot lead, so the group has no replica to spare.
   group.follows_any_clock = true;
   BOOST_TEST(group.voting().size() == 4u);
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
-// Each agrees with the one in the middle, and not with each other.
+// Two clocks each agree with the clock in the middle, but not with each other.
 BOOST_AUTO_TEST_CASE(one_in_the_middle_vouches_for_no_two_others) {
   GroupStatus group;
   const int clocks[] = {0, 0, 4'000, 8'000};
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(no_liar_makes_a_correct_clock_astray) {
   BOOST_TEST(group.astray.empty());
 }
 
-// Replicas that answered, and whom each says that it has not heard.
+// A group of replicas that answered. Each reports the peers that it has not heard.
 GroupStatus group_with(const std::vector<std::set<ReplicaId>>& unheard) {
   GroupStatus group;
   group.quorum_healthy = true;
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(two_that_do_not_hear_each_other_still_vote_and_cost_the_spa
 }
 
 BOOST_AUTO_TEST_CASE(whom_most_do_not_hear_does_not_vote) {
-  const std::set<ReplicaId> mute = {ReplicaId(3)};  // and says nothing of it
+  const std::set<ReplicaId> mute = {ReplicaId(3)};  // replica 3 itself reports no problem
   const GroupStatus group = group_with({mute, mute, {}, {}});
   BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);

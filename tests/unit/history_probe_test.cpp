@@ -27,7 +27,7 @@ struct Case {
   const char* name;
   Quorums quorums;
   std::uint32_t fresh, with_history;  // peers heard
-  bool waited;                        // the grace is over
+  bool waited;                        // the grace period is over
   Verdict verdict;
 };
 std::ostream& operator<<(std::ostream& out, const Case& c) { return out << c.name; }
@@ -66,7 +66,7 @@ BOOST_DATA_TEST_CASE(verdicts, kCases, c) {
   BOOST_TEST(probe.peers_with_history() == c.with_history);
 }
 
-// What others know of the group matters no more: this store remembers what its replica promised.
+// After joining, the history that others report no longer matters: the store remembers the replica's promises.
 BOOST_AUTO_TEST_CASE(who_joined_begins_when_a_quorum_has) {
   HistoryProbe probe = probe_of(4);
   probe.joined();
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(who_joined_waits_a_little_for_the_last) {
   BOOST_TEST((some.verdict() == Verdict::may_begin));
 }
 
-// An operator gave it another file than the rest of the group. One peer alone may be the one that is wrong.
+// An operator gave this replica a different file than the rest. One peer is not enough: that peer may be the wrong one.
 BOOST_AUTO_TEST_CASE(who_was_imported_at_a_later_slot_than_the_others_does_not_join) {
   HistoryProbe probe = probe_of(4);
   probe.heard({ReplicaId(1), false, false, true});

@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_floods_takes_nothing_from_the_votes) {
   }
 }
 
-// Costly ones now and then, beside one that asks for trifles without end: each gets half of the time.
+// One payer sends costly inputs now and then, and another sends cheap ones endlessly. Each gets half of the time.
 BOOST_AUTO_TEST_CASE(time_is_shared_and_not_turns) {
   Intake<int> intake;
   fill(intake, client(1), 10, 1000);

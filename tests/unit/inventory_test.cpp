@@ -19,7 +19,7 @@ BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data
   std::set<std::uint32_t> expected;
   for (int step = 0; step < 5000; ++step) {
     const auto place = static_cast<std::uint32_t>(random() % places);
-    // Now growing, now shrinking, down to nothing.
+    // Alternates between growing and shrinking until empty.
     if (random() % 100 < (step / 1000 % 2 == 0 ? 70u : 20u)) {
       free.insert(place);
       expected.insert(place);
@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(a_name_belongs_to_one_class) {
   BOOST_TEST(!other.add_class("D", {"A2", "A3"}));
 }
 
-// Positions hold in copies: a read that must change nothing works on one.
+// Positions stay valid in a copy of the inventory.
 BOOST_AUTO_TEST_CASE(positions_hold_in_a_copy) {
   Inventory inventory;
   const VoyageIndex second = inventory.find_or_add("W"), first = inventory.find_or_add("V");

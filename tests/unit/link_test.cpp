@@ -17,7 +17,7 @@ using namespace testing;
 
 namespace {
 
-// A socket of libzmq on the replica port of replica 1, in its place.
+// A libzmq socket that replaces replica 1 on its replica port.
 struct StandIn : Group {
   explicit StandIn(zmq::socket_type type) : socket(context, type) {
     nodes[1].transport.reset();
@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_door_that_falls_behind_takes_no_connections_until_it_has_
   BOOST_TEST(Group().until([&] { return TcpSocket().try_to_connect(port); }, [&] { serve(10'000); }));
 }
 
-// Each is watched by a socket of its own, and ZeroMQ allows a thousand of them unless it is told otherwise.
+// Each desk is watched by its own socket, and ZeroMQ allows about a thousand sockets by default.
 BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_desks) {
   allow_many_connections();
   Group group;

@@ -1,4 +1,4 @@
-// Both engines, while effects of several kinds meet in one round in every order of what caused them. See
+// Tests both engines when several kinds of effect meet in one round, with their causes in every order. See
 // tests/unit/effect_orders_test.cpp.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
@@ -10,8 +10,8 @@ namespace {
 
 BOOST_AUTO_TEST_SUITE(long_rounds)
 
-// A replica that missed more than a log window comes back while the others go on. It takes what arrives in long rounds,
-// and in each round one kind of message after the other: every order of parts of the state, decided slots and votes.
+// A replica that missed more than a log window returns while the others continue. It handles messages in long rounds,
+// one kind after the other. `order` gives the order of the kinds: parts of the state, decided slots and votes.
 void come_back_in_long_rounds(sim::Engines engine, std::array<int, 3> order, std::uint64_t round_ms) {
   sim::ClusterOptions options;
   options.engine = engine;

@@ -1,4 +1,4 @@
-// Looking up one thing costs one thing, whoever chose the keys.
+// A lookup has a constant cost, even if an attacker chose the keys.
 #include "replication/look_up.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -7,7 +7,7 @@ namespace breakwater::look_up_test {
 
 BOOST_AUTO_TEST_SUITE(look_up)
 
-// A desk chooses its booking numbers. With the standard hash, multiples of the table's size all lie in one place.
+// A desk chooses its booking numbers. With the standard hash, all multiples of the table's size share one bucket.
 BOOST_AUTO_TEST_CASE(chosen_numbers_do_not_crowd) {
   constexpr std::uint64_t kNumbers = 10'000;
   std::unordered_map<std::uint64_t, int> standard;

@@ -71,7 +71,7 @@ class RecordingWorld final : public World {
   void rejected(const Rejected&) override { done += "rejected; "; }
 };
 
-// One of everything, in which "vote" waits for the transaction and "question" does not.
+// One effect of each kind. "vote" waits for the transaction, and "question" does not.
 Ready everything(std::uint64_t token = 7) {
   Ready ready;
   ready.token = PersistToken(token);
@@ -115,9 +115,9 @@ BOOST_AUTO_TEST_CASE(without_room_everything_that_depends_on_the_transaction_wai
   BOOST_TEST(engine.told == "");
   for (int i = 0; i < 3; ++i) {
     BOOST_TEST(run() == "no room");
-    BOOST_TEST(world.done == "");  // nothing is said twice
+    BOOST_TEST(world.done == "");  // nothing is sent twice
   }
-  BOOST_TEST(engine.script.size() == 1u);  // nor is anything new begun
+  BOOST_TEST(engine.script.size() == 1u);  // nothing new is started
   world.obstacle.reset();
   BOOST_TEST(run() == "done");
   BOOST_TEST(world.done ==

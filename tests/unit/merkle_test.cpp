@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(key_and_value_are_both_bound) {
   BOOST_TEST((root_of(pair) != root_of(swapped)));
 }
 
-// RFC 6962 in its own words: recursive, split at the largest power of two below the count.
+// A literal version of RFC 6962: recursive, split at the largest power of two below the count.
 Digest recursive_root(const std::vector<Digest>& hashed) {
   if (hashed.size() == 1) return hashed[0];
   std::size_t split = 1;

@@ -1,4 +1,4 @@
-// The nearest word that exists, for one that does not.
+// Suggesting the nearest known word for a misspelt one.
 #include "cli/misspelt.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -11,7 +11,7 @@ namespace {
 const std::vector<std::string> kCommands = {"start", "stop", "status", "book", "replay", "log", "reserve", "renew"};
 
 struct Case {
-  std::string word, meant;  // empty: nothing
+  std::string word, meant;  // `meant` is empty if there is no suggestion
 };
 std::ostream& operator<<(std::ostream& out, const Case& c) { return out << c.word << " -> " << c.meant; }
 

@@ -9,7 +9,7 @@ using breakwater::pbft::Patience;
 
 namespace {
 
-// Ticks that count of the next `ticks`, in each of which requests of this much work are executed.
+// Runs `ticks` ticks, each of which executes requests with this much work. Returns how many of the ticks count.
 std::uint64_t counted(Patience& patience, std::uint64_t ticks, std::uint64_t work, std::uint64_t extra_work = 0) {
   std::uint64_t sum = 0;
   for (; ticks > 0; --ticks) {
@@ -26,12 +26,12 @@ BOOST_AUTO_TEST_CASE(small_requests_slow_no_clock) {
   BOOST_TEST(counted(patience, 800, 4 * kLeastRequestWork) == 800u);
 }
 
-// A client may do a lying primary the favour for ever.
+// The slowdown is limited, because a client could send such requests for ever to help a lying primary.
 BOOST_AUTO_TEST_CASE(great_requests_and_long_commands_slow_it_to_a_half) {
   Patience great, costly;
   BOOST_TEST(counted(great, 800, 100 * kLeastRequestWork) == 400u);
   BOOST_TEST(counted(costly, 800, kLeastRequestWork, 100 * kLeastRequestWork) == 400u);
-  BOOST_TEST(counted(great, 1000, kLeastRequestWork) >= 900u);  // nothing of it is left after a second
+  BOOST_TEST(counted(great, 1000, kLeastRequestWork) >= 900u);  // the effect is gone after a second
 }
 
 BOOST_AUTO_TEST_CASE(a_great_request_now_and_then_changes_little) {

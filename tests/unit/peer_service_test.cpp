@@ -1,4 +1,4 @@
-// What peers ask for is answered in turn, within a budget, at the asker's own expense.
+// Peers' requests are answered in turn and within a budget. Each peer is charged for its own requests.
 #include "replica/peer_service.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(a_tick_has_a_budget) {
   BOOST_TEST(served >= (kTicks - 1) * kServicePerTick);
 }
 
-// Row 47: a transfer has two requests under way; a liar asks all the time, for what costs most and gives nothing.
+// Row 47: a transfer has two requests in flight. A liar keeps sending the costliest requests, which return nothing.
 BOOST_AUTO_TEST_CASE(who_asks_for_nothing_takes_nothing_from_others) {
   PeerService service;
   std::size_t honest_bytes = 0, under_way = 0;

@@ -1,4 +1,4 @@
-// Who is not listened to for a while.
+// Which senders are ignored for a while.
 #include "replication/penalties.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint64_t kMs = 1'000'000;
 constexpr std::uint64_t kStart = 3'600'000 * kMs;
-// As many faults as take its voice from a payer that was good.
+// Commits enough faults to silence a payer with a clean record.
 void offend(Penalties& penalties, const Payer& payer, std::uint64_t now) {
   for (std::uint32_t i = 0; i <= Penalties::kBorne; ++i) penalties.fault(payer, now);
 }

@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(it_is_there_while_the_process_works) {
   BOOST_TEST(!std::filesystem::exists(file));
 }
 
-// As on a disk without inodes: no new file can be made. That of an earlier process would name a stranger.
+// No new file can be created, as on a disk without inodes. An old pid file would name an unrelated process.
 BOOST_AUTO_TEST_CASE(where_it_cannot_be_written_there_is_none) {
   const testing::Scratch scratch;
   const auto file = scratch.path() / "pid";

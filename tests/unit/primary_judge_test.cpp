@@ -1,4 +1,4 @@
-// What a backup holds against a primary that passes over those who stand in the great ones' line.
+// How a backup judges a primary that skips clients in the line for large requests.
 #include "pbft/primary_judge.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -15,9 +15,9 @@ namespace {
 constexpr std::uint64_t kTimeout = 200;
 constexpr std::uint32_t kAccomplice = 1, kFirst = 2, kLast = 5, kOther = 6;
 
-using Slot = std::vector<std::uint32_t>;  // whose requests are in it
+using Slot = std::vector<std::uint32_t>;  // the clients whose requests are in the slot
 
-constexpr std::uint64_t kWindow = 8 * kTimeout;  // then it is the next one's turn, since somebody always waits
+constexpr std::uint64_t kWindow = 8 * kTimeout;  // then the primary's turn ends, since a request always waits
 
 // A group in which some desks list a large voyage again and again, as one backup sees it. A slot takes five ticks.
 class Listings {
@@ -28,7 +28,7 @@ class Listings {
       ask(client);
     }
   }
-  // What `client` listed took long, or nothing did.
+  // Records whether the last request of `client` was a long listing.
   void listed(std::uint32_t client, bool long_one) {
     queue_.took(ClientId(client), long_one ? 10 * kLeastRequestWork : 0);
   }
@@ -58,7 +58,7 @@ class Listings {
     queue_.add(std::make_shared<Request>(make_request(ClientId(client), number, Bytes(10), {})));
     queue_.arm({ClientId(client), number}, now_);
   }
-  // They execute at once, and their clients ask again.
+  // The requests execute at once, and their clients ask again.
   void propose(const Slot& clients) {
     std::vector<RequestPtr> requests;
     for (const std::uint32_t client : clients) {
@@ -77,7 +77,7 @@ class Listings {
   pbft::Config config_;
   PrimaryJudge judge_{config_};
   RequestQueue queue_;
-  std::map<std::uint32_t, std::uint64_t> last_;  // numbers
+  std::map<std::uint32_t, std::uint64_t> last_;  // each client's last request number
   std::uint64_t now_ = 0;
 };
 
@@ -86,11 +86,11 @@ BOOST_AUTO_TEST_SUITE(primary_judge)
 BOOST_AUTO_TEST_CASE(those_who_take_long_have_turns) {
   const auto in_turn = [](std::uint64_t slot) { return Slot{kAccomplice + static_cast<std::uint32_t>(slot % 5)}; };
   BOOST_TEST(Listings().until_left(2000, in_turn) == kWindow);
-  // Whoever is busy with their lists has no time for each tick.
+  // A backup that is busy with the listings cannot handle every tick.
   BOOST_TEST(Listings().until_left(2000, in_turn, 10) == kWindow / 10);
 }
 
-// The primary takes its requests from the line of the others, in which it stands half of the time.
+// The client is in the line for small requests half of the time, and the primary takes its requests from there.
 BOOST_AUTO_TEST_CASE(who_changes_lines_is_missed_in_neither) {
   Listings group;
   const auto one_more = [&](std::uint64_t slot) {
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(who_changes_lines_is_missed_in_neither) {
   BOOST_TEST(group.until_left(2000, one_more) == kWindow);
 }
 
-// As long as somebody in their line is served, no timer tells.
+// No timer detects this as long as some client in the line for large requests is served.
 BOOST_AUTO_TEST_CASE(a_primary_that_serves_one_of_them_first_is_left) {
   const auto one_first = [](std::uint64_t slot) {
     return Slot{slot % 20 == 0 ? kFirst + static_cast<std::uint32_t>(slot / 20 % 4) : kAccomplice};

@@ -18,7 +18,7 @@ struct Primary {
       proposer.asked(queue, r->client);
     }
   }
-  // How many it opens at once.
+  // Returns how many slots the primary opens at once.
   std::uint64_t open_all() {
     std::uint64_t opened = 0;
     while (!proposer.next_requests(next, queue, {opened, false, false}).empty()) {
@@ -35,8 +35,7 @@ struct Primary {
 
 BOOST_AUTO_TEST_SUITE(proposer)
 
-// Each slot that is open spares the others a write to the disk: two at most took a third of an unsigned group's
-// throughput.
+// Open slots share their disk writes. A limit of two open slots cost an unsigned group a third of its throughput.
 BOOST_AUTO_TEST_CASE(as_many_full_slots_are_open_as_the_pipeline_has) {
   Primary primary;
   for (std::uint32_t client = 1; client <= 64; ++client) primary.ask(client, 1, 16);
@@ -51,7 +50,7 @@ BOOST_AUTO_TEST_CASE(a_slot_beside_others_is_worth_its_votes) {
   BOOST_TEST(primary.proposer.next_requests(primary.next, primary.queue, {1, false, false}).empty());
 }
 
-// Whatever is open delays those who wait for each answer.
+// Every open slot delays the clients that wait for each answer.
 BOOST_AUTO_TEST_CASE(beside_small_clients_one_slot_is_open) {
   Primary primary;
   for (std::uint32_t client = 1; client <= 8; ++client) primary.ask(client, 1, 128);

@@ -1,4 +1,4 @@
-// How a follower that lacks more than the leader's memory holds gets it: slots from the archive, or a snapshot.
+// A follower lacks more entries than the leader holds in memory. It catches up from the archive, or with a snapshot.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
@@ -86,7 +86,7 @@ struct Leader : Member {
     }
     BOOST_TEST_REQUIRE(engine->status().role == "leader");
   }
-  // It has everything that it was sent.
+  // Follower `id` answers that it has everything that was sent to it.
   void let_answer(std::uint32_t id) {
     for (const auto& append : take_appends_to(id)) hear(answer_to(*append, id));
   }
@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
   BOOST_TEST((leader.served.back().to == ReplicaId(2)));
 }
 
-// Answers wait longer and longer at a busy leader, in the end for longer than clocks may differ.
+// Answers wait longer and longer at a busy leader, until the delay exceeds the allowed clock skew.
 BOOST_AUTO_TEST_CASE(a_late_answer_is_no_clock_astray) {
   Leader leader;
   std::deque<std::shared_ptr<const AppendEntriesResult>> waiting;
@@ -138,12 +138,12 @@ BOOST_AUTO_TEST_CASE(a_late_answer_is_no_clock_astray) {
     }
     BOOST_REQUIRE(leader.engine->status().role == "leader");
   }
-  leader.now_us += 2 * config_of(0).max_clock_skew_us;  // its own clock is set
+  leader.now_us += 2 * config_of(0).max_clock_skew_us;  // the leader's own clock jumps
   leader.tick();
   BOOST_TEST(leader.engine->status().role != "leader");
 }
 
-// They would take hundreds of megabytes. A follower that was down gets them from the archive.
+// Large entries would take hundreds of megabytes. A follower that was down gets them from the archive.
 BOOST_AUTO_TEST_CASE(great_entries_leave_the_memory_sooner) {
   for (const std::size_t bytes : {std::size_t{100}, std::size_t{200'000}}) {
     Leader leader(512);
@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(great_entries_leave_the_memory_sooner) {
   }
 }
 
-// The archive is replaced with the state. While slots arrive, that would be a loss for nothing.
+// Installing a snapshot discards the archive. While slots arrive, that loss is needless.
 BOOST_AUTO_TEST_CASE(a_snapshot_is_called_off_when_slots_arrive) {
   for (const bool slots_arrive : {false, true}) {
     Member follower(1);

@@ -83,7 +83,7 @@ BOOST_DATA_TEST_CASE(a_liar_that_must_lead_does,
   }
 }
 
-// Half of the followers each: another story for each index, and the same one whenever it is told again.
+// Each half of the followers gets a different entry for each index. A retransmission repeats the same entry.
 BOOST_AUTO_TEST_CASE(an_equivocator_tells_everybody_one_story_of_his_own) {
   sim::ClusterOptions options = group_of_three("equivocate");
   options.drop_percent = 20;

@@ -9,7 +9,7 @@ namespace {
 
 const ChannelAuthenticator kChannel;
 
-// What it sends in answer, once its transaction is durable.
+// Returns what the engine sends in answer, once its transaction is durable.
 std::vector<Outbound> step(RaftEngine& engine, const MessagePtr& message) {
   engine.step(std::move(*kChannel.authenticate(message, message->sender()).good));
   std::vector<Outbound> sent;
@@ -35,8 +35,8 @@ std::optional<std::uint64_t> round_in(const std::vector<Outbound>& sent) {
 
 BOOST_AUTO_TEST_SUITE(raft_reads)
 
-// Replica 0 led in term 1, died, and leads in term 2, where it counts its rounds from 1 again. An append of its first
-// life that was long on its way must not confirm a round of the second.
+// Replica 0 led in term 1, died, and now leads in term 2, where it counts its rounds from 1 again. A delayed append
+// from term 1 must not confirm a round of term 2.
 BOOST_AUTO_TEST_CASE(an_append_of_an_earlier_term_confirms_no_round) {
   Config config;
   config.self = ReplicaId(1);

@@ -1,4 +1,4 @@
-// A copy that is kept, and may only be read: LMDB would have to write its lock file.
+// Reading a read-only copy of a store. LMDB would normally have to write its lock file.
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
@@ -14,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Permissions stop nobody who is root.
+// Permissions do not stop root.
 class Nobody {
  public:
   Nobody() : was_root_(::geteuid() == 0) { BOOST_REQUIRE(!was_root_ || ::seteuid(65534) == 0); }
@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
   fs::permissions(scratch.path(), fs::perms::owner_all);
 }
 
-// Four maps of that size are more than a process has addresses for.
+// Four maps of that size exceed the address space of a process.
 BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
   const std::array<testing::Scratch, 4> scratches;
   std::vector<std::unique_ptr<LmdbDisk>> readers;
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
   }
 }
 
-// A liar's store is read, too, and its lock file may lead anywhere: LMDB writes into it.
+// A liar's store is read too. Its lock file may be a link to any file, and LMDB writes into the lock file.
 BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   const testing::Scratch scratch, elsewhere;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   BOOST_TEST(!fs::exists(elsewhere.path() / "none"));
 }
 
-// Each value a liar's, and nearly all of it a hole: to read it takes hours, and no disk.
+// A liar can make a huge file that is nearly all holes. It takes no disk space, but reading it would take hours.
 BOOST_AUTO_TEST_CASE(a_file_of_holes_is_no_store) {
   const testing::Scratch scratch;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};

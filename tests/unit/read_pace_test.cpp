@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(many_that_flood_share_one_pace_and_leave_the_modest_alone) 
   BOOST_TEST(all <= kSeconds * kReadOfClientsPerS + 5 * kReadAhead);  // each may send a bit before it is told
 }
 
-// Five hundred desks had busy ones wait for a minute, when refused frames stood in the common room.
+// When refused frames were charged to the shared budget, five hundred desks could make busy desks wait for a minute.
 BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
   World world;
   for (std::uint32_t i = 0; i < 500; ++i) {
@@ -88,8 +88,8 @@ BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
   BOOST_TEST(waited > 10);
 }
 
-// Over sockets: what has to wait comes late, and nothing of it is lost. A busy machine may not carry enough bytes for
-// that, so the frames count as wasted, too.
+// With real sockets, frames that have to wait arrive late, and none is lost. A busy machine may not carry enough bytes
+// to cause a wait, so the test also counts the frames as wasted.
 BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
   Group group;
   Node& zero = group.nodes[0];
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
   const auto send_more = [&] {
     take();
     for (std::uint64_t i = 0; i < kWastedAhead && !arrived.empty(); ++i) zero.transport->wasted(ClientId(10));
-    for (; sent < arrived.size() + 200; ++sent) {  // there is room for so many at the client
+    for (; sent < arrived.size() + 200; ++sent) {  // the client can queue this many
       std::memcpy(frame.data(), &sent, sizeof sent);
       greedy->send(ReplicaId(0), frame);
       let_go(*greedy);
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
     const auto weighed = Clock::now() + 150ms;
     group.until([&] { return Clock::now() > weighed; });
     client.reset();
-    group.nodes[1].poll(150ms);  // meanwhile the other hears nothing, so that it weighs before it learns of the end
+    group.nodes[1].poll(150ms);  // replica 0 is not polled, so it weighs the client before it sees the disconnect
     zero.poll(0ms);
   }
   BOOST_TEST(zero.transport->counters().slowed_clients == 0u);

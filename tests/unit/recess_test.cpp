@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_SUITE(recess)
 BOOST_AUTO_TEST_CASE(others_have_as_much_time_as_the_great_ones_took) {
   Recess recess;
   recess.proposed(SequenceNumber(7), 100, kBoth);
-  BOOST_TEST(recess.lasts(100));  // one slot with great ones at a time
+  BOOST_TEST(recess.lasts(100));  // only one slot with large requests at a time
   recess.executed(SequenceNumber(6), 100, 0);
   recess.proposed(SequenceNumber(8), 102, kOthers);
   recess.executed(SequenceNumber(7), 104, 0);
@@ -25,7 +25,8 @@ BOOST_AUTO_TEST_CASE(others_have_as_much_time_as_the_great_ones_took) {
   BOOST_TEST(!recess.lasts(109));
 }
 
-// ... and as long commands did, which nobody knew before. A slot takes no longer for those before it.
+// A recess also lasts as long as long commands took, which is not known in advance. A slot's time excludes earlier
+// slots.
 BOOST_AUTO_TEST_CASE(long_commands_take_time_as_well) {
   Recess recess;
   for (const std::uint64_t slot : {1, 2, 3}) recess.proposed(SequenceNumber(slot), 100, kOthers);
@@ -33,7 +34,7 @@ BOOST_AUTO_TEST_CASE(long_commands_take_time_as_well) {
   BOOST_TEST(!recess.lasts(103));
   recess.executed(SequenceNumber(2), 108, kListing);
   BOOST_TEST(recess.lasts(113));
-  recess.executed(SequenceNumber(3), 110, kListing);  // the others still have some of theirs
+  recess.executed(SequenceNumber(3), 110, kListing);  // part of the earlier recess is still left
   BOOST_TEST(recess.lasts(115));
   BOOST_TEST(!recess.lasts(116));
 }
@@ -66,7 +67,7 @@ BOOST_AUTO_TEST_CASE(nobody_rests_for_nobody) {
   }
 }
 
-// Nor for a slot that somebody delays.
+// A delayed slot does not extend the recess beyond its bound.
 BOOST_AUTO_TEST_CASE(it_is_bounded) {
   Recess recess;
   recess.proposed(SequenceNumber(1), 0, kGreat);

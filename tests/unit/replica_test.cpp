@@ -1,4 +1,4 @@
-// What a replica keeps from its engine.
+// What a replica filters out before its engine sees it.
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
@@ -15,7 +15,7 @@ struct Word final : Message {
   ReplicaId sender() const override { return ReplicaId(1); }
 };
 
-// An engine that does nothing but have archived slots served, and slots applied.
+// An engine that only asks the replica to serve archived slots and to apply slots.
 class Server final : public testing::IdleEngine {
  public:
   Server(std::uint64_t last, std::vector<Committed> decided) {
@@ -26,7 +26,7 @@ class Server final : public testing::IdleEngine {
   std::optional<RejectReason> admit(const RequestHead&) const override { return refusal; }
   Ready finish_round() override { return std::exchange(ready_, {}); }
 
-  std::optional<RejectReason> refusal;  // of every request
+  std::optional<RejectReason> refusal;  // applies to every request
 
  private:
   Ready ready_;
@@ -54,8 +54,8 @@ struct CountingOutlet final : Outlet {
 
 BOOST_AUTO_TEST_SUITE(replica)
 
-// Well-signed old requests are in every batch: a liar that relays them again must not fill the primary's queue, or
-// order them anew.
+// Every batch contains validly signed old requests. A liar that relays them must not fill the primary's queue, or get
+// them ordered again.
 BOOST_AUTO_TEST_CASE(a_relay_of_what_has_executed_goes_no_further) {
   sim::Cluster cluster({});
   const std::size_t opened = cluster.submit(0, booking::Open{"V", "C", 3, {}});
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_relay_of_what_has_executed_goes_no_further) {
   BOOST_TEST(cluster.status(0).executed.value == before.value);
 }
 
-// Silent, but for its status: what it would promise is not on its disk.
+// A paused replica sends only its status, because it cannot write its promises to disk.
 BOOST_AUTO_TEST_CASE(a_replica_without_room_is_paused_until_there_is_room) {
   sim::Cluster cluster({});
   cluster.submit(0, booking::Open{"V", "C", 30, {}});
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_replica_without_room_is_paused_until_there_is_room) {
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 60'000));
   const std::uint64_t tries = cluster.commits(3);
   cluster.run_for(5'000);
-  BOOST_TEST(cluster.commits(3) == tries);  // however large it is, it costs nothing until there is room
+  BOOST_TEST(cluster.commits(3) == tries);  // the waiting transaction, however large, costs nothing meanwhile
   const EngineStatus status = cluster.status(3);
   BOOST_TEST(status.role == "paused");
   BOOST_TEST(status.waiting_for == "room on the disk: memory: full");
@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(a_replica_without_room_is_paused_until_there_is_room) {
   BOOST_TEST(cluster.violation() == "");
 }
 
-// Damage that comes while the replica works is met when the slot is read: it is not served, and the replica stops.
+// A running replica finds new damage when it reads the slot. It does not serve the slot, and it stops.
 BOOST_AUTO_TEST_CASE(a_slot_damaged_at_work_is_never_served_and_stops_the_replica) {
   constexpr std::uint64_t kSlots = 3;
   MemoryDisk disk;
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(a_slot_damaged_at_work_is_never_served_and_stops_the_replic
   }
 }
 
-// Before the check of its signature: a client that floods costs no more than its window's worth of them.
+// The gate comes before the signature check. So a flooding client costs at most one window of checks.
 BOOST_AUTO_TEST_CASE(the_gate_refuses_what_would_be_checked_for_nothing) {
   MemoryDisk disk;
   Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1), Incarnation(0)}).value();
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(the_gate_refuses_what_would_be_checked_for_nothing) {
   }
 }
 
-// Where f+1 answers are enough, the other replicas need not make theirs.
+// When f+1 answers are enough, the other replicas need not build theirs.
 BOOST_AUTO_TEST_CASE(an_answer_that_reaches_nobody_is_not_made) {
   MemoryDisk disk;
   Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1), Incarnation(0)}).value();

@@ -23,7 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 using testing::Scratch;
 
-// By a process that takes `count` at a time, uses one, and ends.
+// The number that a process gets when it takes `count` numbers at a time, uses one, and ends.
 auto taken(const fs::path& directory, std::uint64_t count = 1) {
   return RequestNumbers(directory, count).take(RequestNumber(0));
 }
@@ -32,7 +32,7 @@ std::uint64_t allocated(const fs::path& directory, std::uint64_t count = 1) {
   return first && *first ? (*first)->value : 0;
 }
 
-// 0 when it has to wait.
+// Returns 0 if the caller has to wait.
 std::uint64_t next(RequestNumbers& numbers, std::uint64_t spent = 0) {
   const auto number = numbers.take(RequestNumber(spent));
   BOOST_REQUIRE_MESSAGE(number.has_value(), number.error());
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_counter_set_by_hand_is_the_last_number_used) {
   BOOST_TEST(allocated(scratch.path()) == 42u);
 }
 
-// Over the old digits while there are as many; a longer number takes a new file.
+// A number of the same length overwrites the old digits. A longer number needs a new file.
 BOOST_AUTO_TEST_CASE(a_counter_grows_by_digits) {
   const Scratch scratch;
   for (std::uint64_t last = 8; last < 1200; last += 7) {
@@ -129,7 +129,7 @@ BOOST_AUTO_TEST_CASE(processes_share_a_client) {
 const std::string kDamaged[] = {
     "", "\n", "7", "77", "7x\n", "x\n", "-7\n", "7 \n", "7\n\n", "18446744073709551616\n", std::string(40, '1') + "\n"};
 
-// Guessing would hand out numbers a second time: a second body under one number is refused, or worse, never asked.
+// Guessing could reuse numbers. A second request under one number is refused or, worse, never considered.
 BOOST_DATA_TEST_CASE(a_damaged_counter_is_refused_and_left_alone, kDamaged, text) {
   const Scratch scratch;
   std::ofstream(scratch.path() / "counter") << text;
@@ -140,7 +140,7 @@ BOOST_DATA_TEST_CASE(a_damaged_counter_is_refused_and_left_alone, kDamaged, text
   BOOST_TEST(std::string(std::istreambuf_iterator<char>(in), {}) == text);
 }
 
-// Only a counter that was never there starts from nothing.
+// Only a counter that never existed starts from zero.
 BOOST_AUTO_TEST_CASE(a_counter_that_cannot_be_opened_is_refused) {
   const Scratch scratch;
   fs::create_symlink("counter", scratch.path() / "counter");  // to itself; permissions would not stop root
@@ -166,12 +166,12 @@ BOOST_AUTO_TEST_CASE(no_number_moves_the_window_past_one_in_use) {
     busy.release(RequestNumber(number));
   }
   BOOST_TEST(next(busy) == 0u);
-  BOOST_TEST(next(patient) == 0u);  // its own is as good as another's
+  BOOST_TEST(next(patient) == 0u);  // its own number in use blocks it, too
   patient.release(RequestNumber(1));
   BOOST_TEST(next(busy) == kSessionWindow + 1);
 }
 
-// Suspended at a terminal, say. What it was about to do is told apart by its number, which has expired then.
+// For example, a process is suspended at a terminal. Its pending request is later recognized by its expired number.
 BOOST_AUTO_TEST_CASE(a_number_in_use_for_too_long_bars_nobody) {
   const Scratch scratch;
   RequestNumbers suspended(scratch.path(), 1), busy(scratch.path(), 1);
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(what_the_group_has_seen_is_not_taken_again) {
   BOOST_TEST(next(numbers, 5000) == 5002u);
 }
 
-// Root books for others: what a client's own user put there must not lead to another file.
+// Root may book for other users. A link that such a user created must not redirect root to another file.
 BOOST_AUTO_TEST_CASE(no_link_is_followed) {
   const Scratch scratch;
   const fs::path target = scratch.path() / "target";

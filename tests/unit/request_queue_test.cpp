@@ -1,4 +1,4 @@
-// Whose request is proposed next, who loses its place when there is none, and what a primary's delay is counted from.
+// Which request is proposed next, which is evicted from a full queue, and from when a primary's delay is counted.
 #include "replication/request_queue.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -13,7 +13,7 @@ RequestPtr request(std::uint32_t client, std::uint64_t number, std::size_t bytes
 }
 RequestQueue::Key key(std::uint32_t client, std::uint64_t number) { return {ClientId(client), RequestNumber(number)}; }
 
-// As an engine does. Returns the request that lost its place first, if one did.
+// Offers a request as an engine does. Returns the first evicted request, if any.
 RequestPtr offer(RequestQueue& queue, const RequestPtr& r) {
   if (queue.refusal(*r)) return r;
   const std::vector<RequestPtr> displaced = queue.add(r);
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_batch_has_room_for_one_request_at_least) {
   BOOST_TEST(queue.take_batch({10, 500}).empty());
 }
 
-// Great requests count for more: what a client is charged is the work.
+// A client is charged by work, so large requests count for more.
 BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 100; ++n) {
@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(who_has_few_requests_may_be_first_and_loses_no_turn_by_it) 
   BOOST_TEST(order_of(queue.take_batch({6, kMaxBatchBytes, 4})) == "2/1 3/1 2/2 2/3 1/1 2/4 ");
   offer(queue, request(2, 5));
   BOOST_TEST(order_of(queue.take_batch({2, kMaxBatchBytes, 2})).starts_with("2/5 "));
-  // Whoever comes to have few is among them, but not at once: a window may be answered at one blow.
+  // A client counts as having few requests only after a while, because its whole window may be answered at once.
   for (std::uint64_t n = 1; n + kFew <= kMany; ++n) queue.executed(key(1, n));
   BOOST_TEST((!queue.has_few(ClientId(1)) && !queue.do_others_have_many()));
   const std::size_t of_others = queue.unproposed_of_few();
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(who_has_few_requests_may_be_first_and_loses_no_turn_by_it) 
   BOOST_TEST(queue.unproposed_of_few() == queue.size());
 }
 
-// Of 32 places beside eight clients with a small request each, 24 are left: or the work of so many small ones.
+// Eight clients have one small request each. That leaves 24 of 32 places, or the work of 24 small requests.
 BOOST_AUTO_TEST_CASE(beside_clients_that_have_few_larger_requests_pay_for_their_bytes) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 100; ++n) offer(queue, request(1, n, 8'000));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(beside_clients_that_have_few_larger_requests_pay_for_their_
   }
 }
 
-// However many others have, and however often one of them sends great ones.
+// This holds however many requests other clients have, and however often one of them sends large requests.
 BOOST_AUTO_TEST_CASE(great_requests_have_turns_of_their_own) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 30; ++n) {
@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(great_requests_have_turns_of_their_own) {
   BOOST_TEST(one_at_a_time == "3/11 2/2 3/12 2/3 ");
 }
 
-// What a request will take is not known before. So whoever took long stands there, until it did not for a while.
+// A request's cost is not known in advance. So a costly client stays in that line until it has been cheap for a while.
 BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_great_requests) {
   constexpr std::uint64_t kListing = 50 * kLeastRequestWork;
   RequestQueue queue;
@@ -135,12 +135,12 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_great_requests) {
   queue.took(ClientId(2), kListing);
   BOOST_TEST((queue.unproposed() == 24u && queue.unproposed_great() == 16u && queue.unproposed_of_few() == 8u));
   RequestQueue::BatchLimits limits{.requests = 4, .bytes = 128 * 1024};
-  BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // one listing is as much as fits
+  BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // only one listing fits
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/4 3/5 3/6 2/1 ");
   limits.is_recess = true;
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/7 3/8 ");
 
-  // Nobody is late with them as long as any has its turn, and who else waits is told without them.
+  // These requests are not late while any of them gets a turn. The reports of other waiting requests leave them out.
   for (const std::uint32_t client : {1, 2}) queue.arm(key(client, 2), 10);
   BOOST_TEST((!queue.oldest_unproposed() && queue.waiting_since(100, false).empty()));
   queue.served(key(1, 1), false, 90);
@@ -154,7 +154,7 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_great_requests) {
   BOOST_TEST(order_of(queue.take_batch(limits)) == "2/2 2/3 2/4 2/5 ");
 }
 
-// The line of those who take long rests after such a slot. Else slots full of others could keep it at rest for ever.
+// The line of costly clients rests after a costly slot. Slots full of cheap requests must not keep it resting for ever.
 BOOST_AUTO_TEST_CASE(many_who_take_a_little_are_no_reason_for_a_recess) {
   constexpr std::uint64_t kALittle = 7 * kLeastRequestWork, kListing = 50 * kLeastRequestWork;
   Execution execution;
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(many_who_take_a_little_are_no_reason_for_a_recess) {
   BOOST_TEST(queue.took(execution) == kListing);
 }
 
-// ... nor does a small one wait behind a great one of the same client.
+// A small request does not wait behind a large request of the same client.
 BOOST_AUTO_TEST_CASE(great_requests_hold_up_no_others_of_their_client) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 8; ++n) offer(queue, request(1, n, n <= 4 ? 240'000 : 10));
@@ -179,17 +179,17 @@ BOOST_AUTO_TEST_CASE(great_requests_hold_up_no_others_of_their_client) {
   BOOST_TEST(queue.longest_without_turn().value() == 1u);
   BOOST_TEST((queue.waiting_since(6, false).empty() && queue.waiting_since(7, false).size() == 1u));
   queue.served(key(1, 5), false, 50);
-  BOOST_TEST(queue.longest_without_turn().value() == 1u);  // that turn was not for the great ones
+  BOOST_TEST(queue.longest_without_turn().value() == 1u);  // that turn was not for the large requests
 }
 
-// A desk fills its window at the primary with great requests, and tells the backups of small ones: these must get in.
+// A desk fills its window at the primary with large requests, and sends small ones to the backups. Those must get in.
 BOOST_AUTO_TEST_CASE(great_requests_take_no_place_of_small_ones) {
   RequestQueue queue;
   std::uint64_t number = 0;
   while (!queue.refusal(*request(1, number + 1, 250'000))) offer(queue, request(1, ++number, 250'000));
   BOOST_TEST((queue.refusal(*request(1, number + 1, 250'000)) == RejectReason::client_window_full));
   BOOST_TEST(!queue.refusal(*request(1, number + 1)));
-  // ... also where others fill the queue.
+  // The same holds when other clients fill the queue.
   for (std::uint32_t client = 2; queue.work() + 250'000 + kLeastRequestWork < kMaxWaitingWork; ++client) {
     for (std::uint64_t n = 1; !queue.refusal(*request(client, n, 250'000)) && n <= 32; ++n) {
       offer(queue, request(client, n, 250'000));
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(great_requests_take_no_place_of_small_ones) {
   BOOST_TEST(queue.work() <= kMaxWaitingWork);
 }
 
-// A desk tells the primary of a great request, and the backups of a small one under the same number.
+// A desk sends a large request to the primary, and a small one with the same number to the backups.
 BOOST_AUTO_TEST_CASE(a_small_request_takes_the_place_of_a_great_one_with_its_number) {
   RequestQueue queue;
   offer(queue, request(1, 1, 250'000));
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(a_small_request_takes_the_place_of_a_great_one_with_its_num
   BOOST_TEST((queue.refusal(*request(1, 2)) == RejectReason::already_pending));  // it is decided soon
 }
 
-// A group may manage a few in a second: who waits for its first turn among many must not have the primary replaced.
+// A group may manage only a few large requests a second. A long wait for a first turn must not cause a view change.
 BOOST_AUTO_TEST_CASE(great_requests_wait_as_long_as_any_is_served) {
   RequestQueue queue;
   for (const std::uint32_t client : {1u, 2u}) {
@@ -229,7 +229,7 @@ BOOST_AUTO_TEST_CASE(great_requests_wait_as_long_as_any_is_served) {
     BOOST_REQUIRE(!queue.is_late((turn + 1) * kTimeout / 2, kTimeout));
   }
   BOOST_TEST(queue.is_late(8 * kTimeout, kTimeout));
-  // Turns of its own give it more: a window of them takes longer.
+  // The client's own turns extend the limit, because a whole window of large requests takes longer.
   RequestQueue own;
   offer(own, request(1, 200, 240'000));
   own.arm(key(1, 200), 0);
@@ -240,7 +240,7 @@ BOOST_AUTO_TEST_CASE(great_requests_wait_as_long_as_any_is_served) {
   BOOST_TEST(own.is_late(31 * kTimeout, kTimeout));
 }
 
-// A small request of a client that lists stands behind its great ones. That line is served; then no more lists come.
+// A listing client's small request waits in the line for large requests. That line is served; then the listings stop.
 BOOST_AUTO_TEST_CASE(who_changes_lines_is_late_in_neither) {
   RequestQueue queue;
   queue.took(ClientId(1), 100 * kLeastRequestWork);
@@ -272,7 +272,7 @@ BOOST_AUTO_TEST_CASE(who_holds_most_loses_its_place) {
 BOOST_AUTO_TEST_CASE(great_requests_have_as_much_room_as_one_window_of_them) {
   RequestQueue queue;
   const auto fits = [&] { return queue.work() <= kMaxWaitingWork; };
-  // At first many small ones with high numbers, for the others to take the place of.
+  // Start with many small requests with high numbers, which later requests can evict.
   for (std::uint32_t c = 1; c <= 30; ++c) {
     for (std::uint64_t n = 100; n < 200; ++n) offer(queue, request(c, n));
   }
@@ -287,7 +287,7 @@ BOOST_AUTO_TEST_CASE(great_requests_have_as_much_room_as_one_window_of_them) {
   BOOST_TEST(fits());
 }
 
-// What a backup relays may be older than all that its client has here.
+// A relayed request may be older than all requests that its client has in this queue.
 BOOST_AUTO_TEST_CASE(the_lowest_number_of_a_client_always_has_a_place) {
   RequestQueue queue;
   for (std::uint64_t n = 2; n <= kSessionWindow + 1; ++n) offer(queue, request(1, n));
@@ -296,7 +296,7 @@ BOOST_AUTO_TEST_CASE(the_lowest_number_of_a_client_always_has_a_place) {
   BOOST_REQUIRE(displaced);
   BOOST_TEST(displaced->number.value == kSessionWindow + 1);
   BOOST_TEST(order_of(queue.take_batch({1, kMaxBatchBytes})) == "1/1 ");
-  // All proposed: nothing can give way.
+  // All requests are proposed, so none can be evicted.
   queue.take_batch({kMaxRequestsPerBatch, kMaxBatchBytes});
   BOOST_TEST((queue.refusal(*request(1, 0)) == RejectReason::client_window_full));
 }
@@ -316,9 +316,9 @@ BOOST_AUTO_TEST_CASE(a_request_is_late_after_a_timeout_without_a_turn_of_its_cli
   BOOST_TEST(queue.is_late(kTimeout, kTimeout));
   serve(queue, key(1, 10), kTimeout - 1);
   BOOST_TEST(!queue.is_late(2 * kTimeout - 2, kTimeout));
-  serve(queue, key(1, 9), 2 * kTimeout - 2);  // one that was never heard of here
+  serve(queue, key(1, 9), 2 * kTimeout - 2);  // this queue never saw that request
   BOOST_TEST(!queue.is_late(3 * kTimeout - 3, kTimeout));
-  // Other clients' turns, and higher numbers, are no excuse: 11 is left out.
+  // Serving other clients or higher numbers does not excuse leaving out request 11.
   offer(queue, request(2, 1));
   serve(queue, key(2, 1), 3 * kTimeout - 3);
   serve(queue, key(1, 12), 3 * kTimeout - 3);
@@ -355,7 +355,7 @@ BOOST_AUTO_TEST_CASE(turns_hide_no_one_who_waits_for_a_proposal) {
   BOOST_TEST(queue.longest_without_turn().value() == 60u);
 }
 
-// Whoever sends much, and to the backups alone, holds up only itself.
+// A client that sends many requests to the backups only delays nobody but itself.
 BOOST_AUTO_TEST_CASE(clients_take_turns_at_being_relayed_and_timers_start_then) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 3; ++n) offer(queue, request(1, n, 8'000));
@@ -369,7 +369,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_at_being_relayed_and_timers_start_then) 
   BOOST_TEST(!queue.take_relay(false, 6));
 }
 
-// Or forty desks could have each small request wait for a great one of every desk.
+// Otherwise forty desks could make each small request wait for one large request from every desk.
 BOOST_AUTO_TEST_CASE(great_requests_and_others_are_relayed_apart) {
   RequestQueue queue;
   for (const std::uint32_t client : {1u, 2u}) offer(queue, request(client, 1, 100'000));
@@ -389,7 +389,7 @@ std::size_t relay_what_may_go(RequestQueue& queue) {
   return relayed;
 }
 
-// A primary's answers to its peers would wait behind thousands of them.
+// Otherwise a primary's answers to its peers would wait behind thousands of relayed requests.
 BOOST_AUTO_TEST_CASE(a_primary_is_told_of_more_when_it_has_proposed_something) {
   RequestQueue queue;
   fill_windows(queue, 4);
@@ -399,7 +399,7 @@ BOOST_AUTO_TEST_CASE(a_primary_is_told_of_more_when_it_has_proposed_something) {
   queue.mark_proposed(key(2, 1));
   queue.decided(key(3, 2));
   BOOST_TEST(relay_what_may_go(queue) == 2u);
-  queue.relay({ClientId(1), RequestNumber(1)});  // once more, since it waits for long
+  queue.relay({ClientId(1), RequestNumber(1)});  // again, because it has waited long
   BOOST_TEST(order_of({queue.take_relay(false, 1)}) == "1/1 ");
   BOOST_TEST(relay_what_may_go(queue) == 0u);
   queue.disarm_all();  // the next primary has heard of nothing

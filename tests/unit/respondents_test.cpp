@@ -12,7 +12,7 @@ const ReplicaId kPrimary{0};
 struct Fixture {
   explicit Fixture(std::uint32_t n = 4) : quorums(Quorums::byzantine(n)), respondents(quorums) {}
 
-  // Outcomes to which all but `silent` contributed, until the choice changes; false when it does not.
+  // Reports outcomes from all replicas except `silent` until the choice changes. False if it never changes.
   bool until_chosen(const std::set<std::uint32_t>& silent = {}, std::uint32_t most = 10'000) {
     for (std::uint32_t i = 0; i < most; ++i) {
       for (std::uint32_t id = 0; id < quorums.n; ++id) {
@@ -44,7 +44,7 @@ BOOST_AUTO_TEST_CASE(all_answer_until_a_trial_is_over) {
   BOOST_TEST(f.respondents.has_choice());
 }
 
-// With the first choice, which is asked itself, they are a weak quorum.
+// The chosen replicas and the first choice, which gets the request directly, together form a weak quorum.
 BOOST_DATA_TEST_CASE(one_less_than_a_weak_quorum_is_chosen, boost::unit_test::data::make({4u, 5u, 7u, 10u}), n) {
   Fixture f(n);
   BOOST_REQUIRE(f.until_chosen());
@@ -54,7 +54,7 @@ BOOST_DATA_TEST_CASE(one_less_than_a_weak_quorum_is_chosen, boost::unit_test::da
   BOOST_TEST(!f.respondents.is_wanted(kPrimary));
 }
 
-// So that clients that are answered together ask again together.
+// This way, clients that are answered together ask again together.
 BOOST_AUTO_TEST_CASE(the_choice_begins_behind_the_first_choice) {
   Fixture f(7);
   BOOST_REQUIRE(f.until_chosen());

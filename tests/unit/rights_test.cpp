@@ -1,4 +1,4 @@
-// The model of who may change what objects where the machine would have to be wrong, and nowhere else.
+// The model of who may change what must object to wrong results of the machine, and to nothing else.
 #include "audit/rights.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(numbers_may_arrive_in_any_order_within_the_window) {
 }
 
 BOOST_AUTO_TEST_CASE(the_edge_of_the_window) {
-  // Until the highest exceeds the window, nothing but zero is spent.
+  // Until the highest number exceeds the window, only number zero is spent.
   BOOST_TEST(judged(table_with({kSessionWindow}), 1) == "fresh");
   BOOST_TEST(judged(table_with({1, kSessionWindow}), 1) == "duplicate");
 
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_by_the_window) {
   BOOST_TEST(in.u32() == kSessionWindow);
 }
 
-// A desk that asks for long listings must not fill every replica's memory with them, nor lose what it has under way.
+// A desk that asks for long listings must not fill every replica's memory, and must not lose its requests in flight.
 BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_in_bytes) {
   SessionTable table;
   const CachedResult large{kBody, SequenceNumber(1), {Bytes(kMaxCachedBytesPerClient / 4 - 8, 7)}};
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(what_is_cached_is_bounded_in_bytes) {
     if (const auto leaf = table.leaf(key)) BOOST_REQUIRE(restored.load_leaf(key, *leaf));
   }
   for (const SessionTable* each : {&table, &restored}) {
-    // What was dropped does not execute again; a number that was never used may.
+    // A request whose result was dropped does not execute again. A number that was never used still may.
     for (std::uint64_t n = 1; n <= 9; ++n) BOOST_TEST(judged(*each, 2 * n) == (n > 5 ? "duplicate" : "expired"), n);
     BOOST_TEST(judged(*each, 10, kOtherBody) == "number_reused");
     BOOST_TEST(judged(*each, 1) == "fresh");
@@ -270,7 +270,7 @@ BOOST_AUTO_TEST_CASE(long_results_lie_in_a_leaf_of_their_own) {
   table.remember(kClient, RequestNumber(3), long_result(kMaxSharedResultBytes - kFraming + 1));
   BOOST_TEST((table.take_changed() == std::vector{key_of(kClient), long_key(3)}));
   BOOST_TEST(table.leaf(long_key(3)).value().size() == kMaxSharedResultBytes + 1);
-  // A trifle more, and it stays as it is; out of the window, and it goes.
+  // One more small result does not change the long result's leaf. That leaf is removed when it leaves the window.
   table.remember(kClient, RequestNumber(4), result(4));
   BOOST_TEST((table.take_changed() == std::vector<Bytes>{key_of(kClient)}));
   table.remember(kClient, RequestNumber(kSessionWindow + 3), result(5));
@@ -298,8 +298,8 @@ BOOST_AUTO_TEST_CASE(long_results_are_restored_in_any_order) {
   } while (std::ranges::next_permutation(keys).found);
 }
 
-// A hundred desks with 4 MiB each must not fill it either. Whoever has little keeps it, and a replica that loaded the
-// state drops the same as the others.
+// A hundred desks with 4 MiB each must not fill the memory either. A client with few results keeps them. A replica that
+// loaded the state drops the same results as the others.
 BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   SessionTable table, restored;
   table.remember(ClientId(500), RequestNumber(1), long_result(100000));
@@ -331,7 +331,7 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   BOOST_TEST((leaves(table) == leaves(restored)));
   BOOST_TEST(table.find(ClientId(500), RequestNumber(1))->results.size() == 1u);
 
-  // What a replica has for itself, too.
+  // The results that a replica keeps only locally are bounded, too.
   SessionTable here;
   for (std::uint32_t c = 1; c <= 50; ++c) here.remember_here(ClientId(c), RequestNumber(1), long_result(1000000));
   std::size_t kept = 0;
@@ -339,7 +339,7 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   BOOST_TEST((kept > 0 && kept <= kMaxLongBytes / 1000000));
 }
 
-// What a request listed is known here as long as there is room, and nobody else hears of it.
+// A replica keeps a listing locally as long as there is room, and does not share it with other replicas.
 BOOST_AUTO_TEST_CASE(listings_are_no_part_of_the_state) {
   SessionTable table = table_with({1});
   for (std::uint64_t n = 2; n <= 6; ++n) {

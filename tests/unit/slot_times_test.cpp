@@ -14,14 +14,14 @@ void decide_one_that_takes(SlotTimes& times, std::uint64_t ticks, std::size_t re
   times.decided(SequenceNumber(7));
 }
 
-// A busy machine makes slots slow; the way to the others is as short as it was.
+// A busy machine makes slots slow, but the network delay to the others stays the same.
 BOOST_AUTO_TEST_CASE(the_quickest_of_the_last_slots_counts) {
   SlotTimes times;
   BOOST_TEST(!times.quickest().has_value());
   decide_one_that_takes(times, 2);
   for (int i = 0; i < 15; ++i) decide_one_that_takes(times, 20);
   BOOST_TEST(times.quickest().value() == 2u);
-  for (int i = 0; i < 60; ++i) decide_one_that_takes(times, 10);  // the way has become longer
+  for (int i = 0; i < 60; ++i) decide_one_that_takes(times, 10);  // the network delay has grown
   BOOST_TEST(times.quickest().value() == 10u);
   decide_one_that_takes(times, 3);
   BOOST_TEST(times.quickest().value() == 3u);
@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(what_many_requests_cost_is_no_way) {
   BOOST_TEST(times.quickest().value() == 0u);
 }
 
-// While several slots are open all the time, none shows how long the way is. So after a while nobody knows.
+// While several slots are always open, no slot measures the network delay. So after a while the delay is unknown.
 BOOST_AUTO_TEST_CASE(what_was_measured_is_forgotten) {
   SlotTimes times;
   decide_one_that_takes(times, 12);

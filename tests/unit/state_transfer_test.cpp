@@ -1,4 +1,4 @@
-// State transfer: what a source gives, and what a fetcher makes of it, true or false.
+// State transfer: what a source sends, and how a fetcher handles true and false answers.
 #include <boost/test/unit_test.hpp>
 #include <functional>
 
@@ -64,7 +64,7 @@ State some_state(int leaves, const std::string& value = "value") {
   return state;
 }
 
-// Replica 0 fetches from 1, 2 and 3. `tamper` may change an answer, or lose it by giving null.
+// Replica 0 fetches from 1, 2 and 3. `tamper` may change an answer, or drop it by returning null.
 struct Group {
   using Tamper = std::function<std::shared_ptr<StateAnswer>(ReplicaId from, std::shared_ptr<StateAnswer> answer)>;
 
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(an_empty_state_and_an_equal_one_need_nothing_or_little) {
   BOOST_TEST((equal.homes[0].stored() == some_state(10)));
 }
 
-// Each kind of lie, by one donor: nothing of it gets in, and the others do.
+// One donor tells each kind of lie. No lie is accepted, and the other donors complete the transfer.
 BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
   const std::function<void(StateAnswer&)> lies[] = {
       [](StateAnswer& a) {
@@ -223,7 +223,7 @@ BOOST_AUTO_TEST_CASE(silent_and_stale_donors_are_rotated_out) {
   BOOST_TEST(group.asked[ReplicaId(2)] <= 2 * static_cast<int>(StateFetcher::kMaxStrikes) + 2);
 }
 
-// Of a small state every level waits for one part: a dead donor must not be given each second one.
+// In a small state, every level waits for a single part. A dead donor must not be asked for every second part.
 BOOST_AUTO_TEST_CASE(a_dead_donor_holds_a_small_state_up_once) {
   Group group;
   group.donors_hold(128, some_state(40));
@@ -234,7 +234,7 @@ BOOST_AUTO_TEST_CASE(a_dead_donor_holds_a_small_state_up_once) {
   BOOST_TEST(rounds <= 2 * StateFetcher::kPatienceTicks + 20);  // once for each of the two
 }
 
-// Two went on to the next checkpoint, and the third is silent: that one is not waited for again and again.
+// Two donors moved on to the next checkpoint, and the third is silent. The fetcher must not keep waiting for the third.
 BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   Group group;
   State state = some_state(40);
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   while (group.round(third_is_silent)) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
   BOOST_TEST(rounds <= StateFetcher::kPatienceTicks + 5);
-  group.fetcher.start(old);  // nothing newer is known: then the third is waited for
+  group.fetcher.start(old);  // no newer checkpoint is known, so the fetcher waits for the third
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
   BOOST_TEST((group.last == StateFetcher::State::no_donor));
   BOOST_TEST(rounds > StateFetcher::kPatienceTicks);
@@ -259,7 +259,7 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   BOOST_TEST(rounds <= 20u);
 }
 
-// The third may be a liar, who gives a leaf now and then, so that it never counts as silent.
+// The third donor may be a liar that sends a leaf now and then, so that it never counts as silent.
 BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
   Group group;
   State state = some_state(20'000);
@@ -302,7 +302,7 @@ BOOST_AUTO_TEST_CASE(a_crash_in_mid_transfer_costs_nothing_again) {
   while (group.leaves_fetched < 500) BOOST_REQUIRE(group.round());
   const std::size_t staged = group.homes[0].rows(Table::staging);
   BOOST_REQUIRE((staged >= 500 && staged < 19'000));
-  BOOST_TEST(group.homes[0].stored().empty());  // no half state
+  BOOST_TEST(group.homes[0].stored().empty());  // no partial state
 
   Group resumed;
   resumed.donors_hold(128, state);
@@ -319,7 +319,7 @@ BOOST_AUTO_TEST_CASE(a_crash_in_mid_transfer_costs_nothing_again) {
   BOOST_TEST(resumed.leaves_fetched == state.size() - staged);
 }
 
-// Its own checkpoint moves while it fetches, and takes away what it counted on.
+// The replica's own checkpoint advances during the fetch, and removes leaves that the fetcher relied on.
 BOOST_AUTO_TEST_CASE(what_was_at_home_may_go) {
   Group group;
   const State state = some_state(20'000);
@@ -411,7 +411,7 @@ BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
   BOOST_TEST(kept > StateSource::kPinTicks);
 }
 
-// A request names up to 256 buckets, and leaves that may not be there: a search reads each bucket all the same.
+// A request names up to 256 buckets, and leaves that may not exist. The search still reads each bucket.
 BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
   Home home(ReplicaId(0));
   home.save(128, some_state(20'000, std::string(2'000, 'v')));  // buckets of about 10 KB
@@ -420,9 +420,8 @@ BOOST_AUTO_TEST_CASE(parts_that_do_not_exist_cost_what_was_read_for_them) {
   BOOST_REQUIRE(!StateSource::admit(nothing));
   const auto answer = home.source.answer(nothing);
   BOOST_REQUIRE(answer.has_value());
-  BOOST_TEST(answer->cost > StateSource::kMaxBytesRead);  // the last bucket is read to its end, and paid for
-  BOOST_TEST(answer->cost <
-             StateSource::kMaxBytesRead * 5 / 4);  // and no more was read than that, but for the last bucket
+  BOOST_TEST(answer->cost > StateSource::kMaxBytesRead);          // the last bucket is read to its end, and paid for
+  BOOST_TEST(answer->cost < StateSource::kMaxBytesRead * 5 / 4);  // only the last bucket may exceed the limit
   BOOST_TEST(dynamic_cast<const StateAnswer&>(*answer->message).given.size() < kMaxStateWants / 2);
 }
 

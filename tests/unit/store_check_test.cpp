@@ -31,7 +31,7 @@ Record erase(Table table, std::string_view key) { return {table, to_bytes(key), 
 
 void commit(Store& store, std::vector<Record> records) { BOOST_REQUIRE(store.commit(records).has_value()); }
 
-// Records that come, change and go, small ones and some of many pages, as a replica's do.
+// Adds, changes and erases records as a replica does. Some are small, and some take many pages.
 void churn(Store& store, std::mt19937& random, int transactions) {
   for (; transactions > 0; --transactions) {
     std::vector<Record> records;
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(the_head_follows_every_change) {
   BOOST_TEST(once.of(Table::journal).records() == 2u);
   commit(store, {put(Table::journal, "a", "4"), erase(Table::journal, "b"), put(Table::journal, "c", "5")});
   BOOST_TEST((store.head().of(Table::journal) != once.of(Table::journal)));
-  // The same content is the same digest, however it came about; within a transaction the last word counts.
+  // The same content gives the same digest, however it was written. Within a transaction, the last write wins.
   commit(store, {put(Table::journal, "a", "x"), erase(Table::journal, "c"), put(Table::journal, "a", "1"),
                  erase(Table::journal, "b"), put(Table::journal, "b", "2"), erase(Table::journal, "none")});
   BOOST_TEST((store.head().of(Table::journal) == once.of(Table::journal)));
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(a_store_without_its_head_is_refused) {
   BOOST_TEST(!check_content(disk).value().sound());
 }
 
-// A record that vanishes, comes back from the past, or is where none was, under a checksum that holds.
+// A record vanishes, is rolled back, or is added, while every checksum stays valid.
 BOOST_AUTO_TEST_CASE(no_record_can_be_lost_added_or_rolled_back) {
   MemoryDisk disk;
   Store store = claimed(disk);
@@ -146,7 +146,7 @@ BOOST_AUTO_TEST_CASE(an_empty_store_is_sound) {
   BOOST_TEST(check.content.empty);
 }
 
-// LMDB's own bookkeeping, as it really is: whatever it wrote must pass, or sound stores would be refused.
+// Uses LMDB's real bookkeeping. Everything that LMDB writes must pass, or sound stores would be refused.
 BOOST_DATA_TEST_CASE(what_lmdb_writes_is_sound, boost::unit_test::data::xrange(3), seed) {
   Scratch scratch;
   std::mt19937 random(static_cast<std::uint32_t>(seed));
@@ -173,7 +173,8 @@ BOOST_DATA_TEST_CASE(what_lmdb_writes_is_sound, boost::unit_test::data::xrange(3
   }
 }
 
-// One bit in LMDB's newest meta page makes it go on from the transaction before, or from a root of long ago.
+// One flipped bit in the newest meta page can make LMDB continue from the previous transaction, or from a very old
+// root.
 BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
   constexpr std::size_t kPage = 4096, kRead = 16 + 24 + 96 + 16;  // header, then what LMDB writes
   for (int transactions = 1; transactions < 6; ++transactions) {
@@ -195,7 +196,7 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
         Bytes flipped = whole;
         flipped[page * kPage + bit / 8] ^= static_cast<std::uint8_t>(1u << (bit % 8));
         const FileCheck check = check_file(flipped);
-        // Sound only where the same state is found.
+        // The check may pass only if it finds the same state.
         if (check.sound()) BOOST_TEST((check.content.head == head));
         const std::size_t byte = bit / 8;
         if (byte >= kRead - 8) BOOST_TEST(!check.sound());  // the transaction's number

@@ -1,4 +1,4 @@
-// A store is looked at in a process apart before it is trusted; and what of a damaged one may be given up.
+// A separate process checks a store before it is trusted. Also tests which parts of a damaged store may be dropped.
 #include "node/store_guard.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(damage_is_a_verdict) {
   BOOST_TEST(mentions(verdict.check.problems().front(), "page 1"), verdict.check.problems().front());
 }
 
-// The file shrinks under the reader, which the kernel answers with SIGBUS: as an unreadable sector would.
+// The file shrinks while it is read. The kernel then sends SIGBUS, as it would for an unreadable sector.
 BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
   Scratch scratch;
   const auto file = scratch.path() / "data.mdb";
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_given_up_for_any_other_damage) {
   const auto harm_first = [&](MemoryDisk& disk) { BOOST_REQUIRE(disk.damage(Table::archive, first, 18, 4)); };
   BOOST_TEST(judged(harm_first).has_value());
   BOOST_TEST(!judged([](MemoryDisk&) {}).has_value());
-  // A promise may have gone with it.
+  // The damaged or lost record may have held a promise.
   BOOST_TEST(!judged([&](MemoryDisk& disk) {
                 harm_first(disk);
                 BOOST_REQUIRE(disk.damage(Table::journal, as_bytes("V"), 18, 4));
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_given_up_for_any_other_damage) {
                 harm_first(disk);
                 BOOST_REQUIRE(disk.damage(Table::meta, as_bytes("head"), 18, 4));
               }).has_value());
-  // Its stored checksum is what is damaged: then the head cannot vouch for the rest of the table.
+  // If the stored checksum itself is damaged, the head cannot vouch for the rest of the table.
   BOOST_TEST(!judged([&](MemoryDisk& disk) { BOOST_REQUIRE(disk.damage(Table::archive, first, 3, 4)); }).has_value());
 }
 

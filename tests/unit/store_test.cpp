@@ -1,4 +1,4 @@
-// Sealed values, whose store it is, and both disks: memory and LMDB.
+// Sealed values, the identity of a store, and both disks: memory and LMDB.
 #include "store/store.hpp"
 
 #include <sys/wait.h>
@@ -69,7 +69,7 @@ Store open_store(Disk& disk, const StoreIdentity& identity = kOurs) {
   return *store;
 }
 
-// The two disks under one name, for rules that both keep.
+// Selects one of the two disks, for rules that both must follow.
 enum class Kind { memory, lmdb };
 std::ostream& operator<<(std::ostream& out, Kind kind) { return out << (kind == Kind::memory ? "memory" : "lmdb"); }
 const Kind kKinds[] = {Kind::memory, Kind::lmdb};
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(damage_is_an_error_that_names_table_and_key) {
       int visited = 0;
       const auto scanned = store.scan(table, as_bytes("k"), [&](ByteView, ByteView) { return ++visited > 0; });
       BOOST_TEST(!scanned.has_value());
-      BOOST_TEST(visited == 0);  // what lies beyond damage is not handed out as if it were all
+      BOOST_TEST(visited == 0);  // records after the damage must not look like the whole table
       BOOST_TEST(store.get(table, as_bytes("l")).has_value());
       disk.damage(table, as_bytes("k"), byte, 0x10);
     }
@@ -195,7 +195,7 @@ BOOST_DATA_TEST_CASE(a_foreign_store_is_refused, kStrangers, stranger) {
   BOOST_TEST(Store::open(*disk, kOurs).has_value());
 }
 
-// Who changed its keys goes on with its store; who says nothing of earlier incarnations has none.
+// A replica that changed its keys keeps its store. A replica that names no earlier incarnations has none.
 BOOST_AUTO_TEST_CASE(a_later_incarnation_may_continue_a_store) {
   MemoryDisk disk;
   BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(a_later_incarnation_may_continue_a_store) {
   BOOST_TEST(!Store::open(disk, earlier, Incarnation(0)).has_value());
 }
 
-// Its last slots are executed again after a restart, and must come out as before.
+// A restart executes the last slots again, and they must give the same results.
 BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_rules_that_it_was_made_under) {
   StoreIdentity strict = kOurs, lenient = kOurs;
   strict.rules = {{"engine", "pbft"}, {"max_hold_seconds", "60"}, {"client 3", "desk"}};
@@ -265,7 +265,7 @@ BOOST_DATA_TEST_CASE(values_are_put_replaced_and_erased, kKinds, kind) {
   BOOST_TEST(value_of(disk, Table::journal, "empty") == "");
   BOOST_TEST(value_of(disk, Table::journal, "j") == "absent");  // a prefix or neighbour is another key
   BOOST_TEST(value_of(disk, Table::journal, "kk") == "absent");
-  // Within one transaction the last word on a key counts; erasing what is absent is no fault.
+  // Within one transaction, the last write to a key wins. Erasing an absent key is not an error.
   BOOST_REQUIRE(commit(disk, {put(Table::journal, "k", "2"), erase(Table::journal, "k"), put(Table::journal, "k", "3"),
                               put(Table::journal, "l", "4"), erase(Table::journal, "l"), erase(Table::roots, "none")}));
   BOOST_TEST(value_of(disk, Table::journal, "k") == "3");
@@ -314,7 +314,7 @@ BOOST_DATA_TEST_CASE(what_a_commit_would_replace_is_found, kKinds, kind) {
   BOOST_TEST(found({}) == "");
 }
 
-// Beyond one page, in order and not, some erased on the way: the head says what is there.
+// The records exceed one page, come sorted and unsorted, and some are erased. The head must match the content.
 BOOST_DATA_TEST_CASE(many_records_of_one_transaction_are_all_there, kKinds, kind) {
   AnyDisk any(kind);
   Store store = Store::open(*any.disk, kOurs).value();
@@ -353,7 +353,7 @@ BOOST_AUTO_TEST_CASE(a_failed_commit_of_memory_leaves_nothing_and_ends_writing) 
   BOOST_TEST(value_of(disk, Table::journal, "a") == "1");
 }
 
-// LMDB takes no empty key and none above 511 bytes: a fault after good records of the same transaction.
+// LMDB refuses empty keys and keys above 511 bytes. This causes a failure after good records of the same transaction.
 BOOST_DATA_TEST_CASE(a_failed_commit_of_lmdb_leaves_nothing_and_ends_writing,
                      boost::unit_test::data::make({std::size_t{0}, std::size_t{600}}), key_bytes) {
   Scratch scratch;
@@ -381,7 +381,7 @@ BOOST_DATA_TEST_CASE(a_failed_commit_of_lmdb_leaves_nothing_and_ends_writing,
 
 bool is_copied_at_opening(const fs::path& path) { return open_lmdb(path)->salvaged().has_value(); }
 
-// Whatever a copy that was not finished left behind, the next start makes it anew, and only as long as it is needed.
+// The next start repeats an interrupted copy, whatever it left behind. It copies only while the store is doubtful.
 BOOST_AUTO_TEST_CASE(a_doubtful_store_is_copied_whenever_the_copy_was_interrupted) {
   Scratch scratch;
   const fs::path store = scratch.path() / "store";
@@ -392,14 +392,14 @@ BOOST_AUTO_TEST_CASE(a_doubtful_store_is_copied_whenever_the_copy_was_interrupte
   BOOST_TEST(is_copied_at_opening(store));
   BOOST_TEST(!fs::exists(store / "data.mdb.fresh"));
   BOOST_TEST(!is_copied_at_opening(store));
-  BOOST_TEST(mark_doubtful(store));  // it died after the copy was in its place
+  BOOST_TEST(mark_doubtful(store));  // the process died after the copy was in place
   BOOST_TEST(is_copied_at_opening(store));
   const auto disk = open_lmdb(store);
   BOOST_TEST(value_of(*disk, Table::archive, "b") == "2");
   BOOST_TEST(commit(*disk, {put(Table::archive, "c", "3")}));
 }
 
-// Its disk may not be mounted, or its directory closed to who looks.
+// The store's disk may be unmounted, or its directory may be unreadable.
 BOOST_AUTO_TEST_CASE(a_doubt_outlives_a_store_that_is_out_of_sight) {
   Scratch scratch;
   const fs::path store = scratch.path() / "store", away = scratch.path() / "away";
@@ -445,7 +445,7 @@ Content content_of(const Disk& disk, Table table) {
   return content;
 }
 
-// `count` values of up to 2,000 bytes under random keys; noted in `content` too.
+// Makes `count` values of up to 2,000 bytes under random keys, and records them in `content`.
 std::vector<Record> some_records(std::mt19937& random, int count, Content& content) {
   std::vector<Record> records;
   for (int i = 0; i < count; ++i) {
@@ -464,7 +464,7 @@ BOOST_AUTO_TEST_CASE(the_map_grows_and_loses_nothing) {
   Content content;
   {
     const auto disk = open_lmdb(scratch.path(), OpenMode::read_write, {.initial_map_bytes = kSmall});
-    // From one record, to a transaction of several times the map, which has to grow more than once for it.
+    // Sizes range from one record to several times the map. The map must grow more than once for the largest.
     for (const int count : {1, 10, 100, 1000, 10, 1}) {
       BOOST_REQUIRE(disk->commit(some_records(random, count, content)).has_value());
       BOOST_TEST((content_of(*disk, Table::archive) == content));
@@ -512,7 +512,7 @@ BOOST_AUTO_TEST_CASE(a_file_that_is_no_store_is_refused) {
   }
 }
 
-// A process of its own that writes to a store: LMDB allows one environment per process and directory.
+// A separate process that writes to a store. LMDB allows one environment per process and directory.
 class WriterProcess {
  public:
   WriterProcess(const fs::path& path, std::size_t map_bytes) {
@@ -525,14 +525,14 @@ class WriterProcess {
     ::close(answers_[1]);
   }
   ~WriterProcess() {
-    ::close(orders_[1]);  // the end of its orders: it goes
+    ::close(orders_[1]);  // the writer exits when its orders end
     ::close(answers_[0]);
     ::waitpid(pid_, nullptr, 0);
   }
   WriterProcess(const WriterProcess&) = delete;
   WriterProcess& operator=(const WriterProcess&) = delete;
 
-  // Has `count` more records written; waits until they are.
+  // Tells the process to write `count` more records, and waits until it has.
   bool write(std::uint8_t count) {
     char done = 0;
     return ::write(orders_[1], &count, 1) == 1 && ::read(answers_[0], &done, 1) == 1 && done == 1;
@@ -569,7 +569,7 @@ BOOST_AUTO_TEST_CASE(a_reader_reads_while_another_process_writes_and_grows_the_m
   for (const auto& [key, value] : content) BOOST_TEST((value == Bytes(WriterProcess::kValueBytes, 7)));
 }
 
-// The first thing that a reader asks after the growth may be any of its questions.
+// Any kind of read may be the reader's first one after the map grew.
 BOOST_AUTO_TEST_CASE(a_reader_finds_the_last_key_after_the_map_grew) {
   Scratch scratch;
   WriterProcess writer(scratch.path(), 256 << 10);

@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 const std::string kHeader = "date,action,voyage,class,booking\n";
 const std::string kGood = "2026-01-02,reserve,V1,Inside,7\n";
 
-// A trace file of its own, gone at the end.
+// A temporary trace file.
 class Trace {
  public:
   explicit Trace(const std::string& text) {
@@ -38,7 +38,7 @@ class Trace {
   fs::path path_;
 };
 
-// The fault without the file's name; the name must be there.
+// Returns the error without the file's name. The error must contain that name.
 std::string fault_of(const std::string& text) {
   const Trace trace(text);
   try {
@@ -130,7 +130,7 @@ BOOST_DATA_TEST_CASE(a_fault_is_named_by_file_and_line, kFaults, fault) {
   BOOST_TEST(fault_of(fault.text).starts_with(fault.named), fault_of(fault.text));
 }
 
-// A number that lost its last digits is still a number: only the missing newline tells.
+// A number that lost its last digits is still a number. Only the missing newline reveals the cut.
 BOOST_AUTO_TEST_CASE(no_cut_passes_for_a_whole_trace) {
   const std::string text = kHeader + "d,reserve,V1,C,1234\n" + "d,cancel,V1,C,1234\n";
   for (std::size_t size = 0; size < text.size(); ++size) {
@@ -147,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_missing_file_is_named) {
   });
 }
 
-// As of a disk that fails: what was read must not pass for all of it.
+// Simulates a failing disk. The part that was read must not be accepted as the whole trace.
 BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_no_trace) {
   class FailingDisk : public std::streambuf {
    public:
@@ -163,12 +163,12 @@ BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_no_trace) {
     FailingDisk disk(readable);
     std::istream in(&disk);
     BOOST_CHECK_EXCEPTION(read_trace(in, "t.csv"), UserError, [](const UserError& error) {
-      return std::string(error.what()).starts_with("t.csv: cannot be read to its end");
+      return std::string(error.what()).starts_with("t.csv: cannot be read completely");
     });
   }
 }
 
-// Opens like a file, and reads as nothing.
+// A directory opens like a file, and reads as empty.
 BOOST_AUTO_TEST_CASE(a_directory_is_no_trace) { BOOST_CHECK_THROW(read_trace(fs::temp_directory_path()), UserError); }
 
 BOOST_AUTO_TEST_SUITE_END()

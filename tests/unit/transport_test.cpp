@@ -16,7 +16,7 @@ using namespace testing;
 
 BOOST_AUTO_TEST_SUITE(transport)
 
-// Replica 1 comes back under another key, at the same place.
+// Replica 1 comes back with another key, at the same address.
 BOOST_AUTO_TEST_CASE(a_peer_that_changed_its_key_is_met_under_the_new_one) {
   Group group;
   auto& [zero, one] = group.nodes;
@@ -50,8 +50,7 @@ BOOST_AUTO_TEST_CASE(a_key_of_another_peer_is_not_taken_over) {
   group.check_still_works();
 }
 
-// A caller that is late all the time, since its disk is slow or its work long, has no time to wait in: what has come is
-// handed over all the same.
+// A caller with a slow disk or long work is always late, and has no time to wait. It must still get what has arrived.
 BOOST_AUTO_TEST_CASE(who_has_no_time_to_wait_hears_all_the_same) {
   Group group;
   auto& [zero, one] = group.nodes;
@@ -76,7 +75,7 @@ BOOST_AUTO_TEST_CASE(replicas_and_clients_exchange_frames) {
   BOOST_TEST(one.from_replicas.front().from == 0u);
 
   const auto client = group.client(group.client_keys[0], zero.client_port);
-  client->send(ReplicaId(0), as_bytes("book"));  // before it is connected: it waits
+  client->send(ReplicaId(0), as_bytes("book"));  // not connected yet, so the frame waits
   let_go(*client);
   BOOST_REQUIRE(group.until([&] { return zero.heard_client("book"); }));
   BOOST_TEST(zero.from_clients.front().from == 10u);
@@ -174,13 +173,13 @@ BOOST_AUTO_TEST_CASE(a_claimed_routing_id_changes_no_identity) {
   first.connect(zero.client_port);
   BOOST_REQUIRE(group.until([&] { return zero.heard_client("first"); }, [&] { first.send_frame("first"); }));
   const ClientRoute route = zero.from_clients.front().route;
-  BOOST_TEST(zero.from_clients.front().from == 10u);  // the key says so, whatever the routing id says
+  BOOST_TEST(zero.from_clients.front().from == 10u);  // the key identifies the client, not the routing id
 
   second.connect(zero.client_port);  // claims the routing id of the first
   second.send_frame("second");
   group.check_still_works();
   zero.from_clients.clear();
-  // Until that very answer: repeats of "first" may have been answered above.
+  // Wait for this exact answer: repeats of "first" may have been answered above.
   std::string answer;
   BOOST_TEST(group.until([&] { return answer == "to the first"; },
                          [&] {
@@ -282,7 +281,7 @@ BOOST_AUTO_TEST_CASE(who_says_much_of_itself_in_a_handshake_is_not_heard) {
   group.check_still_works();
 }
 
-// What was sent to one receiver since the last flush travels together, in order; a part is no more than a pack.
+// Frames sent to one receiver since the last flush travel together, in order. A part holds at most one pack.
 BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
   Group group;
   auto& [zero, one] = group.nodes;
@@ -319,7 +318,7 @@ BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
   BOOST_TEST(one.transport->counters().parts_in <= parts_before + 2 + 8);  // a greeting or two may come late
 }
 
-// Row 46: ZeroMQ's mark counts messages, and each of these has a megabyte.
+// Row 46: ZeroMQ's high-water mark counts messages, not bytes, and each message here has a megabyte.
 BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_bytes) {
   Group group;
   Node& zero = group.nodes[0];
@@ -364,7 +363,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reads_gets_any_number_of_large_answers) {
   BOOST_TEST(zero.transport->counters().unread_sends == 0u);
 }
 
-// Row 49: the newest connection of a key displaces the oldest, so that who comes back always gets in.
+// Row 49: the newest connection of a key displaces the oldest, so that a returning peer always gets in.
 BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   Group group;
   Node& zero = group.nodes[0];
@@ -382,7 +381,7 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   group.check_still_works();
 }
 
-// Rows 34 and 49: connections that never say a word, more than there is room for, on both ports.
+// Rows 34 and 49: both ports get more silent connections than there is room for.
 BOOST_AUTO_TEST_CASE(silent_strangers_displace_each_other) {
   Group group(60'000);  // no time-out ends them
   Node& zero = group.nodes[0];
@@ -410,7 +409,7 @@ BOOST_AUTO_TEST_CASE(garbage_on_both_ports_is_survived) {
       socket.send(bytes);
     }
   }
-  std::vector<TcpSocket> silent(20);  // held open through the check, without a word
+  std::vector<TcpSocket> silent(20);  // open and silent throughout the check
   for (std::size_t i = 0; i < silent.size(); ++i) silent[i].connect(i % 2 == 0 ? zero.replica_port : zero.client_port);
   group.check_still_works();
 }
@@ -505,7 +504,7 @@ BOOST_AUTO_TEST_CASE(a_watched_descriptor_wakes_poll) {
   BOOST_REQUIRE(::write(wake, &one, sizeof(one)) == sizeof(one));
   const auto before = Clock::now();
   BOOST_TEST(group.nodes[0].poll(2 * kPatience) == 0u);
-  BOOST_TEST((Clock::now() - before < kPatience));  // it did not wait its time out
+  BOOST_TEST((Clock::now() - before < kPatience));  // it returned before its timeout
   group.nodes[0].transport->watch(-1);
   ::close(wake);
 }

@@ -1,4 +1,4 @@
-// Which slots leave somebody out who should be in them.
+// Which slots unfairly leave out a client.
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
@@ -11,7 +11,7 @@ class Slots {
  public:
   explicit Slots(std::uint32_t places = 64) : turns_(places) {}
 
-  // As many requests of each client, while `left_out` wait.
+  // Judges a slot with the given number of requests from each client, while the clients in `left_out` wait.
   bool is_fair(const std::map<std::uint32_t, int>& requests, const std::vector<ClientId>& left_out,
                std::size_t bytes = 10) {
     std::vector<RequestPtr> all;
@@ -24,7 +24,7 @@ class Slots {
     turns_.proposed(*make_batch(AgreedTime(1), std::move(all)), left_out);
     return !turns_.is_unfair();
   }
-  // Of many like it.
+  // Judges many such slots, and counts the unfair ones.
   int unfair(const std::map<std::uint32_t, int>& requests, const std::vector<ClientId>& left_out,
              std::size_t bytes = 10) {
     int unfair = 0;
@@ -56,10 +56,10 @@ BOOST_AUTO_TEST_SUITE(turn_monitor)
 BOOST_AUTO_TEST_CASE(a_slot_that_leaves_somebody_out_is_full) {
   BOOST_TEST(Slots().unfair({{1, 3}}, {}) == 0);
   BOOST_TEST(Slots().unfair({{1, 3}}, {ClientId(2)}) == Slots::kMany);
-  BOOST_TEST(Slots().unfair(each(1, 3, 2), clients(1, 3)) == Slots::kMany);  // who is served may be left out, too
+  BOOST_TEST(Slots().unfair(each(1, 3, 2), clients(1, 3)) == Slots::kMany);  // served, and still left out
   BOOST_TEST(Slots().unfair(each(1, 4, 8), clients(1, 4)) == 0);
-  BOOST_TEST(Slots().unfair(each(1, 4, 3), clients(1, 4), 8'000) == 0);          // by its bytes
-  BOOST_TEST(Slots().unfair({{1, 4}}, {ClientId(2)}, 240'000) == Slots::kMany);  // great ones fill none
+  BOOST_TEST(Slots().unfair(each(1, 4, 3), clients(1, 4), 8'000) == 0);          // full by its bytes
+  BOOST_TEST(Slots().unfair({{1, 4}}, {ClientId(2)}, 240'000) == Slots::kMany);  // large requests do not fill it
 }
 
 // Accomplices fill all slots.
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(who_is_left_out_has_a_quarter_of_an_even_share) {
   BOOST_TEST(Slots().unfair({{1, 56}, {2, 8}}, {ClientId(2)}) == 0);
   BOOST_TEST(Slots().unfair({{1, 56}, {2, 8}}, {ClientId(1)}) == 0);  // it has more than fits
   BOOST_TEST(Slots().unfair(each(1, 4, 16), clients(5, 20)) > 80);
-  // One request of each now and then, and only of some.
+  // Now and then, some of the other clients get one request each into a slot.
   Slots rounds;
   int unfair = 0;
   for (std::uint32_t slot = 0; slot < 100; ++slot) {
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(who_is_left_out_has_a_quarter_of_an_even_share) {
   BOOST_TEST(unfair > 80);
 }
 
-// A quarter of an even share is little where many wait. But nobody waits while others have several turns.
+// With many clients, a quarter of an even share is small. Still, no client may wait while others get several turns.
 BOOST_AUTO_TEST_CASE(nobody_is_passed_over_for_several_turns) {
   BOOST_TEST(Slots().unfair(each(1, 4, 16), clients(5, 20)) >= Slots::kMany - 2);
   Slots rounds;
@@ -91,7 +91,7 @@ BOOST_AUTO_TEST_CASE(nobody_is_passed_over_for_several_turns) {
   BOOST_TEST(unfair >= 70);
 }
 
-// With more clients than a slot has places, each waits for a few.
+// With more clients than a slot has places, each client waits for a few slots.
 BOOST_AUTO_TEST_CASE(clients_may_take_turns) {
   for (const std::size_t bytes : {std::size_t{10}, std::size_t{8'000}}) {
     Slots rotation;
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(clients_may_take_turns) {
   }
 }
 
-// Half of a short slot is for clients that have few, and the others share the rest.
+// Half of a short slot is for clients with few requests, and the others share the rest.
 BOOST_AUTO_TEST_CASE(clients_that_have_few_may_go_first) {
   Slots slots;
   for (std::uint32_t slot = 0; slot < 200; ++slot) {

@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(it_ends_after_eight_timeouts_in_which_requests_waited) {
   BOOST_TEST(turn(5000, 8 * kWay, 9 * kWay, false) == 5000u);
 }
 
-// However well it began.
+// A good start does not extend the primary's turn.
 BOOST_AUTO_TEST_CASE(the_last_eight_timeouts_count) {
   TurnToLead lead(kTimeout);
   RequestQueue requests;
@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(the_last_eight_timeouts_count) {
   BOOST_TEST((tick > kGood + 4 * kTimeout && tick <= kGood + 5 * kTimeout + kWay), tick);
 }
 
-// One that is asked and answered between two ticks has waited, too.
+// A request that arrives and is answered between two ticks has waited, too.
 BOOST_AUTO_TEST_CASE(it_ends_as_early_for_who_has_no_time_for_each_tick) {
   TurnToLead lead(kTimeout);
   RequestQueue requests;

@@ -16,7 +16,7 @@ const Digest kCluster{{7}};
 const Signature kGood{{1}};
 const Signature kBad{{2}};
 
-// Holds what is signed with kGood. Closed, it lets no check pass until it is opened.
+// Accepts the signature kGood. While the gate is closed, every check blocks.
 class GateChecker final : public SignatureChecker {
  public:
   bool holds(const SignedStatement& s) const override {
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(without_threads_nothing_waits) {
   BOOST_TEST(rig.pool->wake_fd() == -1);
 }
 
-// The channel's owner is who pays and whom the authenticator is told of, whatever the message claims.
+// The channel's owner is charged, and is named to the authenticator, whatever sender the message claims.
 BOOST_DATA_TEST_CASE(the_channel_names_the_sender, kThreads, threads) {
   Rig rig(threads);
   rig.submit(std::make_shared<pbft::Status>(ReplicaId(2)), 1);
@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(who_fills_the_room_is_refused) {
   rig.checker.wait_until_entered();
   for (std::size_t i = 0; i < kMaxWaitingInputs; ++i) BOOST_REQUIRE(!rig.submit(commit_of(1), 1, 1));
   BOOST_TEST((rig.submit(commit_of(1), 1, 1) == RejectReason::overloaded));
-  BOOST_TEST((rig.submit(request_of(1)) == RejectReason::overloaded));  // one of the commits went for it
+  BOOST_TEST((rig.submit(request_of(1)) == RejectReason::overloaded));  // it evicted one of the commits
   BOOST_TEST(rig.pool->pending() == 1 + kMaxWaitingInputs);
   BOOST_TEST(rig.pool->drop(Payer::of(ReplicaId(1))) == kMaxWaitingInputs - 1);
   rig.checker.open();

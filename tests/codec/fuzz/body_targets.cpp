@@ -1,4 +1,4 @@
-// The canonical layouts that digests and signatures cover: whatever decodes is written back to the very same bytes, or
+// The canonical layouts that digests and signatures cover. A body that decodes must encode to the same bytes. Otherwise
 // two bodies would have one meaning.
 #include <algorithm>
 
@@ -18,7 +18,7 @@ namespace {
 
 bool same(const Bytes& written, ByteView bytes) { return std::ranges::equal(written, bytes); }
 
-// Judges that everything is signed well: a body's rules must bear any content.
+// The group against which bodies are judged. Signatures count as valid: the rules must handle any content.
 const Config& group() {
   static const Config kGroup = [] {
     Config config;
@@ -91,7 +91,7 @@ bool archived_slot(ByteView bytes) {
   return true;
 }
 
-// The journal's and the archive's.
+// A Raft entry, as the journal and the archive store it.
 bool raft_entry(ByteView bytes) {
   const auto entry = raft::decode_entry(bytes);
   if (entry) BW_ASSERT(same(raft::encode_entry(*entry), bytes));

@@ -7,8 +7,8 @@
 
 namespace breakwater::fuzz {
 
-// steps u8 | piece size u8 | mask. The mask is laid over what the honest peer sends next (exclusive or), and what is
-// left of it follows as it is. So zeros give the genuine bytes, and the fuzzer can reach what lies behind each check.
+// Input: steps u8 | piece size u8 | mask. The mask is XORed with the honest peer's next bytes, and the rest of the mask
+// follows unchanged. So zeros give the genuine bytes, and the fuzzer can reach the code behind each check.
 bool channel(ByteView bytes) {
   constexpr std::size_t kMostBytes = 4096, kMostHeld = 32 << 10;
   static const CurveKeyPair client_keys = new_curve_key_pair(), server_keys = new_curve_key_pair();

@@ -1,5 +1,5 @@
-// Every committed input through its target: what fuzzing found once is never broken again, and every seed still reaches
-// what it was made for.
+// Runs every committed input through its target. This checks that old findings stay fixed, and that every seed still
+// reaches the code that it was made for.
 //   test_corpus CORPUS_DIR [TARGET [FILE...]]   runs them
 //   test_corpus --rewrite [CORPUS_DIR]          writes the seeds again, after a change of what they encode
 #include <algorithm>
@@ -31,7 +31,7 @@ int write_seeds(const fs::path& corpus) {
   return 0;
 }
 
-// A seed that is refused tries nothing beyond the first checks, and neither does the fuzzing that begins with it.
+// A refused seed tests only the first checks, and so does any fuzzing that starts from it.
 bool is_as_expected(const fuzz::Target& target, const fs::path& file, bool passed) {
   static const std::vector<fuzz::Seed> kSeeds = fuzz::seeds();
   const auto seed = std::ranges::find_if(
@@ -42,8 +42,8 @@ bool is_as_expected(const fuzz::Target& target, const fs::path& file, bool passe
   return false;
 }
 
-// True when there was something to run, and it went as it should; a crash ends the program after the file's name was
-// printed.
+// True if there was an input to run and all inputs behaved as expected. A crash ends the program, so each file's name
+// is printed first.
 bool run_all(const fs::path& corpus, const fuzz::Target& target, std::vector<fs::path> files) {
   const fs::path folder = corpus / target.name;
   if (files.empty() && fs::is_directory(folder)) {

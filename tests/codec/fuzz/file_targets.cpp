@@ -1,4 +1,4 @@
-// Files: a store's, page by page, and a checkpoint's.
+// Fuzz targets for files: a store file, page by page, and a checkpoint file.
 #include <algorithm>
 
 #include "audit/checkpoint_file.hpp"
@@ -20,7 +20,7 @@ bool store_file(ByteView bytes) {
   return check.sound();
 }
 
-// With the checksum that fits, which no mutation would find.
+// Adds the matching checksum, which no mutation would find.
 bool checkpoint_file(ByteView bytes) {
   const Bytes file = Writer().raw(bytes).fixed(hash("checkpoint file", bytes)).take();
   const auto decoded = audit::decode_checkpoint_file(file);

@@ -1,4 +1,4 @@
-// The wire. What decodes must encode, and decode again to the same bytes.
+// Fuzz targets for wire frames. A frame that decodes must encode, and decode again to the same bytes.
 #include <algorithm>
 
 #include "net/codec.hpp"
@@ -8,7 +8,7 @@
 
 namespace breakwater::fuzz {
 
-// The message, when it decodes.
+// Returns the message if it decodes.
 template <auto decode>
 auto round_trip(ByteView bytes) {
   const auto message = decode(bytes);
@@ -56,7 +56,7 @@ bool answer_frame(ByteView bytes) {
   return true;
 }
 
-// What unpacks must pack again to the same bytes, unless its frames need several packs.
+// A pack that unpacks must pack again to the same bytes, unless its frames need several packs.
 bool frame_pack(ByteView bytes) {
   const auto frames = unpack_frames(bytes);
   if (!frames) return false;

@@ -1,7 +1,7 @@
-// Replica 1 of four over a disk in memory, fed with what the bytes say: messages of a pool that the three others sign
-// (each may say anything, so more than f of them lie), some with a flipped byte, ticks, and deaths with or without what
-// was not performed yet. Whatever comes, no assertion fires, the store stays readable, and replica 1 itself never signs
-// what convicts it.
+// Runs replica 1 of four on an in-memory disk. The fuzzer's bytes choose its inputs: messages signed by the other
+// three, some with a flipped byte; ticks; and crashes that may lose pending effects. The other three may say anything,
+// so more than f of them lie. For any input, no assertion may fire, the store must stay readable, and replica 1 must
+// never sign anything that convicts it.
 #include <cstdio>
 
 #include "booking/booking_machine.hpp"
@@ -23,7 +23,7 @@ constexpr std::uint32_t kSelf = 1;
 constexpr std::size_t kMaxSteps = 300;
 constexpr std::size_t kMaxOwn = 256;  // statements compared with each other
 
-// The bytes that choose; zeroes when they are used up.
+// Reads choices from the fuzzer's bytes. Gives zeros when the bytes are used up.
 class Choices {
  public:
   explicit Choices(ByteView bytes) : rest_(bytes) {}
@@ -40,7 +40,7 @@ class Choices {
   ByteView rest_;
 };
 
-// What replica 1 signed, over all its lives.
+// Everything that replica 1 signed, across all restarts.
 class OwnWords {
  public:
   void add(const SignedStatement& said, ByteView body) {
@@ -53,9 +53,8 @@ class OwnWords {
     }
     if (said_.size() < kMaxOwn) said_.emplace(said, Bytes(body.begin(), body.end()));
   }
-  // A slot's record goes to the archive after its reply, with a later transaction. A death between them forgets what
-  // was decided, and since more than f lie here, another batch may be decided there: the only words that may then
-  // differ.
+  // A slot is archived in a later transaction, after its reply. A crash between the two loses the decision. More than f
+  // replicas lie here, so the slot may then be decided with another batch. Only the replies may differ in that case.
   void forget_replies_above(SequenceNumber archived) {
     std::erase_if(said_, [&](const auto& entry) {
       const Statement& s = entry.first.statement;
@@ -83,7 +82,7 @@ class FuzzedReplica final : private Outlet {
     start();
   }
 
-  // True when it has executed a slot.
+  // True if the replica executed a slot.
   bool run(Choices choices) {
     for (std::size_t i = 0; i < kMaxSteps && !choices.done(); ++i) {
       act(choices);
@@ -118,7 +117,7 @@ class FuzzedReplica final : private Outlet {
   }
 
   // --- choices
-  // A few, or as many as a view-change timeout has.
+  // A few ticks, or a whole view-change timeout.
   std::uint64_t ticks(Choices& c) {
     const std::uint8_t n = c.byte();
     return n < 224 ? 1u + n % 8 : pool_.config.view_change_timeout_ticks + 1;
@@ -217,7 +216,7 @@ class FuzzedReplica final : private Outlet {
     frame[(c.byte() * 256u + c.byte()) % frame.size()] ^= static_cast<std::uint8_t>(1u << c.below(8));
     if (const auto decoded = decode_pbft_frame(frame)) say(*decoded);
   }
-  // The next slot with the votes of all others, in the current view: how the interesting states are reached.
+  // Decides the next slot in the current view with the votes of all others. This leads to the interesting states.
   void decide(Choices& c) {
     const std::uint64_t v = replica_->status().view.value, n = replica_->status().chosen.value + 1;
     const BatchPtr b = batch(c);
@@ -228,7 +227,7 @@ class FuzzedReplica final : private Outlet {
     for (const std::uint32_t id : {0u, 2u, 3u}) say(pool_.commit(id, v, n, b->digest));
   }
 
-  // --- life
+  // --- start and restart
   void start() {
     store_.emplace(Store::open(disk_, {pool_.config.cluster, ReplicaId(kSelf), Incarnation(0)}).value());
     BW_ASSERT(!store_->was_empty() || store_->claim());
@@ -240,7 +239,7 @@ class FuzzedReplica final : private Outlet {
     BW_ASSERT(recovered.has_value());
     replica_ = std::move(*recovered);
   }
-  // What was not performed yet is lost.
+  // Pending effects are lost.
   void restart() {
     replica_ = nullptr;
     start();
@@ -252,7 +251,7 @@ class FuzzedReplica final : private Outlet {
     has_executed_ |= replica_->executed().value > 0;
   }
 
-  // --- what leaves
+  // --- outputs
   void send(std::optional<ReplicaId>, const MessagePtr& message) override {
     const Bytes frame = encode_frame(dynamic_cast<const PbftMessage&>(*message));
     BW_ASSERT(decode_pbft_frame(frame).has_value());
@@ -286,12 +285,12 @@ class FuzzedReplica final : private Outlet {
   std::optional<SignedStatement> said_last_;
   std::uint64_t now_us_ = EngineRig::kNowUs;
   bool whole_rounds_ = false;
-  bool has_executed_ = false;  // in any life
+  bool has_executed_ = false;  // survives restarts
 };
 
 }  // namespace
 
-// A script passes when it brought the replica to execute something.
+// A script passes if it made the replica execute something.
 bool replica_inputs(ByteView bytes) { return FuzzedReplica().run(Choices(bytes)); }
 
 }  // namespace breakwater::fuzz

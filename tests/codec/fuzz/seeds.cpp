@@ -1,4 +1,4 @@
-// Where the committed corpus comes from: `test_corpus --rewrite` writes these beside what fuzzing has found.
+// The seeds of the committed corpus. `test_corpus --rewrite` writes them next to the inputs that fuzzing found.
 #include "audit/checkpoint_file.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
@@ -130,7 +130,7 @@ void add_state(std::vector<Seed>& out) {
     all.blob(key).blob(*value);
   }
   out.push_back({"booking_leaf", "all", all.take()});
-  // Taken once although leaf() gives back another form.
+  // These leaves used to be accepted, although leaf() returns them in another form.
   const Bytes key = Writer().u8('b').u8('c').text("V").text("C").take();
   const Bytes unordered = Writer().u32(2).text("C-10").text("C-2").take();
   const Bytes one = Writer().u32(1).text("C-1").take(), another = Writer().u32(1).text("C-2").take();
@@ -171,7 +171,7 @@ void add_texts(std::vector<Seed>& out) {
       {"trace_csv", "truncated", to_bytes("date,action,voyage,class,booking\n2026-01-02,reserve,V,A,10"), true});
 }
 
-// One request of three in a slot, and a slot's only one. Nobody signed them: a signature is 64 bytes like any.
+// Receipts for one of three requests in a slot, and for a slot's only request. The signatures are 64 arbitrary bytes.
 void add_receipts(std::vector<Seed>& out) {
   const Bytes body = encode_commands({booking::encode(booking::Reserve{{"V", "S12", std::nullopt}, 8841})});
   const std::vector<Bytes> results = {to_bytes("taken")};
@@ -186,7 +186,7 @@ void add_receipts(std::vector<Seed>& out) {
   }
 }
 
-// A store with little in it, and with a value that has pages of its own and a list of free pages.
+// A nearly empty store, and a store with overflow pages and a list of free pages.
 void add_store_files(std::vector<Seed>& out) {
   const testing::Scratch scratch;
   const auto add = [&](const std::string& name) {

@@ -1,5 +1,5 @@
-// Commands, and the leaves of the state as a checkpoint or a donor of state gives them. What is taken must be given
-// back byte for byte: the root is computed over what is given back.
+// Fuzz targets for commands, and for state leaves from a checkpoint or a donor. An accepted leaf must be returned byte
+// for byte, because the root is computed over the returned bytes.
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
@@ -40,8 +40,8 @@ bool session_leaf(ByteView bytes) {
   return true;
 }
 
-// Leaves one after another, key and value each a blob, as Reader::blob reads them. Commands are for whole states only:
-// a part of one has no root that anybody signed.
+// The input is a list of leaves. Each key and value is a blob, as Reader::blob reads it. Commands run only on complete
+// states: a partial state has no signed root.
 bool booking_leaf(ByteView bytes) {
   Reader in(bytes);
   booking::BookingMachine machine;

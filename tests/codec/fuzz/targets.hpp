@@ -13,16 +13,14 @@ namespace breakwater::fuzz {
 
 // A failed BW_ASSERT, a sanitizer's report or an exception that escapes is a finding.
 struct Target {
-  std::string_view name;  // of its folder in tests/codec/corpus/
-  // True when the bytes passed for what the target reads. False for those that it refuses: then whatever follows the
-  // first checks has not been tried.
+  std::string_view name;  // also the name of its folder in tests/codec/corpus/
+  // True if the target accepted the bytes. False if it refused them: then the code behind the first checks did not run.
   bool (*run)(ByteView bytes);
 };
 std::span<const Target> targets();
 const Target* find_target(std::string_view name);
 
-// Small honest inputs, made by the encoders: the start of a corpus. Each must pass, but for those that are `broken` on
-// purpose.
+// Small valid inputs from the encoders, which start a corpus. Each must pass, unless it is `broken` on purpose.
 struct Seed {
   std::string_view target;
   std::string name;

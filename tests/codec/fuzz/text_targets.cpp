@@ -28,7 +28,7 @@ bool trace_csv(ByteView bytes) {
       BW_ASSERT(booking::decode_command(booking::encode(event.command)) == event.command);
     }
     return true;
-  } catch (const UserError&) {  // a refusal in words
+  } catch (const UserError&) {  // a refusal with an error message
     return false;
   }
   return true;

@@ -1,4 +1,4 @@
-// For LD_PRELOAD: sync number BW_FAILING_SYNC of a data.mdb fails with EIO, once, as a disk that lost a write tells it.
+// For LD_PRELOAD: sync number BW_FAILING_SYNC of a data.mdb fails once with EIO, as on a disk that lost a write.
 #include <dlfcn.h>
 #include <unistd.h>
 
