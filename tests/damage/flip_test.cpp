@@ -96,9 +96,9 @@ std::vector<std::size_t> sample(const Bytes& file, const std::vector<Area>& area
   return {chosen.begin(), chosen.end()};
 }
 
-using Table = std::array<std::array<std::uint64_t, kVerdicts>, kAreas>;
+using Tally = std::array<std::array<std::uint64_t, kVerdicts>, kAreas>;
 
-void print(const Table& table) {
+void print(const Tally& table) {
   std::printf("%-22s %10s %10s %10s %10s %6s %6s\n", "area", "flips", "no effect", "repaired", "clean stop", "died",
               "wrong");
   std::array<std::uint64_t, kVerdicts> sums{};
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(a_flipped_byte_is_without_effect_or_repaired_or_a_clean_sto
   const FastScratch scratch;
   const auto from = std::chrono::steady_clock::now();
   const Flips flips = flip_each(rig.dir(), ReplicaId(kReplica), scratch.path, file, offsets, a.seed, a.jobs);
-  Table table{};
+  Tally table{};
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     ++table[static_cast<std::size_t>(areas[offsets[i]])][static_cast<std::size_t>(flips.verdicts[i])];
     BOOST_CHECK(flips.verdicts[i] != Verdict::untried);

@@ -70,6 +70,15 @@ bool knows_every_folder(const fs::path& corpus) {
   });
 }
 
+bool has_every_seed(const fs::path& corpus) {
+  return std::ranges::all_of(fuzz::seeds(), [&](const fuzz::Seed& seed) {
+    const fs::path file = corpus / seed.target / seed.name;
+    if (fs::exists(file)) return true;
+    std::fprintf(stderr, "%s is missing; write the seeds again with: test_corpus --rewrite\n", file.c_str());
+    return false;
+  });
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -81,7 +90,7 @@ int main(int argc, char** argv) {
     const fuzz::Target* target = fuzz::find_target(arguments[1]);
     return target != nullptr && run_all(corpus, *target, {arguments.begin() + 2, arguments.end()}) ? 0 : 1;
   }
-  bool good = knows_every_folder(corpus);
+  bool good = knows_every_folder(corpus) && has_every_seed(corpus);
   for (const fuzz::Target& target : fuzz::targets()) good = run_all(corpus, target, {}) && good;
   return good ? 0 : 1;
 }
