@@ -28,6 +28,7 @@ class FalseRequester final : public LyingEngine {
     if (checkpoint.value == 0) return;
     for (; due_ > 0; --due_) {
       std::vector<StateRequest::Want> wants;
+      wants.reserve(kMaxStateWants);
       for (std::size_t i = 0; i < kMaxStateWants; ++i) {
         wants.push_back({static_cast<std::uint32_t>(asked_++ % StateTree::kBuckets), {UINT32_MAX}});
       }

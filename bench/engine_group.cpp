@@ -36,6 +36,7 @@ sim::ClusterOptions options_of(sim::Engines engine, std::uint32_t replicas) {
   options.replicas = replicas;
   options.checkpoint_interval = 128;
   options.log_window = 512;
+  options.checks_all_invariants = false;
   options.max_batch_requests = 64;
   return options;
 }

@@ -15,6 +15,7 @@ void run(const NormalCase& normal) {
   options.replicas = normal.replicas;
   options.checkpoint_interval = 128;
   options.log_window = 512;
+  options.checks_all_invariants = false;
   options.whole_rounds = true;
   sim::Cluster world(options);
   world.submit(0, booking::Open{"V", "A", normal.commands, {}});

@@ -171,7 +171,7 @@ std::string agreement(const Outcome& outcome) {
 
 // Describes the limits of a command, because the group only answers "malformed".
 std::string limits_of(const booking::Command& command, const Harbor& harbor) {
-  const std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
+  std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
   if (std::holds_alternative<booking::Open>(command)) {
     return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
            std::to_string(booking::kMaxSuitesPerVoyage) + "; --names takes " +

@@ -29,8 +29,11 @@ class Confidence {
   void judge(bool was_enough) {
     is_trying_ = false;
     if (was_enough) {
-      if (doubt_ > 0 && --doubt_ == 0) next_ = kShortest;
-    } else if (told_at_once_ == 0 && (doubt_ += kMiss) >= kMost) {
+      if (doubt_ == 1) next_ = kShortest;
+      if (doubt_ > 0) --doubt_;
+    } else if (told_at_once_ == 0) {
+      doubt_ += kMiss;
+      if (doubt_ < kMost) return;
       doubt_ = kMost - kMiss;
       told_at_once_ = next_;
       next_ = std::min(2 * next_, kLongest);

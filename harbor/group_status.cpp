@@ -109,6 +109,7 @@ bool is_stopped(const Harbor& harbor) {
 // A clock is astray if it is far from more than f other clocks, because at least one of those is correct.
 void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds most) {
   std::vector<std::chrono::milliseconds> clocks;
+  clocks.reserve(clocks_ahead.size());
   for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
   std::ranges::sort(clocks);
   for (const auto& [id, ahead] : clocks_ahead) {

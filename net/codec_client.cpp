@@ -204,6 +204,7 @@ Bytes encode_frame(const StatusReport& report) {
   }
   const auto counters_at = builder.CreateVector(counters);
   std::vector<wire::client::Readmitted> readmitted;
+  readmitted.reserve(report.readmitted.size());
   for (const auto& [id, era, key, curve_key] : report.readmitted) {
     readmitted.emplace_back(id.value, era.incarnation.value, era.readmitted.value, era.effective.value,
                             wire::to_wire(Digest{key.bytes}), wire::to_wire(Digest{curve_key.bytes}));

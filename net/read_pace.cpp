@@ -35,6 +35,7 @@ void ReadPace::empty(double seconds) {
     return static_cast<std::uint64_t>(std::min(seconds, 60.0) * static_cast<double>(per_s));
   };
   std::vector<Bucket*> by_content;
+  by_content.reserve(buckets_.size());
   for (auto& [client, bucket] : buckets_) by_content.push_back(&bucket);
   std::ranges::sort(by_content, {}, &Bucket::bytes);
   std::uint64_t left = in_time(kReadOfClientsPerS);

@@ -13,7 +13,8 @@ HistoryProbe probe_of(const Beginning::Parts& parts) {
 
 }  // namespace
 
-Beginning::Beginning(Parts parts, const NotBegun& mark) : parts_(parts), mark_(mark), probe_(probe_of(parts_)) {
+Beginning::Beginning(Parts parts, const NotBegun& mark)
+    : parts_(std::move(parts)), mark_(mark), probe_(probe_of(parts_)) {
   if (mark.has_joined) probe_.joined();
 }
 

@@ -75,7 +75,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
 void Application::remember(const Request& request, const Results& results, SequenceNumber slot) {
   CachedResult cached{request.digest, slot, results};
   if (SessionTable::are_long(results)) {
-    if (only_reads(request)) return sessions_.remember_here(request.client, request.number, std::move(cached));
+    if (only_reads(request)) return sessions_.remember_here(request.client, request.number, cached);
     CommandContext no_work = context_of(request.client);
     no_work.extra_work_left = 0;
     const auto commands = decode_commands(request.body);
@@ -87,7 +87,7 @@ void Application::remember(const Request& request, const Results& results, Seque
     }
     cached.results = Results(std::move(kept));
   }
-  sessions_.remember(request.client, request.number, std::move(cached));
+  sessions_.remember(request.client, request.number, cached);
 }
 
 Applied Application::apply(ByteView command, const CommandContext& context, SequenceNumber slot) {

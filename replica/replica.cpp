@@ -315,7 +315,7 @@ void Replica::reply_to(const std::vector<Application::Answer>& answers, Sequence
   if (status.quarantined || status.silent || !status.answers) return;
   if (parts_.signer != nullptr) sign_results(answers, sequence);
   for (const Application::Answer& a : answers) {
-    if (a.verdict != SessionVerdict::duplicate || a.results.size() > 0) answer(a, status.view);
+    if (a.verdict != SessionVerdict::duplicate || !a.results.empty()) answer(a, status.view);
   }
 }
 

@@ -378,6 +378,7 @@ std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::inst
                                                                                          const Store& store) const {
   std::vector<Record> records;
   std::vector<Digest> buckets;  // the bucket digests after the records are written
+  buckets.reserve(StateTree::kBuckets);
   for (std::uint32_t index = 0; index < StateTree::kBuckets; ++index) {
     buckets.push_back(home == nullptr ? Digest{} : home->nodes[node_of_bucket(index)]);
   }
@@ -402,6 +403,7 @@ std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::inst
       records.push_back({Table::leaves, std::move(stored), Bytes(value.begin(), value.end())});
     });
     std::vector<Digest> digests;
+    digests.reserve(left.size());
     for (const auto& [stored, leaf] : left) digests.push_back(leaf);
     buckets[index] = state_bucket_digest(digests);
     return done;

@@ -161,7 +161,7 @@ SessionTable::Session& SessionTable::add(ClientId client, RequestNumber number, 
   return session;
 }
 
-void SessionTable::remember(ClientId client, RequestNumber number, CachedResult result) {
+void SessionTable::remember(ClientId client, RequestNumber number, const CachedResult& result) {
   Bytes results = encoded(result.results);
   const std::size_t bytes = results.size();
   Session& session = add(client, number, {result.request, result.sequence, std::move(results), bytes});
@@ -182,7 +182,7 @@ void SessionTable::forget_here(Session& session, std::size_t most, std::size_t k
   }
 }
 
-void SessionTable::remember_here(ClientId client, RequestNumber number, CachedResult result) {
+void SessionTable::remember_here(ClientId client, RequestNumber number, const CachedResult& result) {
   Bytes results = encoded(result.results);
   const std::size_t bytes = results.size();
   Session& session = add(client, number, {result.request, result.sequence, std::move(results), 0});

@@ -55,9 +55,9 @@ class SessionTable {
   // The highest number of the client that executed; 0 when none did.
   RequestNumber highest(ClientId client) const;
   // The caller guarantees judge(...) == fresh.
-  void remember(ClientId client, RequestNumber number, CachedResult result);
+  void remember(ClientId client, RequestNumber number, const CachedResult& result);
   // For long results of a read-only request. They stay outside the state, because losing them does no harm.
-  void remember_here(ClientId client, RequestNumber number, CachedResult result);
+  void remember_here(ClientId client, RequestNumber number, const CachedResult& result);
   static bool are_long(const Results& results);
 
   // As in StateMachine (replication/state_machine.hpp). A loaded leaf does not count as changed. A second load of one

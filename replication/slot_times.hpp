@@ -25,7 +25,7 @@ class SlotTimes {
   void tick() {
     if (++now_ % kPeriod == 0) last_ = std::exchange(current_, std::nullopt);
   }
-  // Returns nothing if there is no measurement. The next slot should then be opened alone.
+  // Returns nothing if there is no measurement.
   std::optional<std::uint64_t> quickest() const {
     return last_ && current_ ? std::min(*last_, *current_) : last_ ? last_ : current_;
   }

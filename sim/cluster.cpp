@@ -308,7 +308,7 @@ bool Cluster::completes_quorum(std::uint32_t to, const Message& message) {
   return is_new && senders.size() + 1 == protocol_->quorums().quorum;
 }
 
-void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms, OnCost on_cost) {
+void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms, const OnCost& on_cost) {
   schedule(from.value, to.value, message, now_ms_ + delay_ms, on_cost);
 }
 
@@ -478,7 +478,7 @@ ReplicaId Cluster::believed_primary() const {
   return ReplicaId(static_cast<std::uint32_t>(claims[quorums.weak - 1].value % quorums.n));
 }
 
-void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, OnCost on_cost) {
+void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
   const auto judge = [this, request, from, place = to.value] {
     Node& node = nodes_[place];
     if (node.replica == nullptr) return;

@@ -66,7 +66,7 @@ class Cluster {
   // modelled.
   using OnCost = std::function<void(std::uint64_t ns)>;
   // Sends any request as it is, to one replica, now, over the channel of `from`.
-  void send_request(RequestPtr request, ReplicaId to, ClientId from, OnCost on_cost = nullptr);
+  void send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost = nullptr);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
   RequestPtr make_signed_request(std::uint32_t client, std::uint64_t number, const booking::Command& command) {
     return make_signed_request(client, number, booking::encode(command));
@@ -121,7 +121,8 @@ class Cluster {
   // Whether the replica stays down because its store is lost or damaged.
   bool is_lost(std::uint32_t place) const { return nodes_[place].lost; }
   // Injects a message as if `from` had sent it over its authenticated channel.
-  void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1, OnCost on_cost = nullptr);
+  void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1,
+              const OnCost& on_cost = nullptr);
 
   // --- inspection
   bool is_up(std::uint32_t replica) const { return nodes_[replica].replica != nullptr; }

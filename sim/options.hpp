@@ -39,6 +39,7 @@ struct ClusterOptions {
   std::uint64_t quorum_delay_ms = 0;
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
   std::uint64_t recollection_ticks = 0;                           // see pbft::Config
+  bool checks_all_invariants = true;                              // off for benchmarks, as in the real program
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;

@@ -17,7 +17,7 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, R
     config.quorums.weak = std::min(config.quorums.weak, *options.weakened_quorum);
   }
   config.self = self;
-  config.checks_all_invariants = true;
+  config.checks_all_invariants = options.checks_all_invariants;
   config.cluster = cluster;
   config.incarnations = roster.incarnations();
   config.checkpoint_interval = options.checkpoint_interval;

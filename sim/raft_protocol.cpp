@@ -11,7 +11,7 @@ raft::Config make_raft_config(const ClusterOptions& options, ReplicaId self) {
   config.quorums = Quorums::crash(options.replicas);
   if (options.weakened_quorum) config.quorums.quorum = *options.weakened_quorum;
   config.self = self;
-  config.checks_all_invariants = true;
+  config.checks_all_invariants = options.checks_all_invariants;
   config.checkpoint_interval = options.checkpoint_interval;
   config.log_window = options.log_window;
   config.snapshot_lag = options.snapshot_lag;

@@ -68,7 +68,8 @@ std::string difference(const Rules& kept, const Rules& given) {
   std::vector<std::string> parts;
   for (const auto& [name, rule] : kept) {
     const auto other = given.find(name);
-    if (other == given.end() || !is_same_rule({name, rule}, *other)) parts.push_back(printable(name + " = " + rule));
+    if (other == given.end() || !is_same_rule({name, rule}, *other))
+      parts.push_back(printable((name + " = ").append(rule)));
   }
   for (const auto& [name, rule] : given) {
     if (!kept.contains(name)) parts.push_back("no " + name);

@@ -86,13 +86,14 @@ std::optional<std::string> turn_over(Store& store) {
 std::optional<std::string> put_in_place(const std::filesystem::path& path, ByteView content, Bytes& held) {
   const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return "cannot open the scratch file";
-  constexpr std::size_t kPage = 4096;
+  constexpr std::size_t kWrittenBytes = 4096;
   held.resize(content.size());
   const ssize_t read = ::pread(fd, held.data(), held.size(), 0);
   bool good = true;
-  for (std::size_t at = 0; good && at < content.size(); at += kPage) {
-    const bool is_same = static_cast<ssize_t>(at + kPage) <= read && std::memcmp(&held[at], &content[at], kPage) == 0;
-    good = is_same || ::pwrite(fd, &content[at], kPage, static_cast<off_t>(at)) == ssize_t{kPage};
+  for (std::size_t at = 0; good && at < content.size(); at += kWrittenBytes) {
+    const bool is_same =
+        static_cast<ssize_t>(at + kWrittenBytes) <= read && std::memcmp(&held[at], &content[at], kWrittenBytes) == 0;
+    good = is_same || ::pwrite(fd, &content[at], kWrittenBytes, static_cast<off_t>(at)) == ssize_t{kWrittenBytes};
   }
   ::close(fd);
   if (!good) return "cannot write the scratch file";

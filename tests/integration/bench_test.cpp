@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(an_attack_by_the_primary) {
   BOOST_TEST(attack["attacker"] == "primary");
   BOOST_TEST(attack["strategy"].get<std::string>().starts_with("silent:from="));
   BOOST_TEST((attack["fell_below_half"] == true && attack["flood"].is_null()), attack.dump());
-  BOOST_TEST(attack["attacker_accused"] == false, "silence is no evidence");
+  BOOST_TEST(attack["attacker_accused"] == false, "silence is not evidence");
 }
 
 BOOST_AUTO_TEST_CASE(an_attack_by_a_client) {

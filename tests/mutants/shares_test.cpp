@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(blames_from_memory) {
 }
 
 BOOST_AUTO_TEST_CASE(leaves_alone) {
-  require(!is_slow_one_left(false), "liveness: whoever misleads one backup after the other has any primary left");
+  require(!is_slow_one_left(false), "liveness: a client can remove any primary by misleading one backup after another");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(view_state_survives_a_restart_in_mid_view_change) {
   BOOST_TEST(rig.sent_of<Prepare>().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_new_view_is_sent_again_after_a_restart_to_whoever_lacks_it) {
+BOOST_AUTO_TEST_CASE(a_new_view_is_sent_again_after_a_restart_to_a_replica_that_lacks_it) {
   EngineRig rig(1);
   rig.step_all({rig.view_change(2, 1), rig.view_change(3, 1)});
   const auto sent = rig.sent_of<NewView>();

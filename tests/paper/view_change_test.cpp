@@ -386,7 +386,7 @@ BOOST_AUTO_TEST_CASE(one_quick_slot_does_not_end_the_back_off_while_others_wait)
 }
 
 // Otherwise the turn of a replica that is down would cost everybody a timeout.
-BOOST_AUTO_TEST_CASE(whoever_is_not_heard_has_no_turn_to_lead) {
+BOOST_AUTO_TEST_CASE(a_replica_that_is_not_heard_has_no_turn_to_lead) {
   for (const bool is_heard : {true, false}) {
     EngineRig rig(3);
     rig.others_doubt = false;

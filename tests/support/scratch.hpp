@@ -2,6 +2,7 @@
 #pragma once
 
 #include <stdlib.h>
+#include <sstream>
 
 #include <filesystem>
 #include <fstream>
@@ -30,8 +31,11 @@ class Scratch {
 };
 
 inline Bytes content_of_file(const std::filesystem::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
+  std::ostringstream content;
+  content << std::ifstream(file, std::ios::binary).rdbuf();
+  Bytes bytes(content.view().size());
+  content.view().copy(reinterpret_cast<char*>(bytes.data()), bytes.size());
+  return bytes;
 }
 
 inline void write_to_file(const std::filesystem::path& file, ByteView content) {

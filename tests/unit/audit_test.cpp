@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(without_the_store_of_a_member_nobody_can_tell) {
 }
 
 // More than f liars: the suite was sold twice, each time with a valid certificate.
-BOOST_AUTO_TEST_CASE(two_decisions_of_one_slot_convict_whoever_signed_both) {
+BOOST_AUTO_TEST_CASE(two_decisions_of_one_slot_convict_those_who_signed_both) {
   Harbor harbor;
   harbor[2].decide(2, harbor.reservation(kDesk, 11), {0, 1, 2});
   harbor[3].decide(2, harbor.reservation(kOtherDesk, 12), {0, 1, 3});

@@ -47,13 +47,13 @@ std::ostream& operator<<(std::ostream& out, const Story& story) { return out << 
 
 const Story kStories[] = {
     {"nothing happens", {{30, kFullBucket}}, {}, {}, 1000},
-    {"a little slower is no fall", {{10, kFullBucket}, {20, 60}}, {}, {}, 600},
-    {"exactly half is no fall", {{10, kFullBucket}, {20, 50}}, {}, {}, 500},
+    {"a little slower is not a fall", {{10, kFullBucket}, {20, 60}}, {}, {}, 600},
+    {"exactly half is not a fall", {{10, kFullBucket}, {20, 50}}, {}, {}, 500},
     {"before the attack does not count", {{2, kFullBucket}, {7, 0}, {21, kFullBucket}}, {}, {}, 1000},
-    {"a stall of two tenths is no fall", {{12, kFullBucket}, {2, 0}, {16, kFullBucket}}, {}, {}, 1000},
+    {"a stall of two tenths is not a fall", {{12, kFullBucket}, {2, 0}, {16, kFullBucket}}, {}, {}, 1000},
     {"a silence, then all as before", {{12, kFullBucket}, {9, 0}, {20, kFullBucket}}, 12, 21, 1000},
     {"a silence, then slower", {{12, kFullBucket}, {9, 0}, {20, 70}}, 12, 21, 700},
-    {"a burst is no recovery", {{12, kFullBucket}, {9, 0}, {1, 200}, {9, 0}, {10, kFullBucket}}, 12, 31, 1000},
+    {"a burst is not a recovery", {{12, kFullBucket}, {9, 0}, {1, 200}, {9, 0}, {10, kFullBucket}}, 12, 31, 1000},
     {"never back", {{12, kFullBucket}, {30, 0}}, 12, {}, {}},
     {"never back above half", {{12, kFullBucket}, {30, 49}}, 12, {}, {}},
     {"bursts at intervals are no recovery",

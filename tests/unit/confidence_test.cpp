@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_CASE(a_late_answer_now_and_then_changes_nothing) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(whoever_is_not_enough_is_seldom_tried) {
+BOOST_AUTO_TEST_CASE(a_replica_that_is_not_enough_is_seldom_tried) {
   for (const int good : {2, 3, 4, 8}) {
     Confidence confidence;
     const int alone = told_one(confidence, 10'000, good);

@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(the_choice_begins_behind_the_first_choice) {
   BOOST_TEST(f.wanted() == "1 2 ");
 }
 
-BOOST_AUTO_TEST_CASE(whoever_is_silent_or_doubted_is_not_chosen) {
+BOOST_AUTO_TEST_CASE(a_replica_that_is_silent_or_doubted_is_not_chosen) {
   Fixture f;
   f.respondents.doubt(ReplicaId(1));
   BOOST_REQUIRE(f.until_chosen({2}));

@@ -118,7 +118,7 @@ const Fault kFaults[] = {
     {"no voyage", kHeader + "d,reserve,,C,7\n", ":2: voyage and class must be names"},
     {"no class", kHeader + "d,cancel,V1,,7\n", ":2: voyage and class must be names"},
     {"a class that is too long", kHeader + "d,reserve,V1," + std::string(65, 'c') + ",7\n", ":2: voyage and class"},
-    {"a voyage that is no UTF-8", kHeader + "d,reserve,V\xff,C,7\n", ":2: voyage and class"},
+    {"a voyage that is not UTF-8", kHeader + "d,reserve,V\xff,C,7\n", ":2: voyage and class"},
     {"a carriage return within", kHeader + "d,reserve,V\r1,C,7\n", ":2: voyage and class"},
     {"cut within the number", kHeader + kGood + "d,reserve,V1,C,7", ":3: the file ends within this line"},
     {"cut before the newline of CRLF", kHeader + "d,reserve,V1,C,7\r", ":2: the file ends within this line"},
