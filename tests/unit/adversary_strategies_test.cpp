@@ -340,7 +340,8 @@ BOOST_DATA_TEST_CASE(every_liar_is_borne_wherever_it_sits,
                      liar) {
   Group group(static_cast<std::uint32_t>(liar), name);
   group.serve(20);
-  if (name != "silent") make_liar_lead(group);  // a silent replica gets no turn
+  // A replica whose status does not arrive gets no turn. `false-requests` pushes out its status with its own flood.
+  if (name != "silent" && name != "false-requests") make_liar_lead(group);
   group.serve(20);
 }
 
