@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant booking authority.
 
-  breakwater start --detach                               four replicas in ./harbor
+  breakwater start --detach                               four replicas on this machine
   breakwater book --as operator open --voyage V1 --class C --suites 12
   breakwater book reserve --voyage V1 --class C --booking 8841
   breakwater status                                       show the group's state
@@ -51,8 +51,16 @@ void occupy_standard_descriptors() {
   }
 }
 
+// In a checkout of Breakwater, ./harbor holds source files. Keys and stores must not be put among them.
+std::string default_harbor() {
+  const bool holds_sources =
+      std::filesystem::exists("harbor/harbor.hpp") && !std::filesystem::exists("harbor/cluster.toml");
+  return holds_sources ? "local-harbor" : "harbor";
+}
+
 void add_commands(Subcommand app, GlobalOptions& options) {
-  app.add_option("--dir", options.dir, "the harbor's directory (default: $BREAKWATER_DIR, then ./harbor)")
+  app.add_option("--dir", options.dir,
+                 "the harbor's directory (default: $BREAKWATER_DIR, then ./" + default_harbor() + ")")
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
@@ -73,13 +81,6 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_bench_command(app, options);
   add_store_command(app, options);
   add_sim_command(app, options);
-}
-
-// In a checkout of Breakwater, ./harbor holds source files. Keys and stores must not be put among them.
-std::string default_harbor() {
-  const bool holds_sources =
-      std::filesystem::exists("harbor/harbor.hpp") && !std::filesystem::exists("harbor/cluster.toml");
-  return holds_sources ? "local-harbor" : "harbor";
 }
 
 }  // namespace

@@ -48,6 +48,16 @@ void check_alternatives(const C& c) {
   }
 }
 
+// A script may pass --suite "$S" --class "$C" with one of them empty.
+template <class C>
+void drop_empty_names(C& c) {
+  C::fields(c, []<class T>(const booking::Field&, [[maybe_unused]] T& value) {
+    if constexpr (std::is_same_v<T, std::optional<std::string>>) {
+      if (value && value->empty()) value.reset();
+    }
+  });
+}
+
 template <class C>
 void add_kind(Subcommand parent, const SendCommand& send) {
   const Subcommand command = parent.add_subcommand(std::string(C::kKind.name), std::string(C::kKind.help));
@@ -64,6 +74,7 @@ void add_kind(Subcommand parent, const SendCommand& send) {
     if constexpr (kHasGuard) {
       if (!fence->empty()) c->guard.fence = parse_fence(*fence);
     }
+    drop_empty_names(*c);
     check_alternatives(*c);
     return send(*c);
   });
@@ -76,7 +87,8 @@ struct ShowArguments {
   bool epoch = false;
 };
 
-booking::Command show_of(const ShowArguments& a) {
+booking::Command show_of(ShowArguments a) {
+  drop_empty_names(a.show);
   const int given =
       a.show.voyage.has_value() + a.show.booking.has_value() + !a.shard.empty() + !a.job.empty() + a.epoch;
   if (given != 1) {

@@ -187,7 +187,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     std::cout << "not here any more: the log begins with slot " << begins->value << "\n";
   }
   if (const auto lines = findings.lines(); !lines.empty()) {
-    throw UserError(lines.front() + "; the slots that were printed are intact");
+    throw UserError(lines.front() + "; the log above may be incomplete");
   }
   if (!problems.empty()) throw UserError(damaged(harbor, id, problems));
   return kDone;

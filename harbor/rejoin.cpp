@@ -61,6 +61,17 @@ bool takes_part(const StatusReport& report) {
 
 std::string text_of(SequenceNumber n) { return std::to_string(n.value); }
 
+// The file lists incarnations, the latest first. Only the first one counts.
+void withdraw_marks_after(Incarnation current, const fs::path& file) {
+  std::ifstream in(file);
+  if (!in) return;
+  std::uint32_t kept = 0;
+  for (std::uint32_t mark = 0; in >> mark;) {
+    if (mark <= current.value) kept = std::max(kept, mark);
+  }
+  write_durably(file, std::to_string(kept) + "\n");
+}
+
 }  // namespace
 
 Rejoin::Rejoin(Harbor harbor, ReplicaId id, std::function<void(const std::string&)> say)
@@ -170,11 +181,7 @@ void Rejoin::begin() {
   outcome_.lost = are_keys_lost || (!works && !worked);
   if (outcome_.lost) expect_movable_store();
   // A restore that was called off leaves a mark that would retire the key which is in use.
-  std::uint32_t began_empty = 0;
-  std::ifstream(home() / "began-empty") >> began_empty;
-  if (!outcome_.lost && began_empty > entry().incarnation.value) {
-    write_durably(home() / "began-empty", "0\n");
-  }
+  if (!outcome_.lost) withdraw_marks_after(entry().incarnation, home() / "began-empty");
   say_(!outcome_.lost ? name() + " takes part: it keeps its store and gets new keys"
                       : name() + (are_keys_lost ? " lost its keys" : " does not take part") +
                             ": it will come back with an empty store");

@@ -28,7 +28,8 @@ bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
   // A key that was replaced proves nothing: a liar may have it.
   if (s.signer.incarnation < config_.incarnations->at(config_.self, stable_.next())) return false;
   switch (s.kind) {
-    case StatementKind::checkpoint: return s.sequence > executed_;
+    case StatementKind::checkpoint:  // healing a wrong state moves executed_ back, but keeps later votes
+      return s.sequence > executed_ && !own_checkpoints_.contains(s.sequence);
     case StatementKind::view_change:
     case StatementKind::new_view:
     case StatementKind::pre_prepare:

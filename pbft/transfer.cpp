@@ -41,12 +41,15 @@ void PbftEngine::consider_fetch() {
 Statement PbftEngine::checkpoint_to_fetch() const {
   Statement latest = stable_certificate_->statement;
   if (without_donor_ != stable_ || quarantined_) return latest;
-  for (const auto& [signer, vote] : far_checkpoints_) {
-    const Statement said = without_signer(vote.statement);
-    const auto agrees = [&](const auto& other) { return without_signer(other.second.statement) == said; };
-    const auto signers = static_cast<std::size_t>(std::ranges::count_if(far_checkpoints_, agrees));
+  std::map<Statement, std::set<ReplicaId>> signers_of;
+  const auto count = [&](const Slot::Votes& votes) {
+    for (const auto& [signer, vote] : votes) signers_of[without_signer(vote.statement)].insert(signer);
+  };
+  count(far_checkpoints_);
+  for (const auto& [n, votes] : checkpoint_votes_) count(votes);
+  for (const auto& [said, signers] : signers_of) {
     const bool is_later = said.sequence > latest.sequence && said.sequence <= high_watermark();
-    if (is_later && signers >= config_.quorums.weak) latest = said;
+    if (is_later && signers.size() >= config_.quorums.weak) latest = said;
   }
   return latest;
 }

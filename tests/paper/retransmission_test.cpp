@@ -280,6 +280,26 @@ BOOST_AUTO_TEST_CASE(a_peer_that_entered_the_view_counts_for_its_timer) {
   BOOST_TEST(rig.engine->status().view.value == 2u);
 }
 
+BOOST_AUTO_TEST_CASE(votes_inside_the_window_also_name_a_checkpoint_to_fetch) {
+  EngineRig rig(1);
+  const SequenceNumber stable(rig.config.checkpoint_interval), later(2 * stable.value);
+  for (const std::uint32_t id : {0, 2, 3}) rig.step(rig.checkpoint(id, stable.value, rig.root_of(stable)));
+  for (const std::uint32_t id : {2, 3}) rig.step(rig.checkpoint(id, later.value, rig.root_of(later)));
+  const auto wait_in_vain = [&] {
+    const auto ahead = std::make_shared<Status>(ReplicaId(2));
+    ahead->decided = later;
+    for (int i = 0; i < 600; ++i) {
+      rig.step(ahead);
+      rig.tick();
+    }
+  };
+  wait_in_vain();
+  rig.engine->fetched(stable, false);
+  wait_in_vain();
+  rig.engine->fetched(later, true);
+  BOOST_TEST(rig.engine->finish_round().install.has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -1,0 +1,21 @@
+// Saves a checkpoint as a portable file, and restores a replica from one. Every function throws UserError.
+#pragma once
+
+#include <ostream>
+
+#include "audit/checkpoint_file.hpp"
+#include "harbor/harbor.hpp"
+
+namespace breakwater {
+
+audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
+
+// The replica must be stopped, and `path` must be new.
+audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path);
+
+// Fills the empty store of a stopped replica. This may change its key and cluster.toml; `advice` then gets lines that
+// tell the operator what to do next.
+audit::CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica,
+                                        const std::string& path, bool whole_group, std::ostream& advice);
+
+}  // namespace breakwater
