@@ -40,7 +40,7 @@ std::optional<std::string> Rights::note(const Asker& asker, const booking::Comma
   const auto known = bookings_.find(view->booking);
   const bool is_own = known != bookings_.end() && known->second.owner == asker.client;
   if (kind == "cancel") bookings_.erase(view->booking);
-  else if (known != bookings_.end()) known->second.held_until_us = 0;
+  else if (kind == "confirm" && known != bookings_.end()) known->second.held_until_us = 0;
   if (is_own || asker.role == ClientRole::operator_role) return std::nullopt;
   return who + " was allowed to " + std::string(kind) + what + ", which another client made";
 }

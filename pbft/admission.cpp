@@ -10,6 +10,8 @@ namespace {
 
 bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header.statement.kind == kind; }
 
+bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
+
 }  // namespace
 
 std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const {
@@ -135,7 +137,7 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
 // to it. So it checks one body per signer and view, and only after f+1 others or its own timer brought it to that view.
 MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
-  if (m == nullptr || mutant(Mutant::bodies_unasked)) return message;
+  if (m == nullptr || !reads_bodies_only_when_needed()) return message;
   if (m->view() == view_) return message;
   return std::make_shared<ViewChangeHeader>(m->header);
 }

@@ -6,6 +6,12 @@
 
 namespace breakwater::pbft {
 
+namespace {
+
+bool doubles_after_failure() { return !mutant(Mutant::no_back_off); }
+
+}  // namespace
+
 // A round goes on across views. If each view began a new one, a long round would never end.
 void BackOff::enter_view(const RequestQueue& requests, std::uint64_t now) {
   entered_at_ = now;
@@ -22,7 +28,7 @@ void BackOff::tick_in_view(const RequestQueue& requests, std::uint64_t now) {
 }
 
 void BackOff::leave_view(bool has_failed, std::uint64_t now) {
-  if (mutant(Mutant::no_back_off)) return;
+  if (!doubles_after_failure()) return;
   if (has_failed || needs_more_time(now)) timeout_ = std::max(std::min(2 * timeout_, longest_), shortest_);
 }
 

@@ -9,6 +9,7 @@ namespace {
 constexpr std::string_view kKindNames[] = {
     "",       "pre-prepare",     "prepare",    "commit",       "checkpoint", "view-change",        "new-view",
     "status", "relayed-request", "batch-body", "decided-slot", "proof",      "view-change-header", "stable-checkpoint"};
+static_assert(std::size(kKindNames) == kMessageKinds + 1);
 
 void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage) {
   if (batch == nullptr) return;

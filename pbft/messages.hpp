@@ -26,6 +26,7 @@ enum class MessageKind : std::uint8_t {
   view_change_header = 12,
   stable_checkpoint = 13,
 };
+inline constexpr auto kMessageKinds = static_cast<std::size_t>(MessageKind::stable_checkpoint);  // the last one
 
 inline constexpr std::size_t kMaxSlotsInStatus = 1024;  // at least the log window
 inline constexpr std::size_t kMaxWantedBatches = 1024;

@@ -6,6 +6,12 @@
 
 namespace breakwater::pbft {
 
+namespace {
+
+bool other_timers_run_on() { return !mutant(Mutant::timer_reset_by_any); }
+
+}  // namespace
+
 void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
   if (const auto reason = admit(**request)) return reject(*reason, "request", std::nullopt);
   enqueue(*request, relayed);
@@ -63,7 +69,7 @@ void PbftEngine::resume_requests() {
 // The timers of other requests run on. Otherwise a primary could censor one client.
 void PbftEngine::stop_timers_of(const Batch& batch) {
   for (const RequestPtr& request : batch.requests) requests_.decided({request->client, request->number});
-  if (!mutant(Mutant::timer_reset_by_any)) return;
+  if (other_timers_run_on()) return;
   requests_.disarm_all();
   requests_.arm_all(request_clock_.now());
 }

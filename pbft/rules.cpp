@@ -27,6 +27,10 @@ bool wins_over(const PreparedCertificate& a, const PreparedCertificate& b) {
   return mutant(Mutant::lowest_view_wins) ? a.view() < b.view() : a.view() > b.view();
 }
 
+bool low_watermark_needs_proof() { return !mutant(Mutant::min_s_unproven); }
+bool checks_v_set() { return !mutant(Mutant::new_view_skips_certificates); }
+bool checks_o_set() { return !mutant(Mutant::o_unchecked); }
+
 }  // namespace
 
 bool is_valid(const PreparedCertificate& certificate, const Config& config) {
@@ -66,10 +70,9 @@ bool is_valid(const ViewChange& view_change, const Config& config) {
   const SequenceNumber low = view_change.sequence();
   const std::optional<Certificate>& stable = view_change.body.stable_checkpoint;
   if (!config.asks(view_change.header.statement.signer, low, low) || view_change.view() == ViewNumber(0)) return false;
-  const bool is_proved = low.value == 0
-                             ? !stable.has_value()
-                             : stable && stable->statement.sequence == low &&
-                                   (is_stable_certificate(*stable, config) || mutant(Mutant::min_s_unproven));
+  const bool is_proved = low.value == 0 ? !stable.has_value()
+                                        : stable && stable->statement.sequence == low &&
+                                              (is_stable_certificate(*stable, config) || !low_watermark_needs_proof());
   if (!is_proved) return false;
   SequenceNumber previous = low;
   for (const PreparedCertificate& certificate : view_change.body.prepared) {
@@ -138,7 +141,7 @@ bool is_valid(const NewView& new_view, const Config& config) {
       return false;
     }
     if (!view_change->digests_match()) return false;
-    if (!is_valid(*view_change, config) && !mutant(Mutant::new_view_skips_certificates)) return false;
+    if (!is_valid(*view_change, config) && checks_v_set()) return false;
   }
   const NewViewPlan plan = plan_new_view(new_view.body.view_changes);
   if (new_view.sequence() != plan.min_s || !config.asks(signer, plan.min_s, plan.min_s)) return false;
@@ -147,7 +150,7 @@ bool is_valid(const NewView& new_view, const Config& config) {
       })) {
     return false;
   }
-  if (mutant(Mutant::o_unchecked)) return true;
+  if (!checks_o_set()) return true;
   const std::vector<Statement> expected = pre_prepares_of(plan, view, config);
   return std::ranges::equal(expected, new_view.body.pre_prepares, [&](Statement e, const SignedStatement& s) {
     if (!config.judges_incarnations && config.knows(s.statement.signer)) {

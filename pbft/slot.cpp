@@ -3,17 +3,25 @@
 #include "replication/mutant.hpp"
 namespace breakwater::pbft {
 
+namespace {
+
+bool counts_each_voter_once() { return !mutant(Mutant::duplicate_signers); }
+bool votes_must_match_view() { return !mutant(Mutant::match_ignores_view); }
+bool votes_must_match_digest() { return !mutant(Mutant::match_ignores_digest); }
+
+}  // namespace
+
 void keep_vote(Slot::Votes& votes, const SignedStatement& vote) {
   ReplicaId place(vote.statement.signer.id);
-  while (mutant(Mutant::duplicate_signers) && votes.contains(place)) place = ReplicaId(place.value + kMaxSigners);
+  while (!counts_each_voter_once() && votes.contains(place)) place = ReplicaId(place.value + kMaxSigners);
   votes[place] = vote;
 }
 
 std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber view, const Digest& digest) {
   std::vector<Certificate::Entry> entries;
   for (const auto& [place, vote] : votes) {
-    if (vote.statement.view != view && !mutant(Mutant::match_ignores_view)) continue;
-    if (vote.statement.digest != digest && !mutant(Mutant::match_ignores_digest)) continue;
+    if (vote.statement.view != view && votes_must_match_view()) continue;
+    if (vote.statement.digest != digest && votes_must_match_digest()) continue;
     entries.push_back({ReplicaId(vote.statement.signer.id), vote.statement.signer.incarnation, vote.signature});
   }
   return entries;
@@ -37,7 +45,7 @@ std::size_t checkpoints_needed(const Config& config) {
 
 bool has_voted(const Slot::Votes& votes, const StatementMessage& vote) {
   const auto held = votes.find(vote.sender());
-  return held != votes.end() && held->second.statement.view == vote.view() && !mutant(Mutant::duplicate_signers);
+  return held != votes.end() && held->second.statement.view == vote.view() && counts_each_voter_once();
 }
 
 bool follows_in_order(SequenceNumber n, SequenceNumber last) {

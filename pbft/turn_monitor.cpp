@@ -7,6 +7,12 @@
 
 namespace breakwater::pbft {
 
+namespace {
+
+bool notices_clients_left_out() { return !mutant(Mutant::others_first); }
+
+}  // namespace
+
 std::uint64_t TurnsOfOthers::proposed(const Work& served, std::span<const ClientId> left_out) {
   std::uint64_t work = 0;
   for (const auto& [client, its] : served) work += its;
@@ -50,7 +56,7 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   // This threshold leaves a margin. If a batch has few places, only the turns can show unfairness.
   constexpr std::uint64_t kFull = 24 * kLeastRequestWork;
   const bool is_full = work >= kFull || max_batch_requests_ * kLeastRequestWork <= kFull;
-  is_unfair_ = !left_out.empty() && (!is_full || is_starved) && !mutant(Mutant::others_first);
+  is_unfair_ = !left_out.empty() && (!is_full || is_starved) && notices_clients_left_out();
 }
 
 void TurnMonitor::left_view() {

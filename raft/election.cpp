@@ -12,6 +12,8 @@ namespace {
 bool keeps_vote_within_term() { return !mutant(Mutant::raft_vote_cleared); }
 bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_leads); }
 
+bool first_term_needs_all_members() { return !mutant(Mutant::raft_begins_early); }
+
 }  // namespace
 
 // The deadline is one to two timeouts away. It differs for each election and replica, so that votes do not stay split.
@@ -91,7 +93,7 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 //    late it is and however often it crashed. And if a store is empty although a term has begun, it was claimed and
 //    then lost.
 std::size_t RaftEngine::votes_needed() const {
-  const bool begins_the_group = config_.begins_with_all && !has_been_in_a_term_ && !mutant(Mutant::raft_begins_early);
+  const bool begins_the_group = config_.begins_with_all && !has_been_in_a_term_ && first_term_needs_all_members();
   return begins_the_group ? config_.quorums.n : config_.quorums.quorum;
 }
 

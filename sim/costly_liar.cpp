@@ -33,7 +33,7 @@ booking::Command command_of(std::size_t kind, std::index_sequence<I...>) {
 CostlyLiar::CostlyLiar(Cluster& world, ReplicaId self, std::uint64_t seed)
     : world_(world), self_(self), random_(seed ^ 0xc057), pen_(world.config(self.value), world.signer(self.value)) {
   for (const std::size_t size : kSizes) {
-    for (std::size_t kind = 1; kind <= static_cast<std::size_t>(MessageKind::proof); ++kind) {
+    for (std::size_t kind = 1; kind <= pbft::kMessageKinds; ++kind) {
       for (const bool signed_well : {true, false}) arms_.push_back({false, kind, size, signed_well});
     }
     for (std::size_t kind = 0; kind < kCommandKinds; ++kind) arms_.push_back({true, kind, size, true});
@@ -173,6 +173,17 @@ MessagePtr CostlyLiar::make(const Arm& arm) {
       return std::make_shared<pbft::Checkpoint>(
           sign(arm, StatementKind::checkpoint, ViewNumber(0), SequenceNumber(8 * (1 + random_.below(1000))), digest));
     case MessageKind::view_change: return make_view_change(arm);
+    case MessageKind::view_change_header:
+      return std::make_shared<pbft::ViewChangeHeader>(
+          sign(arm, StatementKind::view_change, view_.plus(next_view_++), SequenceNumber(0), digest));
+    case MessageKind::stable_checkpoint: {  // only its own vote can be genuine
+      const SequenceNumber far(world_.config(self_.value).checkpoint_interval * (n.value + 1));
+      const SignedStatement own = sign(arm, StatementKind::checkpoint, ViewNumber(0), far, digest);
+      Certificate votes{without_signer(own.statement), {}};
+      for (std::uint32_t id = 0; id < world_.quorums().n; ++id)
+        votes.entries.push_back({ReplicaId(id), Incarnation(0), own.signature});
+      return std::make_shared<pbft::StableCheckpoint>(self_, std::move(votes));
+    }
     case MessageKind::status: return make_status(arm);
     case MessageKind::relayed_request:
       return std::make_shared<pbft::RelayedRequest>(self_, make_request_of(arm.size, random_.below(kCommandKinds)));

@@ -32,8 +32,12 @@ std::size_t variable_bytes(const pbft::PbftMessage& message) {
       const auto& status = static_cast<const pbft::Status&>(message);
       return status.slots.size() * 16 + status.wanted_batches.size() * 32;
     }
-    default: return 0;
+    case MessageKind::prepare:
+    case MessageKind::commit:
+    case MessageKind::checkpoint:
+    case MessageKind::view_change_header: break;
   }
+  return 0;
 }
 
 std::size_t variable_bytes(const StateAnswer& answer) {

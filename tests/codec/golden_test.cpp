@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(bytes_are_as_committed) {
 BOOST_AUTO_TEST_CASE(there_is_a_sample_of_every_kind) {
   std::set<pbft::MessageKind> kinds;
   for (const auto& sample : replica_samples()) kinds.insert(sample.message->kind());
-  BOOST_TEST(kinds.size() == static_cast<std::size_t>(pbft::MessageKind::stable_checkpoint));
+  BOOST_TEST(kinds.size() == pbft::kMessageKinds);
 }
 
 BOOST_AUTO_TEST_CASE(replica_messages_round_trip) {

@@ -28,7 +28,7 @@ ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
 ONLY_USER = {"sodium.h": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net", "nlohmann/json.hpp": "cli"}
 CLI11_USER = "cli/command_line.cpp"
 # node/ gets its clocks from outside.
-READS_CLOCK = re.compile(r"[cC]lock::now\(")
+READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
 # An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
 NO_WORLD = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
             "unordered_map", "unordered_set"}
@@ -56,10 +56,12 @@ def violations(root):
             if room_of(name.as_posix()) != folder:
                 continue
             text = file.read_text(encoding="utf-8")
-            if folder == "node" and file.name != "clocks.hpp" and READS_CLOCK.search(text):
+            if folder in {"node", "replica", *PURE} and file.name != "clocks.hpp" and READS_CLOCK.search(text):
                 found.append(f"{name} reads a clock: use node/clocks.hpp")
             for included in INCLUDE.findall(text):
                 top = room_of(included)
+                if included.startswith((".", "tests/")) or "/../" in included:
+                    found.append(f"{name} includes {included}: use a path from the root, and nothing from tests/")
                 if included.startswith("CLI/") and name.as_posix() != CLI11_USER:
                     found.append(f"{name} includes {included}: only {CLI11_USER} may")
                 if included in ONLY_USER and ONLY_USER[included] != folder:

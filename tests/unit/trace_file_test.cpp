@@ -1,5 +1,5 @@
 // Booking traces: what is read, and that each fault is named by file and line.
-#include "cli/trace_file.hpp"
+#include "bench/live/trace_file.hpp"
 
 #include <unistd.h>
 
@@ -8,9 +8,9 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "cli/app.hpp"
+#include "harbor/user_error.hpp"
 
-namespace breakwater::cli::trace_file_test {
+namespace breakwater::trace_file_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -174,4 +174,4 @@ BOOST_AUTO_TEST_CASE(a_directory_is_no_trace) { BOOST_CHECK_THROW(read_trace(fs:
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::cli::trace_file_test
+}  // namespace breakwater::trace_file_test

@@ -1,9 +1,9 @@
 // What a desk sends of a trace, and in which order.
-#include "cli/trace_queue.hpp"
+#include "bench/live/trace_queue.hpp"
 
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::cli::trace_queue_test {
+namespace breakwater::trace_queue_test {
 namespace {
 
 TraceEvent event(booking::Command command, booking::BookingNumber booking) {
@@ -48,4 +48,4 @@ BOOST_AUTO_TEST_CASE(one_request_keeps_the_order_of_the_trace) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::cli::trace_queue_test
+}  // namespace breakwater::trace_queue_test

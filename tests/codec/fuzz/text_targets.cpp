@@ -1,8 +1,8 @@
 // Files that people write.
 #include <sstream>
 
-#include "cli/app.hpp"
-#include "cli/trace_file.hpp"
+#include "bench/live/trace_file.hpp"
+#include "harbor/user_error.hpp"
 #include "node/cluster_config.hpp"
 #include "replication/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
@@ -24,7 +24,7 @@ bool cluster_toml(ByteView bytes) {
 bool trace_csv(ByteView bytes) {
   std::istringstream in{std::string(as_text(bytes))};
   try {
-    for (const cli::TraceEvent& event : cli::read_trace(in, "trace.csv")) {
+    for (const TraceEvent& event : read_trace(in, "trace.csv")) {
       BW_ASSERT(booking::decode_command(booking::encode(event.command)) == event.command);
     }
     return true;

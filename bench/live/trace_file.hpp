@@ -8,7 +8,7 @@
 
 #include "booking/commands.hpp"
 
-namespace breakwater::cli {
+namespace breakwater {
 
 struct TraceEvent {
   booking::Command command;
@@ -21,4 +21,4 @@ std::vector<TraceEvent> read_trace(const std::filesystem::path& file);
 // The same from any stream; `name` is what errors call it.
 std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name);
 
-}  // namespace breakwater::cli
+}  // namespace breakwater

@@ -5,9 +5,9 @@
 #include <set>
 #include <vector>
 
-#include "cli/trace_file.hpp"
+#include "bench/live/trace_file.hpp"
 
-namespace breakwater::cli {
+namespace breakwater {
 
 // The group may order concurrent requests in any way. So each command waits for the previous command of its booking;
 // otherwise a cancelled booking could stay reserved. One thread.
@@ -51,4 +51,4 @@ class TraceQueue {
   std::set<booking::BookingNumber> in_flight_;
 };
 
-}  // namespace breakwater::cli
+}  // namespace breakwater

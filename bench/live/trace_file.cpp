@@ -1,13 +1,13 @@
-#include "cli/trace_file.hpp"
+#include "bench/live/trace_file.hpp"
 
 #include <array>
 #include <charconv>
 #include <fstream>
 
 #include "booking/names.hpp"
-#include "cli/app.hpp"
+#include "harbor/user_error.hpp"
 
-namespace breakwater::cli {
+namespace breakwater {
 
 namespace {
 
@@ -78,4 +78,4 @@ std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name) {
   return events;
 }
 
-}  // namespace breakwater::cli
+}  // namespace breakwater

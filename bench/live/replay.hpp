@@ -1,0 +1,60 @@
+// Sends a booking trace to a live group, and counts the outcomes. Progress and warnings go to stderr.
+#pragma once
+
+#include "bench/live/trace_queue.hpp"
+#include "harbor/harbor.hpp"
+
+namespace breakwater {
+
+struct ReplayArguments {
+  std::string trace, capacity;
+  std::uint32_t desks = 8, bundle = 1, outstanding = 1;
+};
+
+// Reads "A=60,D=20,default=6". Throws UserError.
+std::map<std::string, std::uint32_t> parse_capacities(const std::string& text);
+
+struct ReplayTally {
+  std::uint64_t commands = 0, accepted = 0, unknown = 0;
+  std::map<std::string, std::uint64_t> refused;
+  std::vector<std::uint64_t> latencies_us;  // for each command with an outcome, the latency of its bundle
+
+  // Counts sent commands whose answers we no longer wait for.
+  void give_up(std::size_t sent);
+  void add(const Outcome& outcome, std::size_t sent);
+};
+
+class TraceReplay {
+ public:
+  TraceReplay(const Harbor& harbor, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
+
+  // Opens every (voyage, class) of the trace. False when an outcome stayed unknown.
+  bool open_voyages(const std::vector<TraceEvent>& events);
+
+  void run(const std::vector<TraceEvent>& events);
+
+  // Call this after the last send. Commands still in flight may have run, or may still run.
+  const ReplayTally& settle();
+  double seconds() const { return std::chrono::duration<double>(finished_ - started_).count(); }
+
+ private:
+  static constexpr std::size_t kOpensPerRequest = 64;
+
+  // Returns false if nothing may be sent now.
+  bool send_bundle(HarborClient& desk, TraceQueue& queue, std::size_t& left);
+
+  void show_progress(std::size_t total, bool last);
+
+  std::chrono::milliseconds timeout_;
+  const ReplayArguments& arguments_;
+  std::shared_ptr<ClientIo> io_;
+  HarborClient operator_;
+  std::vector<std::unique_ptr<HarborClient>> desks_;
+  std::vector<HarborClient*> clients_;
+  ReplayTally tally_;
+  std::uint64_t unanswered_ = 0;  // requests in a row
+  std::size_t under_way_ = 0;     // commands
+  Client::Clock::time_point started_{}, finished_{}, next_progress_{};
+};
+
+}  // namespace breakwater

@@ -1,0 +1,154 @@
+#include "harbor/start.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "harbor/hosts.hpp"
+#include "harbor/interrupts.hpp"
+#include "harbor/process.hpp"
+#include "node/process_table.hpp"
+
+namespace breakwater {
+
+namespace {
+constexpr auto kWaitForTheRest = std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
+}
+
+StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine)
+    : harbor_(harbor) {
+  std::set<std::string> elsewhere;
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    if (!is_local(replica.host)) elsewhere.insert(replica.host);
+    else local_.insert(id);
+  }
+  if (local_.empty()) {
+    std::string hosts;
+    for (const std::string& host : elsewhere) hosts += (hosts.empty() ? "" : ", ") + host;
+    throw UserError("no replica of " + harbor.dir.string() + " lives on this machine; they are on " + hosts +
+                    "; run 'breakwater replica --id N' there, or fix the hosts in cluster.toml");
+  }
+  std::set<ReplicaId> to_start;
+  for (const ReplicaId id : local_) {
+    const ReplicaProcess process = process_of(harbor, harbor.config.replicas.at(id));
+    if (process == ReplicaProcess::hidden) hidden_ = id;
+    if (is_absent(process)) {
+      to_start.insert(id);
+    } else if (byzantine.contains(id)) {
+      throw UserError("replica " + std::to_string(id.value) + " is running already; stop it before it can lie");
+    } else {
+      ran_.insert(id);
+    }
+  }
+  try {
+    for (const ReplicaId id : to_start) {
+      const auto liar = byzantine.find(id);
+      pids_[id] = spawn_replica(harbor, id, liar == byzantine.end() ? "" : liar->second);
+    }
+  } catch (...) {
+    stop();
+    throw;
+  }
+}
+
+void StartedReplicas::restart_exited() {
+  std::erase_if(ran_, [&](ReplicaId id) {
+    if (!is_absent(process_of(harbor_, harbor_.config.replicas.at(id)))) return false;
+    pids_[id] = spawn_replica(harbor_, id, "");
+    if (hidden_ == id) hidden_.reset();
+    return true;
+  });
+}
+
+std::vector<ReplicaId> StartedReplicas::fallen() {
+  std::vector<ReplicaId> out;
+  for (auto it = pids_.begin(); it != pids_.end();) {
+    if (has_ended(it->second)) {
+      out.push_back(it->first);
+      it = pids_.erase(it);
+    } else {
+      ++it;
+    }
+  }
+  return out;
+}
+
+void StartedReplicas::stop() {
+  std::vector<pid_t> all;
+  all.reserve(pids_.size());
+  for (const auto& [id, pid] : pids_) all.push_back(pid);
+  stop_processes(all, std::chrono::seconds(10));
+}
+
+std::string StartedReplicas::describe_fall(ReplicaId id) const {
+  const std::filesystem::path log = harbor_.replica_dir(id) / "log";
+  std::string line = last_log_line(harbor_, id);
+  if (::access(log.c_str(), W_OK) != 0) {
+    line = log.string() + " cannot be written; the whole harbor must belong to the user who starts it";
+  }
+  return "replica " + std::to_string(id.value) + " ended" + (line.empty() ? "" : ": " + line);
+}
+
+std::string StartedReplicas::advice() const {
+  if (hidden_) {
+    const ReplicaEntry& replica = harbor_.config.replicas.at(*hidden_);
+    return "port " + std::to_string(replica.client_port) + " of replica " + std::to_string(hidden_->value) +
+           " is taken by a process outside this harbor; stop that process, or change the ports in cluster.toml";
+  }
+  const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
+  return "see " + (harbor_.replica_dir(id) / "log").string();
+}
+
+bool StartedReplicas::is_absent(ReplicaProcess process) {
+  return process == ReplicaProcess::gone || process == ReplicaProcess::elsewhere;
+}
+
+void wait_for_the_rest(const Harbor& harbor, StartedReplicas& started, std::vector<std::string>& falls) {
+  const auto deadline = Client::Clock::now() + kWaitForTheRest;
+  std::set<ReplicaId> there;
+  GroupWatch watch(harbor);
+  while (Client::Clock::now() < deadline && !was_interrupted()) {
+    started.restart_exited();
+    for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
+    const GroupStatus group = watch.look();
+    there = group.joined();
+    const bool all = std::ranges::all_of(harbor.config.replicas, [&](const auto& replica) {
+      return !started.runs(replica.first) || there.contains(replica.first);
+    });
+    if (all && group.quorum_healthy) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  if (started.hidden() && !there.contains(*started.hidden())) falls.push_back(started.advice());
+}
+
+bool wait_for_quorum(const Harbor& harbor, StartedReplicas& started, std::chrono::milliseconds timeout,
+                     std::vector<std::string>& falls) {
+  const Quorums quorums = harbor.quorums();
+  const auto deadline = Client::Clock::now() + timeout;
+  GroupWatch watch(harbor);
+  while (Client::Clock::now() < deadline && !was_interrupted()) {
+    started.restart_exited();
+    for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
+    if (falls.size() > quorums.n - quorums.quorum) {
+      started.stop();
+      throw UserError(falls[0]);
+    }
+    if (watch.look().voting().size() >= quorums.quorum) return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return false;
+}
+
+std::uint32_t seconds_to_read_stores(const Harbor& harbor) {
+  constexpr std::uintmax_t kPerSecond = std::uintmax_t{32} << 20;
+  std::uintmax_t bytes = 0;
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    std::error_code none;
+    const std::uintmax_t size = std::filesystem::file_size(harbor.replica_dir(id) / "store" / "data.mdb", none);
+    if (!none) bytes += size;
+  }
+  return static_cast<std::uint32_t>(bytes / kPerSecond);
+}
+
+}  // namespace breakwater
