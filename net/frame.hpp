@@ -3,6 +3,7 @@
 #pragma once
 
 #include <flatbuffers/flatbuffers.h>
+#include <algorithm>
 
 #include <expected>
 #include <functional>
@@ -45,7 +46,8 @@ std::expected<const Envelope*, RejectReason> open_envelope(const AlignedFrame& f
                                                            std::uint32_t max_tables) {
   flatbuffers::Verifier::Options options;
   options.max_depth = 8;
-  options.max_tables = max_tables;
+  // Each table takes some bytes, unless a liar refers to one table many times.
+  options.max_tables = static_cast<std::uint32_t>(std::min<std::size_t>(max_tables, frame.bytes().size() / 4));
   flatbuffers::Verifier verifier(frame.bytes().data(), frame.bytes().size(), options);
   if (!verifier.VerifyBuffer<Envelope>(identifier)) return std::unexpected(RejectReason::malformed);
   const auto* envelope = flatbuffers::GetRoot<Envelope>(frame.bytes().data());

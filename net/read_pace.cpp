@@ -24,9 +24,9 @@ std::size_t ReadPace::arrived(const std::map<std::uint32_t, std::uint64_t>& byte
   return slowed;
 }
 
-void ReadPace::wasted(std::uint32_t client) {
+void ReadPace::wasted(std::uint32_t client, std::uint64_t frames) {
   std::uint64_t& wasted = buckets_[client].wasted;
-  wasted = std::min(wasted + 1, 2 * kWastedAhead);
+  wasted = std::min(wasted + frames, 2 * kWastedAhead);
 }
 
 // Clients get equal shares of the total rate. The unused part of a share goes to the clients that need more.

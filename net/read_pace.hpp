@@ -19,7 +19,7 @@ class ReadPace {
   // `bytes` is what each active client has sent since the last call. Returns how many clients start waiting now.
   std::size_t arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now);
   // Counts a useless frame from this client. Each client has its own limit for these, independent of other clients.
-  void wasted(std::uint32_t client);
+  void wasted(std::uint32_t client, std::uint64_t frames = 1);
   bool has_to_wait(std::uint32_t client) const;
 
  private:

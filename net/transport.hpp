@@ -98,6 +98,8 @@ class ReplicaTransport {
   // Reports a useless frame from this client: one that was refused as soon as it was read, or only asks for the status.
   // A client that sends many such frames has to wait.
   virtual void wasted(ClientId client) = 0;
+  // The same for a frame from a peer that is being ignored.
+  virtual void wasted(ReplicaId peer, std::size_t bytes) = 0;
   // Sends the buffered frames. Call it before you block in anything other than poll().
   virtual void flush() = 0;
 

@@ -126,6 +126,7 @@ void Door::tend(Clock::time_point now) {
   if (now < next_look_) return;
   next_look_ = now + kBetweenLooks;
   if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
+  else pace_.arrived({}, now);
   arrived_.clear();
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {

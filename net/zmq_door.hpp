@@ -20,7 +20,7 @@ class Door {
     Admitted admitted;
     ConnectionRoom room;
     std::size_t most_bytes;  // per message
-    bool has_pace;           // an owner that sends too fast has to wait
+    bool has_pace;           // an owner that sends too fast has to wait, even if its frames are useful
     StreamSocket::Options socket;
   };
   Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
@@ -41,8 +41,8 @@ class Door {
   void tend(Clock::time_point now);
   // The time at which receive() or tend() next has work, if nothing more arrives.
   Clock::time_point due() const;
-  // Reports that `owner` sent a useless frame.
-  void wasted(std::uint32_t owner) { pace_.wasted(owner); }
+  // Reports that `owner` sent useless frames.
+  void wasted(std::uint32_t owner, std::uint64_t frames = 1) { pace_.wasted(owner, frames); }
 
   // Null when the connection is gone.
   const Receiver* receiver_at(Id id) const;

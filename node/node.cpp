@@ -45,6 +45,12 @@ AgreedTime wall_clock(const Clocks& clocks) {
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count()));
 }
 
+// Of the other kinds, a liar can send any number that all pass admission.
+bool is_limited_by_protocol(const Message& message) {
+  const std::string_view name = message.name();
+  return name != "checkpoint" && name != "view-change-header" && name != "proof" && !PeerService::is_question(message);
+}
+
 }  // namespace
 
 Node::Node(NodeParts parts)
@@ -55,10 +61,13 @@ Node::Node(NodeParts parts)
   parts_.transport.watch(pool_.wake_fd());
   for (const Readmission& readmission : parts_.replica.readmissions()) change_key(readmission);
   parts_.replica.watch_readmissions([this](const Readmission& readmission) { change_key(readmission); });
-  parts_.replica.on_execute = [this](const Committed&, const std::vector<Application::Answer>& answers) {
+  parts_.replica.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
     for (const Application::Answer& a : answers) {
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
+      if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
+    for (std::uint32_t id = 0; slot.checkpoint_due && id < parts_.quorums.n; ++id)
+      intake_.forgive_waste(Payer::of(ReplicaId(id)), kWastePerCheckpoint);
     if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   parts_.replica.on_read = [this](const Request& read, const Application::Done& done) {
@@ -133,9 +142,14 @@ void Node::serve() {
     const auto input = intake_.take();
     if (!input) break;
     const Payer& payer = input->key;
+    const Clock::time_point taken = charged_to_;
+    is_useful_ = false;
     if (payer.is_replica) on_replica_frame(ReplicaId(payer.id), input->item.frame);
     else on_client_frame({ClientId(payer.id), input->item.route}, input->item.frame);
     charge(payer);
+    if (is_useful_) continue;
+    const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
+    count_throttled(intake_.waste(payer, nanoseconds(charged_to_ - taken), input->bytes, now));
   }
   serving_time_.served_for(charged_to_ - begun);
 }
@@ -264,6 +278,7 @@ void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
   const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   auto reason = intake_.refusal(payer, frame.size(), now);
   if (reason && !payer.is_replica) parts_.transport.wasted(ClientId(payer.id));
+  if (reason && payer.is_replica) parts_.transport.wasted(ReplicaId(payer.id), frame.size());
   if (!reason) {
     reason = intake_.push(payer, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
   }
@@ -287,6 +302,7 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   }
   const std::expected<MessagePtr, RejectReason> admitted = replica.admit(*message);
   if (!admitted) return replica.count_rejected(admitted.error());
+  is_useful_ = is_limited_by_protocol(**admitted);
   submit(Payer::of(from), *admitted, frame.size());
 }
 
@@ -302,6 +318,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
     return on_status_query(from, *query);
   }
   if (auto* order = std::get_if<PartitionOrder>(&*decoded)) return on_partition_order(from, std::move(*order));
+  is_useful_ = !parts_.replica.knows_answer(*std::get<RequestPtr>(*decoded));
   submit(Payer::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
 }
 
@@ -326,6 +343,7 @@ void Node::on_checked(const Payer& payer, VerificationPool::Result result) {
 void Node::step(const Payer& payer, VerificationPool::Result result) {
   if (auto* message = std::get_if<Authenticated>(&result)) {
     if (message->dropped && proves_fault(*message->dropped)) on_fault(payer);
+    is_useful_ &= message->good.has_value();
     peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
     return parts_.replica.step(std::move(*message));
   }
@@ -338,6 +356,10 @@ void Node::step(const Payer& payer, VerificationPool::Result result) {
 void Node::on_fault(const Payer& payer) {
   const std::size_t dropped =
       intake_.fault(payer, nanoseconds(parts_.clocks.steady().time_since_epoch())) + pool_.drop(payer);
+  count_throttled(dropped);
+}
+
+void Node::count_throttled(std::size_t dropped) {
   for (std::size_t i = 0; i < dropped; ++i) parts_.replica.count_rejected(RejectReason::throttled);
 }
 

@@ -79,6 +79,7 @@ class Node {
   StatusReport& recent_report_with_digest();
   void on_checked(const Payer& payer, VerificationPool::Result result);
   void step(const Payer& payer, VerificationPool::Result result);
+  void count_throttled(std::size_t dropped);
   void on_fault(const Payer& payer);
   void submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes);
 
@@ -114,6 +115,7 @@ class Node {
   Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
   bool peer_was_heard_ = false;  // in this round, a peer sent something that may have effects
+  bool is_useful_ = false;       // the input that is being served; see replication/waste.hpp
   VerificationPool pool_;
 };
 

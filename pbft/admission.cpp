@@ -125,7 +125,7 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
     if (held != votes->second.end() && held->second.statement.digest == m.digest()) return RejectReason::duplicate;
   }
   const auto far = far_checkpoints_.find(m.sender());
-  if (m.sequence() != stable_ && !in_window(m.sequence()) && far != far_checkpoints_.end()) {
+  if (m.sequence() != stable_ && !is_between_watermarks(m.sequence()) && far != far_checkpoints_.end()) {
     if (far->second.statement.sequence > m.sequence()) return RejectReason::superseded;
     if (far->second.statement == m.header.statement) return RejectReason::duplicate;
   }
@@ -187,7 +187,9 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
 std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) const {
   switch (m.kind()) {
     case MessageKind::status: return std::nullopt;
-    case MessageKind::relayed_request: return admit(*static_cast<const RelayedRequest&>(m).request);
+    case MessageKind::relayed_request:
+      if (!is_primary()) return RejectReason::not_primary;
+      return admit(*static_cast<const RelayedRequest&>(m).request);
     case MessageKind::batch_body: {
       const BatchPtr& batch = static_cast<const BatchBody&>(m).batch;
       for (const auto& [n, slot] : log_) {

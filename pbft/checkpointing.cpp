@@ -80,7 +80,7 @@ void PbftEngine::forget_old_checkpoints() {
 
 void PbftEngine::on_checkpoint(const Checkpoint& m) {
   const SequenceNumber n = m.sequence();
-  if (n != stable_ && !in_window(n)) {
+  if (n != stable_ && !is_between_watermarks(n)) {
     // This replica may be far behind. Keeping one vote per signer is enough to see a quorum ahead.
     const auto far = far_checkpoints_.find(m.sender());
     if (far != far_checkpoints_.end()) look_for_contradiction(far->second, m.header);
@@ -109,7 +109,7 @@ void PbftEngine::on_stable_checkpoint(const StableCheckpoint& m) {
 
 // Stable: a quorum of distinct replicas signed one root for one sequence number.
 void PbftEngine::check_stable(SequenceNumber n) {
-  Slot::Votes votes = in_window(n) ? checkpoint_votes_[n] : Slot::Votes{};
+  Slot::Votes votes = is_between_watermarks(n) ? checkpoint_votes_[n] : Slot::Votes{};
   for (const auto& [signer, vote] : far_checkpoints_) {
     if (vote.statement.sequence == n) votes.emplace(signer, vote);
   }
@@ -135,7 +135,7 @@ void PbftEngine::make_stable(const Certificate& certificate) {
   std::erase_if(far_checkpoints_, [&](const auto& far) { return far.second.statement.sequence < stable_; });
   // Votes that were too far ahead may lie within the window now.
   std::erase_if(far_checkpoints_, [&](const auto& far) {
-    const bool inside = in_window(far.second.statement.sequence);
+    const bool inside = is_between_watermarks(far.second.statement.sequence);
     if (inside) checkpoint_votes_[far.second.statement.sequence].emplace(far.first, far.second);
     return inside;
   });

@@ -226,6 +226,7 @@ class PbftEngine final : public Engine {
   // A primary does not use the whole window, because a checkpoint may become stable later at its backups.
   SequenceNumber last_to_propose() const { return stable_.plus(config_.log_window - config_.checkpoint_interval); }
   SequenceNumber high_watermark() const { return stable_.plus(config_.log_window); }
+  bool is_between_watermarks(SequenceNumber n) const { return n > stable_ && n <= high_watermark(); }
   bool in_window(SequenceNumber n) const;
   Slot* find_slot(SequenceNumber n);
   const Slot* find_slot(SequenceNumber n) const;

@@ -38,20 +38,18 @@ void PbftEngine::consider_fetch() {
 // Returns the stable checkpoint, unless no donor had it. Peers keep their latest states, and a liar can keep those from
 // becoming stable until this replica votes on one. So a later checkpoint is also acceptable if f+1 replicas signed its
 // root: one of them is correct (the weak certificate of TOCS 2002, section 5.3).
+// All such checkpoints are tried in turn. One of them works: the correct peer that is furthest behind holds its own
+// last state, and the correct peers ahead of it have signed that state too.
 Statement PbftEngine::checkpoint_to_fetch() const {
-  Statement latest = stable_certificate_->statement;
-  if (without_donor_ != stable_ || quarantined_) return latest;
-  std::map<Statement, std::set<ReplicaId>> signers_of;
-  const auto count = [&](const Slot::Votes& votes) {
-    for (const auto& [signer, vote] : votes) signers_of[without_signer(vote.statement)].insert(signer);
-  };
-  count(far_checkpoints_);
-  for (const auto& [n, votes] : checkpoint_votes_) count(votes);
-  for (const auto& [said, signers] : signers_of) {
-    const bool is_later = said.sequence > latest.sequence && said.sequence <= high_watermark();
-    if (is_later && signers.size() >= config_.quorums.weak) latest = said;
+  if (without_donor_ < stable_ || quarantined_) return stable_certificate_->statement;
+  for (const auto& [n, votes] : checkpoint_votes_) {
+    if (n <= without_donor_ || !is_between_watermarks(n)) continue;
+    for (const auto& [signer, vote] : votes) {
+      if (matching(votes, ViewNumber(0), vote.statement.digest).size() >= config_.quorums.weak)
+        return without_signer(vote.statement);
+    }
   }
-  return latest;
+  return stable_certificate_->statement;
 }
 
 void PbftEngine::fetched(SequenceNumber sequence, bool whole) {

@@ -93,6 +93,7 @@ class Replica final : private World {
 
   EngineStatus status() const;
   std::vector<Held> held() const { return engine_->held(); }
+  bool knows_answer(const Request& request) const { return application_.knows_answer(request).has_value(); }
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.

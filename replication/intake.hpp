@@ -7,6 +7,7 @@
 #include "replication/fair_queue.hpp"
 #include "replication/penalties.hpp"
 #include "replication/reject_reason.hpp"
+#include "replication/waste.hpp"
 
 namespace breakwater {
 
@@ -30,7 +31,7 @@ class Intake {
 
   // Returns why any input of this size would be refused, or nothing. Call it before copying the input.
   std::optional<RejectReason> refusal(const Payer& payer, std::size_t bytes, std::uint64_t now) const {
-    if (penalties_.is_silenced(payer, now)) return RejectReason::throttled;
+    if (penalties_.is_silenced(payer, now) || waste_.is_silenced(payer, now)) return RejectReason::throttled;
     const std::size_t held = payer.is_replica ? 0 : waiting_.bytes_of(payer);
     if (held > 0 && held + bytes > kMaxWaitingBytesOfClient) return RejectReason::overloaded;
     return std::nullopt;
@@ -51,12 +52,20 @@ class Intake {
     return penalties_.is_silenced(payer, now) ? waiting_.drop(payer) : 0;
   }
 
+  // Reports an input that ordered nothing. Returns the same as fault(). Only a real process reports these.
+  std::size_t waste(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
+    waste_.add(payer, cost, bytes, now);
+    return waste_.is_silenced(payer, now) ? waiting_.drop(payer) : 0;
+  }
+  void forgive_waste(const Payer& payer, std::uint64_t cost) { waste_.forgive(payer, cost); }
+
   bool empty() const { return waiting_.empty(); }
   std::size_t size() const { return waiting_.size(); }
 
  private:
   FairQueue<Payer, Item> waiting_;
   Penalties penalties_;
+  Waste waste_;
 };
 
 }  // namespace breakwater

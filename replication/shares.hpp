@@ -49,6 +49,16 @@ class FairOrder<Payer> {
   FairOrder<std::uint32_t> clients_;
 };
 
+// --- input that orders nothing (replication/waste.hpp)
+
+// Taking turns is not enough: a flood would still use all idle time, and make every round of the loop long. So a sender
+// may waste only one part in 20 of the processor's time. Correct senders stay far below that.
+inline constexpr std::uint64_t kWasteShare = 20;
+// Nanoseconds that a sender may waste in one burst: enough to repeat a full window of requests twice.
+inline constexpr std::uint64_t kWasteBurst = 50'000'000;
+// Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint.
+inline constexpr std::uint64_t kWastePerRequest = 100'000, kWastePerCheckpoint = 1'000'000;
+
 // --- what peers ask for (replica/peer_service.hpp)
 
 // Bytes read and sent for all peers together in a tick of 10 ms. This takes about a tenth of a processor, even if a

@@ -300,6 +300,20 @@ BOOST_AUTO_TEST_CASE(votes_inside_the_window_also_name_a_checkpoint_to_fetch) {
   BOOST_TEST(rig.engine->finish_round().install.has_value());
 }
 
+BOOST_AUTO_TEST_CASE(each_checkpoint_with_a_weak_quorum_is_tried_in_turn) {
+  EngineRig rig(1);
+  for (const std::uint32_t id : {0, 2, 3}) rig.step(rig.checkpoint(id, 64, rig.root_of(SequenceNumber(64))));
+  for (const std::uint64_t n : {80, 72}) {
+    for (const std::uint32_t id : {2, 3}) rig.step(rig.checkpoint(id, n, rig.root_of(SequenceNumber(n))));
+  }
+  for (const std::uint64_t n : {64, 72, 80, 64}) {
+    rig.engine->fetched(SequenceNumber(n), false);
+    rig.tick(50);
+  }
+  rig.engine->fetched(SequenceNumber(72), true);
+  BOOST_TEST(rig.engine->finish_round().install.has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -89,6 +89,38 @@ BOOST_AUTO_TEST_CASE(faults_silence_their_channel_and_drop_what_waits) {
   BOOST_TEST(!intake.push(kPeer, 1, 1, Penalties::kFirst));
 }
 
+// Each flooder always has an input of 0.1 ms ready. Returns the share of 100 s that they get together.
+double share_of(Intake<int>& intake, const std::vector<Payer>& flooders) {
+  constexpr std::uint64_t kCost = 100'000, kSteps = 1'000'000;
+  double served = 0;
+  for (std::uint64_t step = 0; step < kSteps; ++step) {
+    const Payer& payer = flooders[step % flooders.size()];
+    if (intake.refusal(payer, 100, step * kCost)) continue;
+    intake.waste(payer, kCost, 100, step * kCost);
+    ++served;
+  }
+  return served / kSteps;
+}
+
+BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor) {
+  Intake<int> intake;
+  std::vector<Payer> desks;
+  for (std::uint32_t id = 1; id <= 40; ++id) desks.push_back(client(id));
+  for (const double share : {share_of(intake, {kPeer}), share_of(intake, desks)})
+    BOOST_TEST((share > 0.04 && share < 0.08), share);
+  BOOST_TEST(!intake.refusal(kOtherPeer, 100, 0));
+}
+
+BOOST_AUTO_TEST_CASE(neither_a_suspended_process_nor_late_copies_silence_a_sender) {
+  Intake<int> intake;
+  intake.waste(kPeer, 60'000'000'000, 200, 1);
+  for (int request = 0; request < 10'000; ++request) {
+    intake.waste(client(1), kWastePerRequest, 200, 1);
+    intake.forgive_waste(client(1), kWastePerRequest);
+  }
+  BOOST_TEST((!intake.refusal(kPeer, 100, 2) && !intake.refusal(client(1), 100, 2)));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
