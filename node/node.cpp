@@ -118,7 +118,7 @@ bool Node::take_input() {
   const Clock::time_point end = parts_.clocks.steady() + kLongestRound;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
-    for (auto& [payer, result] : pool_.collect()) on_checked(payer, std::move(result));
+    for (VerificationPool::Done& done : pool_.collect()) on_checked(std::move(done));
     serve();
     if (intake_.empty() || peer_was_heard_ || parts_.clocks.steady() >= end) break;
     taken = read_sockets();
@@ -142,14 +142,11 @@ void Node::serve() {
     const auto input = intake_.take();
     if (!input) break;
     const Payer& payer = input->key;
-    const Clock::time_point taken = charged_to_;
-    is_useful_ = false;
+    was_submitted_ = false;
     if (payer.is_replica) on_replica_frame(ReplicaId(payer.id), input->item.frame);
     else on_client_frame({ClientId(payer.id), input->item.route}, input->item.frame);
-    charge(payer);
-    if (is_useful_) continue;
-    const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
-    count_throttled(intake_.waste(payer, nanoseconds(charged_to_ - taken), input->bytes, now));
+    const Clock::duration cost = charge(payer);
+    if (!was_submitted_) waste(payer, cost, input->bytes);
   }
   serving_time_.served_for(charged_to_ - begun);
 }
@@ -157,10 +154,16 @@ void Node::serve() {
 // Charges the sender for the time that its input takes: first to receive it, and later to handle it once it is checked.
 // On a busy host this includes time used by other processes. That affects all senders alike, and reading the CPU clock
 // would take longer than receiving a vote.
-void Node::charge(const Payer& payer) {
+Node::Clock::duration Node::charge(const Payer& payer) {
   const Clock::time_point now = parts_.clocks.steady();
   intake_.charge(payer, nanoseconds(now - charged_to_));
-  charged_to_ = now;
+  return now - std::exchange(charged_to_, now);
+}
+
+void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
+  const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
+  count_throttled(intake_.waste(payer, nanoseconds(cost), bytes, now));
+  if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_.drop(payer));
 }
 
 std::expected<void, StoreError> Node::perform() {
@@ -302,7 +305,6 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   }
   const std::expected<MessagePtr, RejectReason> admitted = replica.admit(*message);
   if (!admitted) return replica.count_rejected(admitted.error());
-  is_useful_ = is_limited_by_protocol(**admitted);
   submit(Payer::of(from), *admitted, frame.size());
 }
 
@@ -318,7 +320,6 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
     return on_status_query(from, *query);
   }
   if (auto* order = std::get_if<PartitionOrder>(&*decoded)) return on_partition_order(from, std::move(*order));
-  is_useful_ = !parts_.replica.knows_answer(*std::get<RequestPtr>(*decoded));
   submit(Payer::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
 }
 
@@ -331,26 +332,31 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
 }
 
 void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
-  if (!pool_.has_threads()) return on_checked(payer, pool_.check(payer, std::move(input)));
+  was_submitted_ = true;
+  if (!pool_.has_threads()) return on_checked({payer, pool_.check(payer, std::move(input)), bytes, {}});
   if (const auto reason = pool_.submit(payer, std::move(input), bytes)) parts_.replica.count_rejected(*reason);
 }
 
-void Node::on_checked(const Payer& payer, VerificationPool::Result result) {
-  step(payer, std::move(result));
-  charge(payer);
+void Node::on_checked(VerificationPool::Done done) {
+  const bool was_useful = step(done.payer, std::move(done.result));
+  const Clock::duration cost = done.cost + charge(done.payer);
+  if (!was_useful) waste(done.payer, cost, done.bytes);
 }
 
-void Node::step(const Payer& payer, VerificationPool::Result result) {
+// Returns whether the input was useful (replication/waste.hpp).
+bool Node::step(const Payer& payer, VerificationPool::Result result) {
   if (auto* message = std::get_if<Authenticated>(&result)) {
     if (message->dropped && proves_fault(*message->dropped)) on_fault(payer);
-    is_useful_ &= message->good.has_value();
+    const bool is_useful = message->good && is_limited_by_protocol(***message->good);
     peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
-    return parts_.replica.step(std::move(*message));
+    parts_.replica.step(std::move(*message));
+    return is_useful;
   }
   auto& request = std::get<VerificationPool::RequestResult>(result);
   if (request) return parts_.replica.request(std::move(*request));
   if (proves_fault(request.error())) on_fault(payer);
   parts_.replica.count_rejected(request.error());
+  return false;
 }
 
 void Node::on_fault(const Payer& payer) {

@@ -77,8 +77,8 @@ class Node {
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
-  void on_checked(const Payer& payer, VerificationPool::Result result);
-  void step(const Payer& payer, VerificationPool::Result result);
+  void on_checked(VerificationPool::Done done);
+  bool step(const Payer& payer, VerificationPool::Result result);
   void count_throttled(std::size_t dropped);
   void on_fault(const Payer& payer);
   void submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes);
@@ -86,7 +86,8 @@ class Node {
   bool take_input();
   std::size_t read_sockets();
   void serve();
-  void charge(const Payer& payer);
+  Clock::duration charge(const Payer& payer);
+  void waste(const Payer& payer, Clock::duration cost, std::size_t bytes);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
   std::expected<void, StoreError> perform();
@@ -115,7 +116,7 @@ class Node {
   Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
   bool peer_was_heard_ = false;  // in this round, a peer sent something that may have effects
-  bool is_useful_ = false;       // the input that is being served; see replication/waste.hpp
+  bool was_submitted_ = false;   // the input that is being served passed the cheap checks
   VerificationPool pool_;
 };
 

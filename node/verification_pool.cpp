@@ -84,7 +84,7 @@ void VerificationPool::work() {
     --under_way_;
     waiting_.charge(next->key, static_cast<std::uint64_t>(cost.count()));
     if (done_.empty()) wake();
-    done_.push_back({next->key, std::move(result)});
+    done_.push_back({next->key, std::move(result), next->bytes, cost});
   }
 }
 

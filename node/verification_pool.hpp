@@ -29,6 +29,8 @@ class VerificationPool {
   struct Done {
     Payer payer;  // whose channel the input came over
     Result result;
+    std::size_t bytes;
+    std::chrono::nanoseconds cost;  // on a thread of the pool
   };
 
   VerificationPool(const GateAuthenticator& authenticator, std::uint32_t threads, Clocks clocks);

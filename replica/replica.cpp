@@ -98,20 +98,27 @@ void Replica::tick(AgreedTime wall_clock) {
   if (!is_paused()) engine_->tick(wall_clock);
 }
 
-void Replica::request(Verified<RequestPtr> request) {
-  if (is_paused()) return count_rejected(RejectReason::no_room);
+bool Replica::request(Verified<RequestPtr> request) {
+  if (is_paused()) {
+    count_rejected(RejectReason::no_room);
+    return false;
+  }
   if (const std::optional<std::size_t> bytes = application_.knows_answer(**request)) {
     const std::size_t cost = Application::cost_of_answer(**request, *bytes);
-    if (cost <= kShortAnswerBytes) return answer_again(*request);
-    if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
-    return;
+    if (cost <= kShortAnswerBytes) answer_again(*request);
+    else if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
+    return false;
   }
-  const std::optional<RejectReason> refusal = engine_->admit(**request);
-  if (!refusal && engine_->serves_reads() && may_be_read(**request) && engine_->read(request)) return;
-  if (!refusal) return engine_->submit(std::move(request), false);
-  count_rejected(*refusal);
-  if (*refusal == RejectReason::already_pending) return;
-  turn_away(**request, *refusal == RejectReason::not_leader ? ReplyStatus::redirected : ReplyStatus::overloaded);
+  if (const std::optional<RejectReason> refusal = engine_->admit(**request)) {
+    count_rejected(*refusal);
+    if (*refusal != RejectReason::already_pending) {
+      turn_away(**request, *refusal == RejectReason::not_leader ? ReplyStatus::redirected : ReplyStatus::overloaded);
+    }
+    return false;
+  }
+  const bool is_read = engine_->serves_reads() && may_be_read(**request) && engine_->read(request);
+  if (!is_read) engine_->submit(std::move(request), false);
+  return true;
 }
 
 void Replica::answer_again(const RequestPtr& request) {

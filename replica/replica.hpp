@@ -80,7 +80,8 @@ class Replica final : private World {
   // Takes the authenticator's verdict on a peer's message, good or bad.
   void step(Authenticated message);
   // Answers from the session table, passes the request to the engine, or redirects the client.
-  void request(Verified<RequestPtr> request);
+  // Returns whether the engine took it.
+  bool request(Verified<RequestPtr> request);
   void tick(AgreedTime wall_clock);
   // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
@@ -93,7 +94,6 @@ class Replica final : private World {
 
   EngineStatus status() const;
   std::vector<Held> held() const { return engine_->held(); }
-  bool knows_answer(const Request& request) const { return application_.knows_answer(request).has_value(); }
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.

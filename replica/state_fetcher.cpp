@@ -47,8 +47,13 @@ void StateFetcher::start(const Fetch& target) {
     }
     return;
   }
+  // Another target discards the fetched nodes. If the time was too short for the last one, the next gets more.
+  if (std::exchange(time_ran_out_, false)) ticks_per_target_ *= 2;
   target_ = target;
-  asked_for_newer_.reset();
+  // The engine returns to a target when it has found none better. Then a single donor must get time to finish.
+  asked_for_newer_ = target.sequence <= highest_tried_ ? std::optional(ticks_) : std::nullopt;
+  if (!asked_for_newer_) ticks_per_target_ = kNewerTicks;
+  highest_tried_ = std::max(highest_tried_, target.sequence);
   nodes_.assign(std::size_t{2} * StateTree::kBuckets, Digest{});
   nodes_[kRoot] = target.root;
   known_.assign(std::size_t{2} * kMiddle, false);
@@ -291,7 +296,8 @@ bool StateFetcher::has_donor() {
       static_cast<std::size_t>(std::ranges::count_if(donors_, [](const auto& d) { return d.second.lacks_it; }));
   const bool some_lack_it = lacking > 0, honest_ones_do = lacking > donors_.size() / 3;
   if ((has_prompt && !honest_ones_do) || (has_usable && !some_lack_it)) return true;
-  if (some_lack_it && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= kNewerTicks)) {
+  if (some_lack_it && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= ticks_per_target_)) {
+    time_ran_out_ = asked_for_newer_.has_value();
     asked_for_newer_ = ticks_;
     return false;
   }

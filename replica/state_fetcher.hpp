@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "replica/state_source.hpp"
@@ -113,6 +114,9 @@ class StateFetcher {
   std::set<std::uint32_t> nodes_asked_, buckets_asked_;
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_look_at_;       // buckets whose leaves we must still look for locally
+  SequenceNumber highest_tried_;
+  std::uint64_t ticks_per_target_ = kNewerTicks;
+  bool time_ran_out_ = false;
   SequenceNumber home_sequence_;
   std::map<std::uint64_t, Asked> asked_;
   std::map<std::uint64_t, Sent> unanswered_;  // the latest requests, including abandoned ones

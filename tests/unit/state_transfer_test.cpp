@@ -259,6 +259,18 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   BOOST_TEST(rounds <= 20u);
 }
 
+BOOST_AUTO_TEST_CASE(a_target_that_comes_round_again_is_fetched_from_its_only_holder) {
+  Group group;
+  group.homes[1].save(256, some_state(2000));
+  for (int cycle = 0; cycle < 2; ++cycle) {
+    for (const Fetch& target : {Fetch{SequenceNumber(128), Digest{{1}}}, group.homes[1].checkpoint()}) {
+      group.fetcher.start(target);
+      group.fetch();
+    }
+  }
+  BOOST_TEST((group.last == StateFetcher::State::complete));
+}
+
 // The third donor may be a liar that sends a leaf now and then, so that it never counts as silent.
 BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
   Group group;

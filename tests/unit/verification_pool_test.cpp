@@ -82,7 +82,7 @@ struct Rig {
     while (pool->pending() > 0) {
       pollfd item{pool->wake_fd(), POLLIN, 0};
       BOOST_REQUIRE(::poll(&item, 1, 60'000) == 1);
-      for (const auto& [payer, result] : pool->collect()) note(payer, result);
+      for (const auto& done : pool->collect()) note(done.payer, done.result);
     }
   }
   GateChecker checker;
