@@ -18,6 +18,7 @@ constexpr std::uint32_t kMaxDrainRounds = 64;
 // The time for one unit of execution work (replication/state_machine.hpp). Each replica charges a client for executing
 // its requests, whichever replica they were sent to.
 constexpr std::uint64_t kNanosecondsPerWork = 500;
+constexpr std::uint64_t kNanosecondsPerReceivedByte = 3;
 
 // Replicas of a PBFT group say something every second.
 constexpr auto kSilence = std::chrono::seconds(3);
@@ -162,7 +163,9 @@ Node::Clock::duration Node::charge(const Payer& payer) {
 
 void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
   const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
-  count_throttled(intake_.waste(payer, nanoseconds(cost), bytes, now));
+  // Receiving and decrypting came before its turn. For clients, the door limits that cost.
+  const std::uint64_t receiving = payer.is_replica ? bytes * kNanosecondsPerReceivedByte : 0;
+  count_throttled(intake_.waste(payer, nanoseconds(cost) + receiving, bytes, now));
   if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_.drop(payer));
 }
 

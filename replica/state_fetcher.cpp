@@ -10,8 +10,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::uint64_t kLongestRoundTripTicks = 3000;
-constexpr std::size_t kMaxUnanswered = 1024;
+constexpr std::size_t kMaxAsked = 256;
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
@@ -35,20 +34,14 @@ void StateFetcher::start(const Fetch& target) {
   for (auto& [id, donor] : donors_) {
     donor.strikes = std::min(donor.strikes, 1u);  // a silent donor ranks last until it answers
     donor.lacks_it = false;
-    donor.under_way = 0;
   }
-  asked_.clear();
+  for (auto& [id, asked] : asked_) release(asked);
   requests_.clear();
-  nodes_asked_.clear();
-  buckets_asked_.clear();
-  if (target_ && target_->sequence == target.sequence && target_->root == target.root) {
-    for (auto& [index, bucket] : buckets_) {
-      std::ranges::replace(bucket.places, Place::asked, Place::missing);
-    }
-    return;
-  }
-  // Another target discards the fetched nodes. If the time was too short for the last one, the next gets more.
-  if (std::exchange(time_ran_out_, false)) ticks_per_target_ *= 2;
+  if (target_ && target_->sequence == target.sequence && target_->root == target.root) return;
+  asked_.clear();
+  // Another target discards the fetched nodes. If the time was too short, the next cycle through the targets gets more.
+  const bool begins_cycle = target_ && target.sequence < target_->sequence;
+  if (begins_cycle && std::exchange(time_ran_out_, false)) ticks_per_target_ *= 2;
   target_ = target;
   // The engine returns to a target when it has found none better. Then a single donor must get time to finish.
   asked_for_newer_ = target.sequence <= highest_tried_ ? std::optional(ticks_) : std::nullopt;
@@ -64,7 +57,8 @@ void StateFetcher::start(const Fetch& target) {
 
 void StateFetcher::stop() {
   target_.reset();
-  unanswered_.clear();
+  nodes_asked_.clear();
+  buckets_asked_.clear();
   asked_.clear();
   requests_.clear();
   buckets_.clear();
@@ -72,40 +66,9 @@ void StateFetcher::stop() {
   for (auto& [id, donor] : donors_) donor.under_way = 0;
 }
 
-bool StateFetcher::is_wanted(const StateAnswer& answer) const {
-  const auto asked = asked_.find(answer.id);
-  return target_ && asked != asked_.end() && asked->second.donor == answer.sender() &&
-         asked->second.part == answer.part && answer.checkpoint == target_->sequence;
-}
-
-// A late answer is admitted only to measure how long it took.
-std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const {
-  const auto sent = unanswered_.find(answer.id);
-  const bool is_late =
-      sent != unanswered_.end() && sent->second.donor == answer.sender() && !asked_.contains(answer.id);
-  return is_late || is_wanted(answer) ? std::nullopt : std::optional(RejectReason::unwanted_chunk);
-}
-
-void StateFetcher::time_round_trip(const StateAnswer& answer) {
-  const auto sent = unanswered_.extract(answer.id);
-  if (!sent) return;
-  Donor& donor = donors_.at(answer.sender());
-  donor.round_trip = std::min(ticks_ - sent.mapped().at, kLongestRoundTripTicks);
-  if (donor.round_trip < patience_with(donor)) donor.strikes = 0;
-}
-
-// Wait twice the donor's round trip. A liar could be slow on purpose, so this applies only if f+1 donors are that slow
-// or lack the checkpoint.
-std::uint64_t StateFetcher::patience_with(const Donor& donor) const {
-  std::vector<std::uint64_t> round_trips;
-  round_trips.reserve(donors_.size());
-  for (const auto& [id, other] : donors_) round_trips.push_back(other.lacks_it ? UINT64_MAX : other.round_trip);
-  std::ranges::sort(round_trips, std::greater{});
-  return std::max(kPatienceTicks, 2 * std::min(donor.round_trip, round_trips[donors_.size() / 3]));
-}
-
 // Parts that did not arrive may be requested again, from any donor.
-void StateFetcher::forget(const Asked& asked) {
+void StateFetcher::release(Asked& asked) {
+  if (std::exchange(asked.is_overdue, true)) return;
   Donor& donor = donors_.at(asked.donor);
   --donor.under_way;
   for (const StateRequest::Want& want : asked.wants) {
@@ -119,11 +82,18 @@ void StateFetcher::forget(const Asked& asked) {
   }
 }
 
+// A late answer is as good as a prompt one, since the root proves it. So a slow network needs no longer patience, and a
+// slow liar keeps no part from the other donors.
+std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const {
+  const auto asked = asked_.find(answer.id);
+  const bool is_wanted = target_ && asked != asked_.end() && asked->second.donor == answer.sender() &&
+                         asked->second.part == answer.part && answer.checkpoint == target_->sequence;
+  return is_wanted ? std::nullopt : std::optional(RejectReason::unwanted_chunk);
+}
+
 std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
   if (const auto reason = admit(answer)) return reason;
-  time_round_trip(answer);
-  if (!is_wanted(answer)) return RejectReason::unwanted_chunk;
-  const Asked asked = std::move(asked_.extract(answer.id).mapped());
+  Asked asked = std::move(asked_.extract(answer.id).mapped());
   Donor& donor = donors_.at(asked.donor);
   bool is_true = true;
   for (const StateAnswer::Given& given : answer.given) {
@@ -134,13 +104,14 @@ std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
     }
     if (!is_true) break;
   }
-  forget(asked);
+  const bool is_late = asked.is_overdue;
+  release(asked);
   if (!answer.held) {
     donor.lacks_it = true;
     return std::nullopt;
   }
   if (is_true && !answer.given.empty()) {
-    donor.strikes = 0;
+    donor.strikes -= is_late ? std::min(donor.strikes, 1u) : donor.strikes;  // a slow donor gets one request per answer
     return std::nullopt;
   }
   // The donor sent a wrong part or no part. A correct donor that holds the checkpoint never does that.
@@ -162,6 +133,7 @@ bool StateFetcher::take_bucket(const StateAnswer::Given& given, const Asked& ask
   const bool is_proved = state_bucket_digest(given.digests) == nodes_[node_of_bucket(given.index)];
   if (!is_proved && !mutant(Mutant::one_donor_trusted)) return false;
   bytes_ += given.digests.size() * Digest::kSize;
+  if (buckets_.contains(given.index)) return true;  // another donor was quicker
   Bucket& bucket = buckets_[given.index];
   bucket.leaves = given.digests;
   bucket.places.assign(given.digests.size(), Place::missing);
@@ -174,11 +146,13 @@ bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& ask
   const StateRequest::Want* want = want_of(asked.wants, given.index);
   if (want == nullptr || given.leaves.empty()) return false;
   Bucket& bucket = buckets_.at(given.index);
+  std::set<std::uint32_t> seen;
   for (const StateAnswer::Leaf& leaf : given.leaves) {
     if (!std::ranges::binary_search(want->places, leaf.place)) return false;
-    if (bucket.places[leaf.place] != Place::asked) return false;  // given twice
+    if (!seen.insert(leaf.place).second) return false;  // given twice
     const bool is_proved = state_leaf(leaf.key, leaf.value) == bucket.leaves[leaf.place];
     if (!is_proved && !mutant(Mutant::one_donor_trusted)) return false;
+    if (bucket.places[leaf.place] == Place::staged || bucket.places[leaf.place] == Place::home) continue;
     if (!is_proved) bucket.leaves[leaf.place] = state_leaf(leaf.key, leaf.value);
     bucket.places[leaf.place] = Place::staged;
     --bucket.missing;
@@ -196,15 +170,12 @@ void StateFetcher::tick() {
       if (donor.under_way == 0) donor.strikes = 0;
     }
   }
-  for (auto it = asked_.begin(); it != asked_.end();) {
-    if (ticks_ < it->second.deadline) {
-      ++it;
-      continue;
-    }
-    ++donors_.at(it->second.donor).strikes;
-    forget(it->second);
-    it = asked_.erase(it);
+  for (auto& [id, asked] : asked_) {
+    if (asked.is_overdue || ticks_ < asked.deadline) continue;
+    ++donors_.at(asked.donor).strikes;
+    release(asked);
   }
+  while (asked_.size() > kMaxAsked && asked_.begin()->second.is_overdue) asked_.erase(asked_.begin());
 }
 
 // Visits, in index order, every bucket of the target that is known to differ from the local one.
@@ -275,9 +246,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
     const std::uint64_t id = next_id_++;
     Donor& chosen = donors_.at(*donor);
     ++chosen.under_way;
-    const std::uint64_t patience = std::max(patience_with(chosen), kPatienceTicks << chosen.strikes);
-    unanswered_[id] = {*donor, ticks_};
-    if (unanswered_.size() > kMaxUnanswered) unanswered_.erase(unanswered_.begin());
+    const std::uint64_t patience = kPatienceTicks << chosen.strikes;
     requests_.push_back(
         {*donor, std::make_shared<StateRequest>(self_, id, target_->sequence, next->first, next->second)});
     asked_[id] = {*donor, next->first, std::move(next->second), ticks_ + patience};
@@ -296,12 +265,13 @@ bool StateFetcher::has_donor() {
       static_cast<std::size_t>(std::ranges::count_if(donors_, [](const auto& d) { return d.second.lacks_it; }));
   const bool some_lack_it = lacking > 0, honest_ones_do = lacking > donors_.size() / 3;
   if ((has_prompt && !honest_ones_do) || (has_usable && !some_lack_it)) return true;
-  if (some_lack_it && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= ticks_per_target_)) {
-    time_ran_out_ = asked_for_newer_.has_value();
+  const bool all_are_overdue = !any([](const auto& d) { return d.second.under_way > 0; });
+  if ((some_lack_it || all_are_overdue) && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= ticks_per_target_)) {
+    time_ran_out_ |= asked_for_newer_.has_value();
     asked_for_newer_ = ticks_;
     return false;
   }
-  return has_usable || !asked_.empty();
+  return has_usable || std::ranges::any_of(asked_, [&](const auto& a) { return !donors_.at(a.second.donor).lacks_it; });
 }
 
 bool StateFetcher::is_complete(Home home) const {

@@ -68,7 +68,6 @@ class StateFetcher {
   struct Donor {
     std::size_t under_way = 0;
     std::uint32_t strikes = 0;
-    std::uint64_t round_trip = 0;  // of its last answer, even a late one
     bool lacks_it = false;
     std::uint64_t banned_until = 0;
   };
@@ -77,10 +76,7 @@ class StateFetcher {
     StatePart part;
     std::vector<StateRequest::Want> wants;
     std::uint64_t deadline;
-  };
-  struct Sent {
-    ReplicaId donor;
-    std::uint64_t at;
+    bool is_overdue = false;  // others may be asked for the same parts; the first true answer counts
   };
   using Home = const FrozenCheckpoint*;
 
@@ -91,12 +87,9 @@ class StateFetcher {
   std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(Home home);
   std::optional<ReplicaId> choose_donor();
   bool is_usable(const Donor& donor) const;
-  bool is_wanted(const StateAnswer& answer) const;
-  void time_round_trip(const StateAnswer& answer);
-  std::uint64_t patience_with(const Donor& donor) const;
   bool has_donor();
   bool is_complete(Home home) const;
-  void forget(const Asked& asked);
+  void release(Asked& asked);
   bool take_nodes(const StateAnswer::Given& given, const Asked& asked);
   bool take_bucket(const StateAnswer::Given& given, const Asked& asked);
   bool take_leaves(const StateAnswer::Given& given, const Asked& asked);
@@ -119,7 +112,6 @@ class StateFetcher {
   bool time_ran_out_ = false;
   SequenceNumber home_sequence_;
   std::map<std::uint64_t, Asked> asked_;
-  std::map<std::uint64_t, Sent> unanswered_;  // the latest requests, including abandoned ones
   std::vector<Outgoing> requests_;
   std::vector<Record> staged_;
   std::uint64_t bytes_ = 0;

@@ -271,6 +271,24 @@ BOOST_AUTO_TEST_CASE(a_target_that_comes_round_again_is_fetched_from_its_only_ho
   BOOST_TEST((group.last == StateFetcher::State::complete));
 }
 
+BOOST_AUTO_TEST_CASE(late_answers_count) {
+  Group group;
+  const State state = some_state(40);
+  group.donors_hold(128, state);
+  group.fetcher.start(group.homes[1].checkpoint());
+  std::multimap<int, std::shared_ptr<StateAnswer>> on_their_way;
+  for (int now = 0; now < 10'000 && group.last != StateFetcher::State::complete; ++now) {
+    while (const auto arrived = on_their_way.extract(now)) BOOST_TEST(!group.fetcher.take(*arrived.mapped()));
+    group.round([&](ReplicaId, const auto& answer) {
+      on_their_way.emplace(now + 700, answer);
+      return nullptr;
+    });
+    if (group.last == StateFetcher::State::no_donor) group.fetcher.start(group.homes[1].checkpoint());
+  }
+  group.install();
+  BOOST_TEST((group.homes[0].stored() == state));
+}
+
 // The third donor may be a liar that sends a leaf now and then, so that it never counts as silent.
 BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
   Group group;
