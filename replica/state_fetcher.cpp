@@ -10,6 +10,7 @@ namespace breakwater {
 
 namespace {
 
+constexpr std::uint64_t kMostTicksPerTarget = 4 * StateFetcher::kNewerTicks;  // a liar can use up this time
 constexpr std::size_t kMaxAsked = 256;
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
@@ -35,13 +36,16 @@ void StateFetcher::start(const Fetch& target) {
     donor.strikes = std::min(donor.strikes, 1u);  // a silent donor ranks last until it answers
     donor.lacks_it = false;
   }
-  for (auto& [id, asked] : asked_) release(asked);
+  for (auto& [id, asked] : asked_) {
+    if (!std::exchange(asked.is_overdue, true)) release(asked);
+  }
   requests_.clear();
   if (target_ && target_->sequence == target.sequence && target_->root == target.root) return;
   asked_.clear();
   // Another target discards the fetched nodes. If the time was too short, the next cycle through the targets gets more.
   const bool begins_cycle = target_ && target.sequence < target_->sequence;
-  if (begins_cycle && std::exchange(time_ran_out_, false)) ticks_per_target_ *= 2;
+  if (begins_cycle && std::exchange(time_ran_out_, false))
+    ticks_per_target_ = std::min(2 * ticks_per_target_, kMostTicksPerTarget);
   target_ = target;
   // The engine returns to a target when it has found none better. Then a single donor must get time to finish.
   asked_for_newer_ = target.sequence <= highest_tried_ ? std::optional(ticks_) : std::nullopt;
@@ -67,8 +71,7 @@ void StateFetcher::stop() {
 }
 
 // Parts that did not arrive may be requested again, from any donor.
-void StateFetcher::release(Asked& asked) {
-  if (std::exchange(asked.is_overdue, true)) return;
+void StateFetcher::release(const Asked& asked) {
   Donor& donor = donors_.at(asked.donor);
   --donor.under_way;
   for (const StateRequest::Want& want : asked.wants) {
@@ -77,7 +80,8 @@ void StateFetcher::release(Asked& asked) {
     if (asked.part != StatePart::leaves) continue;
     Bucket& bucket = buckets_.at(want.index);
     for (const std::uint32_t place : want.places) {
-      if (bucket.places[place] == Place::asked) bucket.places[place] = Place::missing;
+      if (bucket.places[place] == Place::asked)
+        bucket.places[place] = asked.is_overdue ? Place::overdue : Place::missing;
     }
   }
 }
@@ -93,7 +97,7 @@ std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const
 
 std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
   if (const auto reason = admit(answer)) return reason;
-  Asked asked = std::move(asked_.extract(answer.id).mapped());
+  const Asked asked = std::move(asked_.extract(answer.id).mapped());
   Donor& donor = donors_.at(asked.donor);
   bool is_true = true;
   for (const StateAnswer::Given& given : answer.given) {
@@ -105,12 +109,18 @@ std::optional<RejectReason> StateFetcher::take(const StateAnswer& answer) {
     if (!is_true) break;
   }
   const bool is_late = asked.is_overdue;
-  release(asked);
+  if (!is_late) release(asked);
+  donor.quiet_since = ticks_;
+  // A donor answers in order, so what it still owes from before is lost.
+  std::erase_if(asked_, [&](const auto& a) {
+    return a.second.donor == asked.donor && a.second.is_overdue && a.first < answer.id;
+  });
   if (!answer.held) {
     donor.lacks_it = true;
     return std::nullopt;
   }
   if (is_true && !answer.given.empty()) {
+    last_part_at_ = ticks_;
     donor.strikes -= is_late ? std::min(donor.strikes, 1u) : donor.strikes;  // a slow donor gets one request per answer
     return std::nullopt;
   }
@@ -173,6 +183,7 @@ void StateFetcher::tick() {
   for (auto& [id, asked] : asked_) {
     if (asked.is_overdue || ticks_ < asked.deadline) continue;
     ++donors_.at(asked.donor).strikes;
+    asked.is_overdue = true;
     release(asked);
   }
   while (asked_.size() > kMaxAsked && asked_.begin()->second.is_overdue) asked_.erase(asked_.begin());
@@ -246,6 +257,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
     const std::uint64_t id = next_id_++;
     Donor& chosen = donors_.at(*donor);
     ++chosen.under_way;
+    chosen.quiet_since = ticks_;
     const std::uint64_t patience = kPatienceTicks << chosen.strikes;
     requests_.push_back(
         {*donor, std::make_shared<StateRequest>(self_, id, target_->sequence, next->first, next->second)});
@@ -265,9 +277,11 @@ bool StateFetcher::has_donor() {
       static_cast<std::size_t>(std::ranges::count_if(donors_, [](const auto& d) { return d.second.lacks_it; }));
   const bool some_lack_it = lacking > 0, honest_ones_do = lacking > donors_.size() / 3;
   if ((has_prompt && !honest_ones_do) || (has_usable && !some_lack_it)) return true;
+  const bool makes_progress = ticks_ - last_part_at_ < kNewerTicks;
+  const std::uint64_t allowed = makes_progress ? ticks_per_target_ : kNewerTicks;
   const bool all_are_overdue = !any([](const auto& d) { return d.second.under_way > 0; });
-  if ((some_lack_it || all_are_overdue) && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= ticks_per_target_)) {
-    time_ran_out_ |= asked_for_newer_.has_value();
+  if ((some_lack_it || all_are_overdue) && (!asked_for_newer_ || ticks_ - *asked_for_newer_ >= allowed)) {
+    time_ran_out_ |= asked_for_newer_ && makes_progress;
     asked_for_newer_ = ticks_;
     return false;
   }
@@ -310,6 +324,14 @@ std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetche
   });
   if (!wants.empty()) return std::pair(StatePart::bucket, std::move(wants));
 
+  wants = want_leaves(home, Place::missing);
+  if (wants.empty()) wants = want_leaves(home, Place::overdue);  // last, because they may still come
+  if (!wants.empty()) return std::pair(StatePart::leaves, std::move(wants));
+  return std::nullopt;
+}
+
+std::vector<StateRequest::Want> StateFetcher::want_leaves(Home home, Place which) {
+  std::vector<StateRequest::Want> wants;
   std::size_t places = 0;
   each_open_bucket(home, [&](std::uint32_t index) {
     const auto found = buckets_.find(index);
@@ -318,15 +340,23 @@ std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetche
     Bucket& bucket = found->second;
     StateRequest::Want want{index, {}};
     for (std::uint32_t place = 0; place < bucket.places.size() && places < kMaxStatePlaces; ++place) {
-      if (bucket.places[place] != Place::missing) continue;
+      if (bucket.places[place] != which) continue;
       bucket.places[place] = Place::asked;
       want.places.push_back(place);
       ++places;
     }
     if (!want.places.empty()) wants.push_back(std::move(want));
   });
-  if (!wants.empty()) return std::pair(StatePart::leaves, std::move(wants));
-  return std::nullopt;
+  return wants;
+}
+
+// Overdue requests still count against a donor's window, or answers would pile up on a narrow link. But they may be
+// lost. So a quiet donor gets one more, after a pause that doubles.
+bool StateFetcher::has_room(ReplicaId id) const {
+  const auto owed =
+      static_cast<std::size_t>(std::ranges::count_if(asked_, [&](const auto& a) { return a.second.donor == id; }));
+  if (owed < kWindow) return true;
+  return ticks_ - donors_.at(id).quiet_since >= kPatienceTicks << std::min<std::size_t>(owed - kWindow + 1, 4);
 }
 
 bool StateFetcher::is_usable(const Donor& donor) const {
@@ -342,7 +372,7 @@ std::optional<ReplicaId> StateFetcher::choose_donor() {
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto& [id, donor] = *std::next(donors_.begin(), (next_donor_ + i) % count);
     const std::pair load(donor.strikes, donor.under_way);
-    if (!is_usable(donor) || donor.under_way == kWindow || load >= least) continue;
+    if (!is_usable(donor) || donor.under_way == kWindow || load >= least || !has_room(id)) continue;
     least = load;
     chosen = id;
   }

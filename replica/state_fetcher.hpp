@@ -59,7 +59,7 @@ class StateFetcher {
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  enum class Place : std::uint8_t { missing, asked, staged, home };
+  enum class Place : std::uint8_t { missing, asked, overdue, staged, home };
   struct Bucket {
     std::vector<Digest> leaves;  // in key order
     std::vector<Place> places;
@@ -68,6 +68,7 @@ class StateFetcher {
   struct Donor {
     std::size_t under_way = 0;
     std::uint32_t strikes = 0;
+    std::uint64_t quiet_since = 0;  // its last request or answer
     bool lacks_it = false;
     std::uint64_t banned_until = 0;
   };
@@ -87,9 +88,11 @@ class StateFetcher {
   std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(Home home);
   std::optional<ReplicaId> choose_donor();
   bool is_usable(const Donor& donor) const;
+  bool has_room(ReplicaId id) const;
+  std::vector<StateRequest::Want> want_leaves(Home home, Place which);
   bool has_donor();
   bool is_complete(Home home) const;
-  void release(Asked& asked);
+  void release(const Asked& asked);
   bool take_nodes(const StateAnswer::Given& given, const Asked& asked);
   bool take_bucket(const StateAnswer::Given& given, const Asked& asked);
   bool take_leaves(const StateAnswer::Given& given, const Asked& asked);
@@ -109,6 +112,7 @@ class StateFetcher {
   std::set<std::uint32_t> to_look_at_;       // buckets whose leaves we must still look for locally
   SequenceNumber highest_tried_;
   std::uint64_t ticks_per_target_ = kNewerTicks;
+  std::uint64_t last_part_at_ = 0;
   bool time_ran_out_ = false;
   SequenceNumber home_sequence_;
   std::map<std::uint64_t, Asked> asked_;

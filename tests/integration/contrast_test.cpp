@@ -58,20 +58,20 @@ BOOST_AUTO_TEST_CASE(every_row_is_as_its_fault_model_says) {
   BOOST_TEST_REQUIRE(rows.size() == 5u);
   for (const char* fault : {"crash-stop", "crash-recovery", "partition"}) {
     for (const char* engine : {"raft", "pbft"}) {
-      const Json& told = row(rows, fault)[engine];
+      const Json told = row(rows, fault)[engine];
       BOOST_TEST((told["safe"] == true && told["live"] == true), fault << " " << told.dump());
       BOOST_TEST((told["double_sold"].empty() && told["accused"].empty()), fault << " " << told.dump());
     }
   }
   for (const char* engine : {"raft", "pbft"}) {
-    const Json& over_f = row(rows, "crash-stop")[engine]["over_f"];
+    const Json over_f = row(rows, "crash-stop")[engine]["over_f"];
     BOOST_TEST((over_f["safe"] == true && over_f["live"] == false), over_f.dump());
   }
-  const Json& lied_to = row(rows, "byzantine");
+  const Json lied_to = row(rows, "byzantine");
   BOOST_TEST((lied_to["raft"]["safe"] == false && is_sold_twice(lied_to["raft"], "S12")), lied_to["raft"].dump());
   BOOST_TEST((lied_to["pbft"]["safe"] == true && lied_to["pbft"]["double_sold"].empty()), lied_to["pbft"].dump());
   BOOST_TEST(lied_to["pbft"]["accused"] == Json::array({0}));
-  const Json& colluded = row(rows, "over-budget");
+  const Json colluded = row(rows, "over-budget");
   BOOST_TEST(colluded["raft"].is_null());
   BOOST_TEST((colluded["pbft"]["safe"] == false && colluded["pbft"]["accused"] == Json({0, 1})),
              colluded["pbft"].dump());

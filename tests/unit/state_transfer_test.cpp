@@ -279,6 +279,7 @@ BOOST_AUTO_TEST_CASE(late_answers_count) {
   std::multimap<int, std::shared_ptr<StateAnswer>> on_their_way;
   for (int now = 0; now < 10'000 && group.last != StateFetcher::State::complete; ++now) {
     while (const auto arrived = on_their_way.extract(now)) BOOST_TEST(!group.fetcher.take(*arrived.mapped()));
+    BOOST_TEST_REQUIRE(on_their_way.size() <= 3 * (StateFetcher::kWindow + 2));  // they must not pile up
     group.round([&](ReplicaId, const auto& answer) {
       on_their_way.emplace(now + 700, answer);
       return nullptr;
