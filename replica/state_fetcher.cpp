@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::uint64_t kMostTicksPerTarget = 4 * StateFetcher::kNewerTicks;  // a liar can use up this time
+constexpr std::size_t kMaxEarlierBuckets = 4 * StateTree::kBuckets;
 constexpr std::size_t kMaxAsked = 256;
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
@@ -42,10 +42,11 @@ void StateFetcher::start(const Fetch& target) {
   requests_.clear();
   if (target_ && target_->sequence == target.sequence && target_->root == target.root) return;
   asked_.clear();
-  // Another target discards the fetched nodes. If the time was too short, the next cycle through the targets gets more.
+  if (earlier_buckets_.size() > kMaxEarlierBuckets) earlier_buckets_.clear();
+  for (auto& [index, bucket] : buckets_) earlier_buckets_[nodes_[node_of_bucket(index)]] = std::move(bucket.leaves);
+  // If the time was too short, the next cycle through the targets gets more. It grows slowly: a liar can use it up.
   const bool begins_cycle = target_ && target.sequence < target_->sequence;
-  if (begins_cycle && std::exchange(time_ran_out_, false))
-    ticks_per_target_ = std::min(2 * ticks_per_target_, kMostTicksPerTarget);
+  if (begins_cycle && std::exchange(time_ran_out_, false)) ticks_per_target_ += kNewerTicks;
   target_ = target;
   // The engine returns to a target when it has found none better. Then a single donor must get time to finish.
   asked_for_newer_ = target.sequence <= highest_tried_ ? std::optional(ticks_) : std::nullopt;
@@ -61,6 +62,7 @@ void StateFetcher::start(const Fetch& target) {
 
 void StateFetcher::stop() {
   target_.reset();
+  earlier_buckets_.clear();
   nodes_asked_.clear();
   buckets_asked_.clear();
   asked_.clear();
@@ -134,6 +136,11 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& aske
   if (!fits || state_node_over(given.digests) != nodes_[given.index]) return false;
   std::ranges::copy(given.digests, nodes_.begin() + std::ptrdiff_t{given.index} * kStateNodesPerWant);
   known_[given.index] = true;
+  for (std::uint32_t i = 0; given.index != kRoot && i < kStateNodesPerWant; ++i) {
+    if (auto known = earlier_buckets_.extract(given.digests[i])) {
+      open_bucket(given.index * kStateNodesPerWant + i - StateTree::kBuckets, std::move(known.mapped()));
+    }
+  }
   bytes_ += given.digests.size() * Digest::kSize;
   return true;
 }
@@ -143,13 +150,15 @@ bool StateFetcher::take_bucket(const StateAnswer::Given& given, const Asked& ask
   const bool is_proved = state_bucket_digest(given.digests) == nodes_[node_of_bucket(given.index)];
   if (!is_proved && !mutant(Mutant::one_donor_trusted)) return false;
   bytes_ += given.digests.size() * Digest::kSize;
-  if (buckets_.contains(given.index)) return true;  // another donor was quicker
-  Bucket& bucket = buckets_[given.index];
-  bucket.leaves = given.digests;
-  bucket.places.assign(given.digests.size(), Place::missing);
-  bucket.missing = given.digests.size();
-  to_look_at_.insert(given.index);
+  open_bucket(given.index, given.digests);
   return true;
+}
+
+void StateFetcher::open_bucket(std::uint32_t index, std::vector<Digest> leaves) {
+  if (buckets_.contains(index)) return;  // another donor was quicker
+  const std::size_t count = leaves.size();
+  buckets_[index] = {std::move(leaves), std::vector(count, Place::missing), count};
+  to_look_at_.insert(index);
 }
 
 bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& asked) {

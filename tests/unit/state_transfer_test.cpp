@@ -271,6 +271,22 @@ BOOST_AUTO_TEST_CASE(a_target_that_comes_round_again_is_fetched_from_its_only_ho
   BOOST_TEST((group.last == StateFetcher::State::complete));
 }
 
+BOOST_AUTO_TEST_CASE(digests_survive_a_change_of_target) {
+  Group group;
+  State state = some_state(20'000);
+  group.donors_hold(128, state);
+  group.fetcher.start(group.homes[1].checkpoint());
+  group.fetch();
+  const std::uint64_t before = group.fetcher.bytes();
+  state["key-3"] = "moved on";
+  group.donors_hold(256, state);
+  group.fetcher.start(group.homes[1].checkpoint());
+  group.fetch();
+  group.install();
+  BOOST_TEST((group.homes[0].stored() == state));
+  BOOST_TEST(group.fetcher.bytes() - before < state.size() * Digest::kSize / 2);
+}
+
 BOOST_AUTO_TEST_CASE(late_answers_count) {
   Group group;
   const State state = some_state(40);
