@@ -8,14 +8,18 @@ namespace breakwater::audit {
 
 namespace {
 
-// A request from a client that is missing from the roster would look forged.
+// A request from a client that is missing from the roster would look forged. Returns such a client, unless the batch
+// also holds a forged request of a known client.
 std::optional<ClientId> stranger_in(const pbft::Evidence& evidence, const Roster& roster) {
   const BatchPtr batch = evidence.kind == pbft::EvidenceKind::forged_request ? decode_batch(evidence.body) : nullptr;
   if (batch == nullptr) return std::nullopt;
+  const Ed25519Checker checker(roster);
+  std::optional<ClientId> stranger;
   for (const RequestPtr& request : batch->requests) {
-    if (roster.client(request->client) == nullptr) return request->client;
+    if (roster.client(request->client) == nullptr) stranger = request->client;
+    else if (!checker.holds({request_statement(roster.cluster(), *request), request->signature})) return std::nullopt;
   }
-  return std::nullopt;
+  return stranger;
 }
 
 }  // namespace

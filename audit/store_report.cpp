@@ -125,7 +125,9 @@ std::expected<StoreEnd, StoreError> end_of(const Store& store) {
     if (!last) return std::unexpected(last.error());
     if (*last) end.decided = std::max(end.decided, sequence_of_key(**last).value_or(SequenceNumber(0)));
   }
-  end.known = end.decided;
+  // A stable checkpoint replaces the votes below it. If its record is damaged, reading the store has reported that.
+  const std::optional<Certificate> stable = stable_certificate(store).value_or(std::nullopt);
+  end.known = std::max(end.decided, stable ? stable->statement.sequence : SequenceNumber(0));
   const auto read = store.scan_keys(Table::journal, [&](ByteView key) {
     Reader in(key);
     const std::uint8_t kind = in.u8();

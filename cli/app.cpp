@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "cli/commands.hpp"
+#include "node/harbor_dir.hpp"
 #include "node/scheduling.hpp"
 #include "replication/printable.hpp"
 
@@ -51,16 +52,9 @@ void occupy_standard_descriptors() {
   }
 }
 
-// In a checkout of Breakwater, ./harbor holds source files. Keys and stores must not be put among them.
-std::string default_harbor() {
-  const bool holds_sources =
-      std::filesystem::exists("harbor/harbor.hpp") && !std::filesystem::exists("harbor/cluster.toml");
-  return holds_sources ? "local-harbor" : "harbor";
-}
-
 void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option("--dir", options.dir,
-                 "the harbor's directory (default: $BREAKWATER_DIR, then ./" + default_harbor() + ")")
+                 "the harbor's directory (default: $BREAKWATER_DIR, then ./" + harbor_dir("", "", ".").string() + ")")
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
@@ -86,11 +80,8 @@ void add_commands(Subcommand app, GlobalOptions& options) {
 }  // namespace
 
 std::filesystem::path GlobalOptions::harbor() const {
-  const char* from_environment = std::getenv("BREAKWATER_DIR");
-  const std::string chosen = !dir.empty()                                            ? dir
-                             : from_environment != nullptr && *from_environment != 0 ? from_environment
-                                                                                     : default_harbor();
-  return std::filesystem::absolute(chosen).lexically_normal();
+  const char* const variable = std::getenv(kHarborVariable);
+  return std::filesystem::absolute(harbor_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
 }
 
 std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {

@@ -34,7 +34,8 @@ void add_fields(Subcommand command, C& c) {
     std::string flag = std::string("--") + field.name;
     std::ranges::replace(flag, '_', '-');
     const Option option = command.add_option(flag, value, field.help).required(field.is_required);
-    if (std::is_same_v<T, std::vector<std::string>>) option.comma_separated();
+    // Otherwise CLI11 would take the next word as a name too, and read "[a]" as "a".
+    if (std::is_same_v<T, std::vector<std::string>>) option.comma_separated().one_value_each_time();
   });
 }
 

@@ -113,6 +113,7 @@ void show_faults(const sim::FaultCounts& faults) {
 
 // Runs one seed. Shrinks its schedule if it fails, and writes its trace if the user asked for one.
 int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
+  const auto started = std::chrono::steady_clock::now();
   sim::Plan plan = sim::make_plan(seed, plan_options(a));
   sim::Outcome outcome = sim::run(plan);
   if (outcome.violation) {
@@ -141,6 +142,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
                 {"faults", outcome.faults},
                 {"commands", outcome.commands},
                 {"simulated_seconds", static_cast<double>(outcome.simulated_ms) / 1000},
+                {"seconds", std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count()},
                 {"trace_hash", hash.str()}});
   } else {
     for (const std::string& line : sim::describe(plan)) std::cout << "  " << line << "\n";

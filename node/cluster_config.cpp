@@ -409,7 +409,7 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
   std::ifstream in(file);
   if (!in) {
     return std::unexpected(
-        in_file(file, "cannot be read; name a harbor with --dir, or make one with 'breakwater init'"));
+        in_file(file, "cannot be read; check the path (--dir or --roster), or make a harbor with 'breakwater init'"));
   }
   std::string text;
   for (char block[65536]; in && text.size() <= kMaxFileBytes;) {

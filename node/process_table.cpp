@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "node/harbor_dir.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -35,15 +37,19 @@ std::optional<std::string> option(const std::vector<std::string>& words, const s
   return found;
 }
 
-// Returns the harbor of a `breakwater replica` process with these arguments, by the same rule as --dir.
+template <class Number>
+std::optional<Number> decimal(const std::string& text) {
+  Number number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+}
+
+// Returns the harbor of a `breakwater replica` process with these arguments.
 fs::path harbor_of(const fs::path& process, const std::vector<std::string>& words) {
-  std::optional<std::string> dir = option(words, "--dir");
-  for (const std::string& variable : words_in(process / "environ")) {
-    if (!dir && variable.starts_with("BREAKWATER_DIR=") && variable.size() > 15) dir = variable.substr(15);
-  }
+  const std::string variable = option(words_in(process / "environ"), kHarborVariable).value_or("");
   std::error_code unreadable;  // the process belongs to another user, or has exited
   const fs::path home = fs::read_symlink(process / "cwd", unreadable);
-  return fs::weakly_canonical(home / dir.value_or("harbor"), unreadable);
+  return fs::weakly_canonical(home / harbor_dir(option(words, "--dir").value_or(""), variable, home), unreadable);
 }
 
 // Checks the first argument that is neither an option nor an option's value; the program's name does not matter. A
@@ -59,7 +65,7 @@ bool is_replica_command(const std::vector<std::string>& words) {
 
 bool runs(const fs::path& process, const fs::path& harbor, std::uint32_t id) {
   const std::vector<std::string> words = words_in(process / "cmdline");
-  if (!is_replica_command(words) || option(words, "--id") != std::to_string(id)) return false;
+  if (!is_replica_command(words) || decimal<std::uint32_t>(option(words, "--id").value_or("")) != id) return false;
   std::string name;
   std::getline(std::ifstream(process / "comm"), name);
   if (name == kStoreCheckName) return false;
@@ -95,11 +101,8 @@ std::vector<pid_t> processes_of(const fs::path& harbor, std::uint32_t id) {
   std::vector<pid_t> found;
   fs::directory_iterator entry("/proc", unreadable);
   for (; !unreadable && entry != fs::directory_iterator(); entry.increment(unreadable)) {
-    const std::string name = entry->path().filename().string();
-    pid_t pid = 0;
-    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), pid);
-    if (error != std::errc{} || end != name.data() + name.size()) continue;
-    if (pid != ::getpid() && runs(entry->path(), place, id)) found.push_back(pid);
+    const std::optional<pid_t> pid = decimal<pid_t>(entry->path().filename().string());
+    if (pid && *pid != ::getpid() && runs(entry->path(), place, id)) found.push_back(*pid);
   }
   return found;
 }

@@ -7,6 +7,18 @@
 
 namespace breakwater::pbft {
 
+namespace {
+
+// A replica with a wrong state goes back to a certified one, and executes later checkpoints again. It must not sign one
+// of them twice, even if it has dropped its first vote. It drops only its oldest votes, and those below the stable
+// checkpoint. Peers need no such vote: they get the stable certificate, or vote on a later checkpoint.
+bool may_have_dropped_vote(SequenceNumber n, SequenceNumber stable,
+                           const std::map<SequenceNumber, SignedStatement>& kept) {
+  return n < stable || (!kept.empty() && n < kept.begin()->first);
+}
+
+}  // namespace
+
 void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   const SequenceNumber sequence = slot.sequence;
   const std::optional<Digest>& state = execution.state;
@@ -35,6 +47,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
   // A checkpoint is signed once; after a restart the journal's own is sent again.
   if (!own_checkpoints_.contains(sequence)) {
+    if (may_have_dropped_vote(sequence, stable_, own_checkpoints_)) return;
     own_checkpoints_[sequence] = own_vote_on(sequence, *state);
     journal_own_checkpoint(own_checkpoints_[sequence]);
     forget_old_checkpoints();
@@ -163,8 +176,8 @@ void PbftEngine::compare_with_certified(SequenceNumber n) {
   }
 }
 
-// The certified state of checkpoint `wrong_at`, or of a later one, ends the quarantine. Without `wrong_at`, nothing
-// ends it.
+// The certified state of checkpoint `wrong_at`, or of a later one, ends the quarantine. Without `wrong_at`, the
+// replica fetches a state only if it falls behind.
 void PbftEngine::quarantine(std::string why, std::optional<SequenceNumber> wrong_at) {
   quarantined_ = true;
   wrong_at_ = wrong_at;

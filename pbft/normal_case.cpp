@@ -227,6 +227,7 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
       return quarantine("two certified decisions for slot " + std::to_string(n.value) + ": more than f replicas lie");
     }
     slot->decided = commits.statement.digest;
+    slot->decided_in = commits.statement.view;
     slot->decided_batch = batch;
   }
   if (n <= delivered_) return;

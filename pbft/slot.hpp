@@ -29,6 +29,7 @@ struct Slot {
   std::optional<PreparedCertificate> prepared;  // of the highest view; survives view changes
   BatchPtr prepared_batch;
   std::optional<Digest> decided;
+  ViewNumber decided_in;  // the view of the commits
   BatchPtr decided_batch;
   // Every body in the journal, oldest first. Another replica may build a certificate from this replica's vote, and name
   // a body long after its view ended. At most kMaxBodiesPerSlot bodies stay that nothing in this slot refers to.

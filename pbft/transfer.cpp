@@ -72,7 +72,9 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
     if (n <= sequence) install.records.push_back(forgotten_checkpoint(n));
   }
   installing_ = Installation{sequence, std::nullopt};
-  if (sequence > stable_) {  // In the same transaction: this slot is never executed here, and the group needs the vote.
+  // This slot is never executed here, and the group needs the vote, so it goes into the same transaction. But a replica
+  // that went back from a wrong state may have signed another root for this slot.
+  if (sequence > stable_ && own_checkpoints_.lower_bound(sequence) == own_checkpoints_.end()) {
     installing_->own_vote = own_vote_on(sequence, checkpoint.digest);
     install.records.push_back(checkpoint_record(*installing_->own_vote));
   }
@@ -117,7 +119,8 @@ void PbftEngine::installed(bool ok) {
 void PbftEngine::resume_slots() {
   for (auto& [n, slot] : log_) {
     if (!slot.has_body() || slot.pre_prepare->statement.view != view_) continue;
-    const bool timely = slot.batch == nullptr || time_is_acceptable(slot.batch->time);
+    const bool is_repeated = new_view_ != nullptr && !is_free_to_propose(*new_view_, slot.pre_prepare->statement);
+    const bool timely = slot.batch == nullptr || is_repeated || time_is_acceptable(slot.batch->time);
     if (timely && !is_primary() && slot.own_prepare == nullptr && speaks_on(n)) send_prepare(slot);
     check_prepared(slot);
   }

@@ -249,6 +249,9 @@ void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
   Slot& slot = log_[pre_prepare.statement.sequence];
   const Digest& digest = pre_prepare.statement.digest;
   if (slot.decided && *slot.decided != digest) {
+    // A decision binds only later views. This replica may have heard of it before an older new-view arrived, or a lying
+    // primary may have made two new-views. The slot needs no vote then.
+    if (slot.decided_in >= pre_prepare.statement.view) return;
     return quarantine("a new view proposes another batch for decided slot " +
                       std::to_string(pre_prepare.statement.sequence.value) + ": more than f replicas lie");
   }

@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kMaxEarlierBuckets = 4 * StateTree::kBuckets;
+constexpr std::size_t kMaxEarlierBuckets = std::size_t{4} * StateTree::kBuckets;
 constexpr std::size_t kMaxAsked = 256;
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets

@@ -201,4 +201,67 @@ BOOST_AUTO_TEST_CASE(hazard_20_whenever_agreement_breaks_the_guilty_are_named) {
   BOOST_TEST(conflicts > 5u);
 }
 
+static void book_until(Stage& stage, std::uint64_t slot) {
+  for (std::uint64_t n = stage.status(2).executed.value; n < slot; ++n) {
+    stage.reserve(3 + n % 8, 200 + n);
+    BOOST_REQUIRE(stage.answered());
+  }
+  BOOST_REQUIRE(stage.run_until([&] { return stage.status(2).stable_checkpoint.value == slot; }, 10'000));
+}
+
+// Two liars give replica 3 a history of its own. It learns of the other history, and fetches checkpoint 8. The state
+// arrives only when checkpoint 24 is stable, so it has dropped its vote on 16. Then it executes slot 16 again.
+BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
+  Stage stage(group_of(4, {{0, kPuppet}, {1, kPuppet}}));
+  stage.open(64);
+  stage.run_for(50);
+  stage.cut_off(3);
+  for (std::uint64_t n = 2; n <= 24; ++n) {
+    const BatchPtr batch = stage.batch({stage.reserve_request(2, n, 100 + n)});
+    stage.say(0, 3, stage.pre_prepare(0, 0, n, batch));
+    stage.run_for(3);
+    stage.say(1, 3, stage.prepare(1, 0, n, batch->digest));
+    for (const std::uint32_t liar : {0u, 1u}) stage.say(liar, 3, stage.commit(liar, 0, n, batch->digest));
+    stage.run_for(5);
+  }
+  book_until(stage, 8);
+  BOOST_REQUIRE(stage.status(3).executed.value == 24u);
+  bool state_arrives = false;
+  stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
+    if (dynamic_cast<const TransferMessage*>(&m) != nullptr) return to.value != 3 || state_arrives;
+    if (to.value == 3) return m.name().contains("checkpoint");
+    return from.value != 3 || m.name() == "status";
+  });
+  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).stable_checkpoint.value == 8; }, 10'000));
+  book_until(stage, 24);
+  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).stable_checkpoint.value == 24; }, 10'000));
+  state_arrives = true;
+  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).executed.value == 8; }, 20'000));
+  for (const pbft::ArchivedSlot& slot : stage.archive(2)) {
+    stage.say(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
+    stage.run_for(2);
+  }
+  BOOST_REQUIRE(stage.status(3).executed.value >= 16u);
+  stage.reunite();
+  BOOST_TEST(stage.converges());
+  BOOST_TEST(!stage.convicted_by_transcript().contains(3));
+}
+
+// Nobody lies here. Replica 3 votes up to a checkpoint, and sees it become stable, but hears no commit.
+BOOST_AUTO_TEST_CASE(a_store_whose_votes_lie_below_its_stable_checkpoint_is_not_an_old_copy) {
+  Stage stage(group_of(4));
+  stage.open(64);
+  stage.run_for(50);
+  stage.rule([](ReplicaId from, ReplicaId to, const Message& m) {
+    return m.name() == "commit" ? to.value != 3 && from.value != 2 : m.name() != "decided-slot";
+  });
+  book_until(stage, 8);
+  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).stable_checkpoint.value == 8; }, 10'000));
+  stage.run_for(200);
+  const audit::Report report = examine(stage);
+  BOOST_REQUIRE(report.short_stores.size() == 1u);
+  BOOST_TEST(report.short_stores[0].voted.value == 8u);
+  BOOST_TEST(!report.short_stores[0].is_old_copy());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

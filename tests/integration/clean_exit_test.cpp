@@ -52,6 +52,31 @@ BOOST_AUTO_TEST_CASE(stop_leaves_nothing) {
   rig.stop();  // succeeds although there is nothing to stop
 }
 
+// In a checkout, ./harbor holds source files, so the default harbor has another name. `stop` must know that too.
+BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_harbor_of_a_checkout) {
+  const TemporaryDirectory checkout;
+  std::filesystem::create_directory(checkout.path() / "harbor");
+  write_file(checkout.path() / "harbor/harbor.hpp", "");
+  const auto begin = [&](Words words) {
+    words.insert(words.begin(), {"env", "-u", "BREAKWATER_DIR", "-C", checkout.path().string(), BREAKWATER_PROGRAM});
+    return Process(words);
+  };
+  BOOST_REQUIRE(begin({"init", "--desks", "1"}).finish().exit_code == 0);
+  Process replica = begin({"replica", "--id", "01"});
+  BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(checkout.path() / "local-harbor/replica-1/pid"); }));
+  BOOST_REQUIRE(begin({"stop"}).finish().exit_code == 0);
+  BOOST_TEST(replica.finish().exit_code == 0);
+}
+
+// Root may search any directory. But a link to itself fails in the same way as a directory that is not ours.
+BOOST_AUTO_TEST_CASE(an_unreadable_default_harbor_does_not_matter_to_other_harbors) {
+  const TemporaryDirectory here;
+  std::filesystem::create_symlink("harbor", here.path() / "harbor");
+  const Finished init =
+      run_process({"env", "-C", here.path().string(), BREAKWATER_PROGRAM, "init", "--dir", "other", "--desks", "1"});
+  BOOST_TEST(init.exit_code == 0, init);
+}
+
 // The program's file name must not matter: a package or a second build may use another name.
 BOOST_AUTO_TEST_CASE(a_program_of_another_name_finds_its_replicas) {
   const HarborRig rig;

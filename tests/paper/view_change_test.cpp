@@ -554,4 +554,38 @@ BOOST_AUTO_TEST_CASE(a_commit_certificate_decides_in_mid_view_change) {
   BOOST_TEST(rig.executed.size() == 1u);
 }
 
+// Only replica 0 prepared one batch in view 0, and view `decided_in` decided another. Then a valid new-view for view 2
+// names the first batch. That proves more than f liars only if the decision came before view 2.
+BOOST_AUTO_TEST_CASE(a_decision_binds_only_later_new_views) {
+  for (const std::uint64_t decided_in : {1, 2, 3}) {
+    EngineRig rig(1);
+    const BatchPtr lost = rig.batch(1), decided = rig.batch(2);
+    rig.step(rig.decided(2, decided_in, 1, decided));
+    BOOST_REQUIRE(rig.executed.size() == 1u);
+    ViewChange::Body body;
+    body.prepared = {rig.prepared(0, 1, lost->digest, {2, 3})};
+    rig.step(rig.honest_new_view(2, {rig.view_change(0, 2, 0, body), rig.view_change(2, 2), rig.view_change(3, 2)}));
+    rig.step(rig.pre_prepare(2, 2, rig.batch(3)));
+    const auto votes = rig.sent_of<Prepare>();
+    BOOST_TEST((rig.engine->status().role == "quarantined") == (decided_in < 2));
+    BOOST_REQUIRE(votes.size() == (decided_in < 2 ? 0u : 1u));
+    if (!votes.empty()) BOOST_TEST(votes[0]->sequence().value == 2u);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_repeated_proposal_gets_its_vote_after_a_restart_whatever_its_time) {
+  EngineRig rig(3);
+  rig.config.recollection_ticks = 120;
+  const BatchPtr batch = rig.batch(1);
+  rig.step(rig.pre_prepare(0, 1, batch));
+  rig.now_us += 2 * rig.config.max_clock_skew_us;
+  rig.restart();
+  ViewChange::Body body;
+  body.prepared = {rig.prepared(0, 1, batch->digest, {2, 3})};
+  rig.step(rig.honest_new_view(1, {rig.view_change(0, 1), rig.view_change(1, 1), rig.view_change(2, 1, 0, body)}));
+  BOOST_REQUIRE(rig.sent_of<Prepare>().empty());  // it still listens for what it may have forgotten
+  rig.tick(130);
+  BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

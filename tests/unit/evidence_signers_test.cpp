@@ -221,6 +221,14 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   // A checker that has the victim's key still convicts a liar.
   BOOST_TEST(audit::judge_by_roster(forged(honest, honest), group.roster, group.config).has_value());
   BOOST_TEST(audit::judge_by_roster(unproved_view_change(honest, honest), cut, group.config).has_value());
+  // The liar cannot hide the forgery behind a request of an unknown client.
+  std::vector<RequestPtr> requests = decode_batch(forged(honest, honest).body)->requests;
+  request.client = ClientId(9999);
+  requests.push_back(std::make_shared<const Request>(request));
+  const BatchPtr mixed = make_batch(AgreedTime(1), requests);
+  const Evidence hidden{EvidenceKind::forged_request, sign(honest, StatementKind::pre_prepare, 1, 5, mixed->digest),
+                        std::nullopt, mixed->encoded, new_view_by(honest, 4)};
+  BOOST_TEST(audit::judge_by_roster(hidden, group.roster, group.config).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
