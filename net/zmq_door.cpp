@@ -33,8 +33,10 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
   for (;;) {
     if (reading_) {
       Connection& connection = by_id_.at(*reading_);
-      if (const auto message = connection.channel.next_message(room_))
+      if (const auto message = connection.channel.next_message(room_)) {
+        connection.short_reads = 0;
         return {{*reading_, *connection.owner, *message}};
+      }
       if (connection.channel.is_broken()) {
         ++counters_.malformed_frames;
         end(*reading_);
@@ -65,6 +67,8 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
     arrived_[*connection.owner] += std::max(piece.bytes.size(), kLeastReadBytes);
+    if (piece.bytes.size() < kShortReadBytes && ++connection.short_reads > kShortReadsPerMessage)
+      wasted(*connection.owner);
     backlog_.piece_of_owner();
     reading_ = id;
   } else if (connection.channel.has_step()) {
@@ -126,7 +130,7 @@ void Door::tend(Clock::time_point now) {
   if (now < next_look_) return;
   next_look_ = now + kBetweenLooks;
   if (rules_.has_pace) counters_.slowed_clients += pace_.arrived(arrived_, now);
-  else pace_.arrived({}, now);
+  else counters_.slowed_peers += pace_.arrived({}, now);
   arrived_.clear();
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {
@@ -183,6 +187,8 @@ void Door::displace(std::optional<Id> id) {
 
 void Door::end(Id id) {
   const Connection& connection = by_id_.at(id);
+  // The bytes of an unfinished or forged message reach no caller. Where all bytes have a pace, they have counted.
+  if (connection.owner && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
   to_shut_down_.emplace(connection.route, connection.tcp);
   for (const bool has_answered_hello : {false, true}) handshakes_.remove({connection.address, has_answered_hello}, id);
   if (reading_ == id) reading_.reset();

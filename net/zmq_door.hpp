@@ -41,8 +41,8 @@ class Door {
   void tend(Clock::time_point now);
   // The time at which receive() or tend() next has work, if nothing more arrives.
   Clock::time_point due() const;
-  // Reports that `owner` sent useless frames.
-  void wasted(std::uint32_t owner, std::uint64_t frames = 1) { pace_.wasted(owner, frames); }
+  // Reports that `owner` sent a useless frame. A long one counts as several.
+  void wasted(std::uint32_t owner, std::size_t bytes = 0) { pace_.wasted(owner, 1 + bytes / kLeastReadBytes); }
 
   // Null when the connection is gone.
   const Receiver* receiver_at(Id id) const;
@@ -57,7 +57,8 @@ class Door {
     Channel channel;
     Clock::time_point handshake_until;
     std::optional<std::uint32_t> owner = {};
-    bool waits = false;  // reading from it is paused
+    bool waits = false;           // reading from it is paused
+    std::size_t short_reads = 0;  // since its last message
 
     HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
   };

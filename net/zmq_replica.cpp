@@ -70,9 +70,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void reply(const ClientRoute& route, ByteView frame) override;
   bool takes(const ClientRoute& route, std::size_t bytes) override;
   void wasted(ClientId client) override { client_door_.wasted(client.value); }
-  void wasted(ReplicaId peer, std::size_t bytes) override {
-    replica_door_.wasted(peer.value, 1 + bytes / kLeastReadBytes);
-  }
+  void wasted(ReplicaId peer, std::size_t bytes) override { replica_door_.wasted(peer.value, bytes); }
   void flush() override;
   std::size_t poll(std::chrono::milliseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
@@ -233,9 +231,9 @@ std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, c
     const auto frames = unpack_frames(arrival->message, of_replicas ? config_.rules : 0);
     if (!frames) {
       ++handed_over;  // so that a flood of bad packs cannot make the round endless
-      if (of_replicas && goes_by_other_rules(ReplicaId(arrival->owner), arrival->message)) continue;
-      ++counters_.malformed_frames;
-      door.wasted(arrival->owner, 1 + arrival->message.size() / kLeastReadBytes);
+      door.wasted(arrival->owner, arrival->message.size());
+      if (!of_replicas || !goes_by_other_rules(ReplicaId(arrival->owner), arrival->message))
+        ++counters_.malformed_frames;
       continue;
     }
     if (of_replicas) under_other_rules_.erase(ReplicaId(arrival->owner));

@@ -4,6 +4,7 @@
 
 #include "net/codec.hpp"
 #include "node/engine_kits.hpp"
+#include "replication/shares.hpp"
 
 namespace breakwater {
 
@@ -35,8 +36,12 @@ Bytes EngineKit::encode(const Message& message) const {
 }
 
 std::expected<MessagePtr, RejectReason> EngineKit::decode(ByteView frame) const {
-  if (is_transfer_frame(frame)) return decode_transfer_frame(frame);
-  return decode_own(frame);
+  std::expected<MessagePtr, RejectReason> message =
+      is_transfer_frame(frame) ? decode_transfer_frame(frame) : decode_own(frame);
+  // A frame may hold bytes that no field refers to. A useful message is not waste, so they would cost a liar nothing.
+  const bool is_padded = message && frame.size() > kLeastReadBytes && frame.size() > 2 * encode(**message).size();
+  if (is_padded) return std::unexpected(RejectReason::oversized);
+  return message;
 }
 
 std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys,

@@ -67,8 +67,9 @@ Node::Node(NodeParts parts)
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
-    for (std::uint32_t id = 0; slot.checkpoint_due && id < parts_.quorums.n; ++id)
-      intake_.forgive_waste(Payer::of(ReplicaId(id)), kWastePerCheckpoint);
+    const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
+                                   (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
+    for (std::uint32_t id = 0; id < parts_.quorums.n; ++id) intake_.forgive_waste(Payer::of(ReplicaId(id)), of_peers);
     if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   parts_.replica.on_read = [this](const Request& read, const Application::Done& done) {

@@ -32,6 +32,7 @@ void add_transport(Counters& out, const TransportCounters& c) {
   out.emplace_back("unread_sends", c.unread_sends);
   out.emplace_back("displaced_connections", c.displaced_connections);
   out.emplace_back("slowed_clients", c.slowed_clients);
+  out.emplace_back("slowed_peers", c.slowed_peers);
   out.emplace_back("parts_under_other_rules", c.parts_under_other_rules);
 }
 

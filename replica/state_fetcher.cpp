@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kMaxEarlierBuckets = std::size_t{4} * StateTree::kBuckets;
 constexpr std::size_t kMaxAsked = 256;
+constexpr std::size_t kLeavesPerStep = 16384;  // to look for locally; that takes some 30 ms
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
@@ -43,7 +44,10 @@ void StateFetcher::start(const Fetch& target) {
   if (target_ && target_->sequence == target.sequence && target_->root == target.root) return;
   asked_.clear();
   if (earlier_buckets_.size() > kMaxEarlierBuckets) earlier_buckets_.clear();
-  for (auto& [index, bucket] : buckets_) earlier_buckets_[nodes_[node_of_bucket(index)]] = std::move(bucket.leaves);
+  for (auto& [index, bucket] : buckets_) {
+    if (to_look_at_.contains(index)) bucket.places.clear();
+    earlier_buckets_[nodes_[node_of_bucket(index)]] = std::move(bucket);
+  }
   // If the time was too short, the next cycle through the targets gets more. It grows slowly: a liar can use it up.
   const bool begins_cycle = target_ && target.sequence < target_->sequence;
   if (begins_cycle && std::exchange(time_ran_out_, false)) ticks_per_target_ += kNewerTicks;
@@ -57,12 +61,12 @@ void StateFetcher::start(const Fetch& target) {
   known_.assign(std::size_t{2} * kMiddle, false);
   buckets_.clear();
   to_look_at_.clear();
-  home_sequence_ = SequenceNumber(0);
 }
 
 void StateFetcher::stop() {
   target_.reset();
   earlier_buckets_.clear();
+  last_opened_.clear();
   nodes_asked_.clear();
   buckets_asked_.clear();
   asked_.clear();
@@ -138,7 +142,7 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& aske
   known_[given.index] = true;
   for (std::uint32_t i = 0; given.index != kRoot && i < kStateNodesPerWant; ++i) {
     if (auto known = earlier_buckets_.extract(given.digests[i])) {
-      open_bucket(given.index * kStateNodesPerWant + i - StateTree::kBuckets, std::move(known.mapped()));
+      reopen_bucket(given.index * kStateNodesPerWant + i - StateTree::kBuckets, std::move(known.mapped()));
     }
   }
   bytes_ += given.digests.size() * Digest::kSize;
@@ -159,6 +163,17 @@ void StateFetcher::open_bucket(std::uint32_t index, std::vector<Digest> leaves) 
   const std::size_t count = leaves.size();
   buckets_[index] = {std::move(leaves), std::vector(count, Place::missing), count};
   to_look_at_.insert(index);
+  last_opened_[index] = nodes_[node_of_bucket(index)];
+}
+
+// A new target shares most buckets with the last one. Hashing their leaves again would take so long that the donors
+// drop the new target too.
+void StateFetcher::reopen_bucket(std::uint32_t index, Bucket earlier) {
+  const auto last = last_opened_.find(index);
+  if (earlier.places.empty() || last == last_opened_.end() || last->second != nodes_[node_of_bucket(index)])
+    return open_bucket(index, std::move(earlier.leaves));
+  std::ranges::replace(earlier.places, Place::overdue, Place::missing);
+  buckets_.emplace(index, std::move(earlier));
 }
 
 bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& asked) {
@@ -242,7 +257,9 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
   if (at_home != home_sequence_) {
     // The local checkpoint has changed, so leaves that we found there may be gone.
     home_sequence_ = at_home;
+    last_opened_.clear();
     for (auto& [index, bucket] : buckets_) {
+      last_opened_[index] = nodes_[node_of_bucket(index)];
       for (Place& place : bucket.places) {
         if (place != Place::home) continue;
         place = Place::missing;
@@ -251,13 +268,13 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
       if (bucket.missing > 0) to_look_at_.insert(index);
     }
   }
-  if (staged_.empty()) {  // otherwise some fetched leaves are not in the store yet
-    for (const std::uint32_t index : to_look_at_) {
-      if (auto done = look_at_home(index, buckets_.at(index), home, store); !done) {
-        return std::unexpected(done.error());
-      }
-    }
-    to_look_at_.clear();
+  // Look only when all fetched leaves are in the store.
+  for (std::size_t leaves = 0; staged_.empty() && !to_look_at_.empty() && leaves < kLeavesPerStep;) {
+    const std::uint32_t index = *to_look_at_.begin();
+    Bucket& bucket = buckets_.at(index);
+    if (auto done = look_at_home(index, bucket, home, store); !done) return std::unexpected(done.error());
+    leaves += bucket.leaves.size();
+    to_look_at_.erase(index);
   }
   if (is_complete(home) && staged_.empty()) return State::complete;
   while (const std::optional<ReplicaId> donor = choose_donor()) {

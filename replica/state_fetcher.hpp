@@ -96,6 +96,7 @@ class StateFetcher {
   bool take_nodes(const StateAnswer::Given& given, const Asked& asked);
   bool take_bucket(const StateAnswer::Given& given, const Asked& asked);
   void open_bucket(std::uint32_t index, std::vector<Digest> leaves);
+  void reopen_bucket(std::uint32_t index, Bucket earlier);
   bool take_leaves(const StateAnswer::Given& given, const Asked& asked);
 
   const ReplicaId self_;
@@ -109,9 +110,12 @@ class StateFetcher {
   std::vector<Digest> nodes_;                     // the target's nodes, as far as known
   std::vector<bool> known_;                       // per requested inner node: whether the level below is known
   std::set<std::uint32_t> nodes_asked_, buckets_asked_;
-  std::map<std::uint32_t, Bucket> buckets_;                // those that differ, once their leaves' digests are known
-  std::set<std::uint32_t> to_look_at_;                     // buckets whose leaves we must still look for locally
-  std::map<Digest, std::vector<Digest>> earlier_buckets_;  // leaf digests of earlier targets, by the bucket's digest
+  std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
+  std::set<std::uint32_t> to_look_at_;       // buckets whose leaves we must still look for locally
+  // The buckets of earlier targets, by their digests. Their places are empty if we had not looked for their leaves yet.
+  std::map<Digest, Bucket> earlier_buckets_;
+  // The latest version of each bucket. Only its places are still right: it may have overwritten others in staging.
+  std::map<std::uint32_t, Digest> last_opened_;
   SequenceNumber highest_tried_;
   std::uint64_t ticks_per_target_ = kNewerTicks;
   std::uint64_t last_part_at_ = 0;

@@ -56,8 +56,9 @@ class FairOrder<Payer> {
 inline constexpr std::uint64_t kWasteShare = 20;
 // Nanoseconds that a sender may waste in one burst: enough to repeat a full window of requests twice.
 inline constexpr std::uint64_t kWasteBurst = 50'000'000;
-// Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint.
-inline constexpr std::uint64_t kWastePerRequest = 100'000, kWastePerCheckpoint = 1'000'000;
+// Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint. A replica that
+// catches up also gets each batch from each peer.
+inline constexpr std::uint64_t kWastePerRequest = 100'000, kWastePerCheckpoint = 1'000'000, kWastePerBatchByte = 10;
 
 // --- what peers ask for (replica/peer_service.hpp)
 
@@ -116,6 +117,8 @@ inline constexpr std::uint64_t kReadOfClientPerS = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kReadOfClientsPerS = std::uint64_t{64} << 20;
 // A read of fewer bytes counts as this many: its system calls cost as much.
 inline constexpr std::size_t kLeastReadBytes = 2048;
+// A network delivers a message in full packets, apart from its two ends. More short reads than that count as waste.
+inline constexpr std::size_t kShortReadBytes = 512, kShortReadsPerMessage = 4;
 // The burst that all clients together may send above that rate. A single client gets half of it, which is a window of
 // the largest requests.
 inline constexpr std::uint64_t kReadAhead = std::uint64_t{128} << 20;

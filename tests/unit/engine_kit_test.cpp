@@ -51,6 +51,13 @@ const char* const kEngines[] = {"pbft", "raft"};
 
 BOOST_AUTO_TEST_SUITE(engine_kit)
 
+BOOST_DATA_TEST_CASE(a_padded_frame_is_refused, boost::unit_test::data::make(kEngines), engine) {
+  const Bench bench(engine);
+  Bytes frame = bench.kit->encode(*bench.kit->question({}));
+  frame.resize(100'000);
+  BOOST_TEST((bench.kit->decode(frame) == std::unexpected(RejectReason::oversized)));
+}
+
 BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
   const MessagePtr question = bench.kit->question({});

@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "net/channel.hpp"
 #include "net/zmq_door.hpp"
 #include "tests/support/transport_rig.hpp"
 
@@ -141,6 +142,56 @@ BOOST_AUTO_TEST_CASE(whose_frames_are_refused_has_to_wait) {
   modest->send(ReplicaId(0), as_bytes("meanwhile"));
   let_go(*modest);
   BOOST_TEST(group.until([&] { return zero.heard_client("meanwhile"); }));
+}
+
+namespace {
+
+// Replica 1, played by hand on a connection to replica 0.
+struct LyingPeer {
+  explicit LyingPeer(Group& group)
+      : channel(Channel::of_client(group.nodes[1].config.keys, group.nodes[0].config.keys.public_key, 0)) {
+    socket.connect(group.nodes[0].replica_port);
+    socket.send(channel.opening());
+    const auto shake_hands = [&] {
+      std::uint8_t bytes[512];
+      const ssize_t size = ::recv(socket.descriptor(), bytes, sizeof bytes, MSG_DONTWAIT);
+      if (size > 0) channel.arrived({bytes, static_cast<std::size_t>(size)});
+      while (channel.has_step()) socket.send(channel.step());
+    };
+    BOOST_REQUIRE(group.until([&] { return channel.is_open(); }, shake_hands));
+  }
+  // Replica 0 reads meanwhile. Stops early if it has closed the connection, or makes its peer wait.
+  void send(Node& zero, ByteView bytes) {
+    while (!bytes.empty() && zero.transport->counters().slowed_peers == 0 && !socket.has_ended()) {
+      const ssize_t sent = ::send(socket.descriptor(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+      if (sent > 0) bytes = bytes.subspan(static_cast<std::size_t>(sent));
+      zero.poll(0ms);
+    }
+  }
+
+  TcpSocket socket;
+  Channel channel;
+};
+
+}  // namespace
+
+// None of these bytes reaches the replica as a frame, so only the transport can count them.
+BOOST_AUTO_TEST_CASE(a_peer_whose_bytes_give_no_frame_has_to_wait) {
+  for (const std::string_view lie : {"other rules", "forged", "unfinished"}) {
+    Group group;
+    Node& zero = group.nodes[0];
+    group.nodes[1].transport.reset();
+    FramePack pack(1 << 20, zero.config.rules + (lie == "other rules" ? 1 : 0));
+    pack.add(Bytes(15'000'000, 1));
+    LyingPeer peer(group);
+    Bytes sealed = peer.channel.seal(pack.bytes());
+    if (lie == "forged") sealed.back() ^= 1;
+    if (lie == "unfinished") sealed.pop_back();
+    peer.send(zero, sealed);
+    ::shutdown(peer.socket.descriptor(), SHUT_WR);
+    BOOST_TEST(group.until([&] { return zero.transport->counters().slowed_peers > 0; }), lie);
+    BOOST_TEST(zero.from_replicas.empty());
+  }
 }
 
 // The replica looks at what arrived over a connection that has just ended.

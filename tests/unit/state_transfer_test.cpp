@@ -287,6 +287,37 @@ BOOST_AUTO_TEST_CASE(digests_survive_a_change_of_target) {
   BOOST_TEST(group.fetcher.bytes() - before < state.size() * Digest::kSize / 2);
 }
 
+// To see whether the fetcher looks at its leaves again, the test takes them away.
+BOOST_AUTO_TEST_CASE(unchanged_buckets_are_not_read_again_for_a_new_target) {
+  Group group;
+  State state = some_state(2000);
+  group.donors_hold(128, state);
+  group.fetcher.start(group.homes[1].checkpoint());
+  group.fetch();
+  std::vector<Record> erased;
+  for (const auto& [key, value] : state) erased.push_back({Table::staging, stored_leaf_key(as_bytes(key)), {}});
+  BOOST_REQUIRE(group.homes[0].store->commit(erased));
+  state["key-3"] = "moved on";
+  group.donors_hold(256, state);
+  group.fetcher.start(group.homes[1].checkpoint());
+  group.fetch();
+  BOOST_TEST(group.leaves_fetched < state.size() + 10);
+}
+
+BOOST_AUTO_TEST_CASE(a_leaf_that_another_target_overwrote_is_fetched_again) {
+  Group group;
+  const State first = some_state(200), second = some_state(200, "other");
+  group.donors_hold(128, first);
+  const Fetch earlier = group.homes[1].checkpoint();
+  group.donors_hold(256, second);
+  for (const Fetch& target : {earlier, group.homes[1].checkpoint(), earlier}) {
+    group.fetcher.start(target);
+    group.fetch();
+  }
+  group.install();
+  BOOST_TEST((group.homes[0].stored() == first));
+}
+
 BOOST_AUTO_TEST_CASE(late_answers_count) {
   Group group;
   const State state = some_state(40);
