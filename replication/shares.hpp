@@ -51,8 +51,8 @@ class FairOrder<Payer> {
 
 // --- input that orders nothing (replication/waste.hpp)
 
-// Taking turns is not enough: a flood would still use all idle time, and make every round of the loop long. So a sender
-// may waste only one part in 20 of the processor's time. Correct senders stay far below that.
+// Taking turns is not enough: a flood would still use all idle time, and make every round of the loop long. So a peer
+// may waste only one part in 20 of the processor's time, and so may all clients together.
 inline constexpr std::uint64_t kWasteShare = 20;
 // Nanoseconds that a sender may waste in one burst: enough to repeat a full window of requests twice.
 inline constexpr std::uint64_t kWasteBurst = 50'000'000;

@@ -13,14 +13,15 @@ std::uint64_t highest_cost_of(std::size_t bytes) { return 500'000 + 1500 * bytes
 }  // namespace
 
 void Waste::add(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
+  if (!payer.is_replica) drain_clients(now);
+  const std::uint64_t drained = payer.is_replica ? now : drained_of_clients_;
+  const std::uint64_t sharing = payer.is_replica ? 1 : sharing_;
   Bucket& bucket = buckets_[payer];
-  std::uint64_t level = std::max(bucket.empty_at, now) - now;
-  // Clients that flood have one share between them. The others do not pay for that.
-  const std::uint64_t sharing = !payer.is_replica && level > kFullBucket / 2 ? flooding_clients(now) : 1;
-  level =
-      std::min(level + std::min(cost, highest_cost_of(bytes)) * kWasteShare * sharing, kFullBucket + kLongestSilence);
-  bucket.empty_at = now + level;
-  if (level > kFullBucket) bucket.silent_until = now + std::max(level - kFullBucket, kShortestSilence);
+  const std::uint64_t before = std::max(bucket.empty_at, drained) - drained;
+  const std::uint64_t level =
+      std::min(before + std::min(cost, highest_cost_of(bytes)) * kWasteShare, kFullBucket + kLongestSilence / sharing);
+  bucket.empty_at = drained + level;
+  if (level > kFullBucket) bucket.silent_until = now + std::max((level - kFullBucket) * sharing, kShortestSilence);
 }
 
 void Waste::forgive(const Payer& payer, std::uint64_t cost) {
@@ -33,13 +34,14 @@ bool Waste::is_silenced(const Payer& payer, std::uint64_t now) const {
   return bucket != buckets_.end() && now < bucket->second.silent_until;
 }
 
-std::uint64_t Waste::flooding_clients(std::uint64_t now) {
-  if (now < count_again_at_) return flooding_;
+// All clients have one share between them. It drains the buckets that are not empty, each at the same rate.
+void Waste::drain_clients(std::uint64_t now) {
+  if (now > drained_at_) drained_of_clients_ += (now - drained_at_) / sharing_;
+  drained_at_ = std::max(drained_at_, now);
+  if (now < count_again_at_) return;
   count_again_at_ = now + kShortestSilence;
-  flooding_ = std::ranges::count_if(buckets_, [&](const auto& entry) {
-    return !entry.first.is_replica && entry.second.empty_at > now + kFullBucket / 2;
-  });
-  return flooding_;
+  const auto shares = [&](const auto& b) { return !b.first.is_replica && b.second.empty_at > drained_of_clients_; };
+  sharing_ = std::max<std::uint64_t>(1, std::ranges::count_if(buckets_, shares));
 }
 
 }  // namespace breakwater

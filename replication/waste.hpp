@@ -18,12 +18,14 @@ class Waste {
 
  private:
   struct Bucket {
-    std::uint64_t empty_at = 0, silent_until = 0;
+    std::uint64_t empty_at = 0;  // for a client, a value of drained_of_clients_
+    std::uint64_t silent_until = 0;
   };
-  std::uint64_t flooding_clients(std::uint64_t now);
+  void drain_clients(std::uint64_t now);
 
   std::map<Payer, Bucket> buckets_;
-  std::uint64_t flooding_ = 1, count_again_at_ = 0;
+  std::uint64_t drained_of_clients_ = 0, drained_at_ = 0;  // a clock that runs `sharing_` times slower
+  std::uint64_t sharing_ = 1, count_again_at_ = 0;
 };
 
 }  // namespace breakwater

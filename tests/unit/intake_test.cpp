@@ -109,6 +109,10 @@ BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor)
   for (const double share : {share_of(intake, {kPeer}), share_of(intake, desks)})
     BOOST_TEST((share > 0.04 && share < 0.08), share);
   BOOST_TEST(!intake.refusal(kOtherPeer, 100, 0));
+  // Beside all those desks, another one may still repeat a window of requests.
+  constexpr std::uint64_t kAfterwards = 100'000'000'000;
+  for (int request = 0; request < 256; ++request) intake.waste(client(41), 50'000, 200, kAfterwards);
+  BOOST_TEST(!intake.refusal(client(41), 100, kAfterwards));
 }
 
 BOOST_AUTO_TEST_CASE(neither_a_suspended_process_nor_late_copies_silence_a_sender) {
