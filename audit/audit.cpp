@@ -6,6 +6,7 @@
 #include "audit/blame.hpp"
 #include "audit/sales.hpp"
 #include "audit/store_report.hpp"
+#include "replica/past_history.hpp"
 
 namespace breakwater::audit {
 
@@ -100,6 +101,7 @@ class Examination {
       decision.views.insert(slot.view);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
+      if (history.state && !is_former) recomputed_[slot.sequence] = *history.state;
       if (history.state && !history.is_past) story->states[slot.sequence] = *history.state;
       return true;
     };
@@ -211,7 +213,7 @@ class Examination {
     }
     report_.accountability = Accountability::indeterminate;
     if (enough == 0) {
-      report_.indeterminate_because = "the members of this group sign nothing, so nobody can be held to what it said";
+      report_.indeterminate_because = "the members of this group sign nothing, so there is no proof";
     } else if (report_.transcripts == 0) {
       report_.indeterminate_because =
           "no store here kept a new-view, so the promises made between the views of the decisions are not known";
@@ -242,12 +244,29 @@ class Examination {
         return true;
       });
     }
+    compare_installed_states(roots);
     for (auto it = roots.rbegin(); it != roots.rend(); ++it) {
       if (it->second.size() != compared) continue;
       report_.common_checkpoint = it->first;
       const auto differs = [&](const Digest& d) { return d != it->second.front(); };
       if (std::ranges::any_of(it->second, differs)) report_.state_digests_equal = false;
       return;
+    }
+  }
+
+  // A replica may have executed slots on an invented state, and replaced that state later.
+  void compare_installed_states(const std::map<SequenceNumber, std::vector<Digest>>& roots) {
+    std::map<SequenceNumber, std::set<Digest>> states;
+    for (const Source& source : sources_) {
+      if (source.is_former || report_.accused.contains(source.replica)) continue;
+      const auto installed = installed_states(*source.store);
+      if (!installed) source.story->findings.add(installed.error().message);
+      for (const auto& [n, root] : installed.value_or(InstalledStates{})) states[n].insert(root);
+    }
+    for (auto& [n, seen] : states) {
+      if (const auto kept = roots.find(n); kept != roots.end()) seen.insert(kept->second.begin(), kept->second.end());
+      if (const auto state = recomputed_.find(n); state != recomputed_.end()) seen.insert(state->second);
+      if (seen.size() > 1) report_.state_digests_equal = false;
     }
   }
 
@@ -332,6 +351,7 @@ class Examination {
   std::map<SequenceNumber, Decision> decided_;
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
+  std::map<SequenceNumber, Digest> recomputed_;  // the state after each checkpoint, from any present store's slots
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };

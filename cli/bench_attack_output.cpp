@@ -189,8 +189,8 @@ void print_attacks(const AttackReport& report) {
     print_attack(result);
   }
   std::cout
-      << "\nOnly honest clients' commands count. Under it: from the attack to the end of its run. Recovered: from "
-         "a window after the group\nis back at half of the fault-free throughput. A command still waiting at the end "
+      << "\nOnly honest clients' commands count. 'Under it' covers the whole attack. 'Recovered' begins "
+         "one window after the group\nis back at half of the fault-free throughput. A command still waiting at the end "
          "counts in p99 with its wait so far. CPUs: seconds of\nprocessor time a second, of all replicas, and "
          "of the attacker (att.). Memory: the largest rise of a correct replica's peak. Accused:\na replica holds "
          "evidence against the attacker.\n"

@@ -169,9 +169,7 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
               << " invalid; " << counts.requests_checked << " client signatures checked, " << counts.requests_forged
               << " forged\n";
   } else {
-    std::cout
-        << "  nothing here is signed: the logs are compared, and a replica that lies cannot be told from one that "
-           "was lied to\n";
+    std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";
   }
   for (const std::string& line : report.former_damage) {
     std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
@@ -213,7 +211,7 @@ void print_verdict(const audit::Report& report, const Harbor& harbor) {
     case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but"; break;
   }
   if (report.verdict != audit::Verdict::indeterminate) {
-    std::cout << "; of its replicas " << survives(harbor.config.kind(), harbor.quorums());
+    std::cout << "; " << survives(harbor.config.kind(), harbor.quorums());
   }
   std::cout << "\n";
   for (const std::string& doubt : report.doubts) std::cout << "  " << printable(doubt) << "\n";

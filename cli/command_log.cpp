@@ -125,7 +125,7 @@ void print_slot(const Json& slot) {
 
 std::string damaged(const Harbor& harbor, ReplicaId id, const std::vector<std::string>& problems) {
   return (harbor.replica_dir(id) / "store" / "data.mdb").string() + " is damaged: " + problems.front() +
-         "; 'breakwater store check' says what is sound";
+         "; 'breakwater store check' lists the damage";
 }
 
 int log(const GlobalOptions& options, const LogArguments& arguments) {

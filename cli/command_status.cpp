@@ -152,10 +152,18 @@ void print_table(const Harbor& harbor, const GroupStatus& group) {
     if (it != group.reports.end()) print_replica(it->second, group);
     else std::cout << what_is_known(harbor, replica) << "\n";
   }
+  for (const auto& [id, report] : group.reports) {
+    const auto other = std::ranges::find_if(group.reports, [&](const auto& r) {
+      return r.first < id && r.second.executed == report.executed && r.second.state_digest != report.state_digest;
+    });
+    if (other == group.reports.end()) continue;
+    std::cout << "WARNING: replicas " << other->first.value << " and " << id.value
+              << " report different states after slot " << report.executed.value << "; run 'breakwater audit'\n";
+  }
   const bool is_any_gone = std::ranges::any_of(harbor.config.replicas, [&](const auto& replica) {
     return !group.reports.contains(replica.first) && process_of(harbor, replica.second) == ReplicaProcess::gone;
   });
-  if (is_any_gone) std::cout << "Start what is down: " << start_command(harbor) << "\n";
+  if (is_any_gone) std::cout << "Start the stopped replicas: " << start_command(harbor) << "\n";
   std::cout << std::flush;
 }
 

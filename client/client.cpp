@@ -20,6 +20,8 @@ constexpr auto kLongestPause = std::chrono::milliseconds(4000);
 constexpr auto kLookPause = std::chrono::milliseconds(100);     // between two searches for the leader
 constexpr auto kReceiptPause = std::chrono::milliseconds(100);  // before replicas are asked again for signed replies
 
+std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
+
 // True if two replies to one request say the same.
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
@@ -145,7 +147,7 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
   for (const auto& [replica, reply] : pending.replies) {
     if (agree(reply, last)) outcome.replicas.push_back(replica);
   }
-  if (outcome.replicas.size() < quorums_.weak - (mutant(Mutant::f_replies) ? 1 : 0)) return false;
+  if (outcome.replicas.size() < replies_needed(quorums_)) return false;
   outcome.number = pending.request.number;
   outcome.status = last.status;
   outcome.view = believed_view();

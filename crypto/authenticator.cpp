@@ -9,6 +9,15 @@ namespace breakwater {
 
 namespace {
 
+bool needs_signature(StatementKind kind) {
+  if (kind == StatementKind::pre_prepare) return !mutant(Mutant::pre_prepare_unsigned);
+  if (kind == StatementKind::view_change) return !mutant(Mutant::view_change_unsigned);
+  return kind != StatementKind::request || !mutant(Mutant::client_unsigned);
+}
+bool signature_names_kind(StatementKind kind) {
+  return kind != StatementKind::commit || !mutant(Mutant::no_domain_tag);
+}
+
 Authenticated dropped(RejectReason reason) { return {.dropped = reason}; }
 
 // A statement by a client or another replica must not be accepted as the sender's own.
@@ -20,11 +29,8 @@ bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
 }  // namespace
 
 bool SignatureAuthenticator::holds(const SignedStatement& s) const {
-  [[maybe_unused]] const StatementKind kind = s.statement.kind;  // only mutants use it
-  if (mutant(Mutant::pre_prepare_unsigned) && kind == StatementKind::pre_prepare) return true;
-  if (mutant(Mutant::view_change_unsigned) && kind == StatementKind::view_change) return true;
-  if (mutant(Mutant::client_unsigned) && kind == StatementKind::request) return true;
-  if (mutant(Mutant::no_domain_tag) && kind == StatementKind::commit) {
+  if (!needs_signature(s.statement.kind)) return true;
+  if (!signature_names_kind(s.statement.kind)) {
     SignedStatement as_prepare = s;  // as if both kinds signed the same bytes
     as_prepare.statement.kind = StatementKind::prepare;
     if (checker_.holds(as_prepare)) return true;

@@ -82,9 +82,8 @@ Rejoin::Rejoin(Harbor harbor, ReplicaId id, std::function<void(const std::string
   }
   if (!harbor_.config.kind().readmits) {
     throw UserError("rejoin is not supported in a " + harbor_.config.engine +
-                    " group: its members sign nothing, so nobody could tell what a new incarnation of " + name() +
-                    " promised from what the lost one did; the group goes on without it, until it is restored from a " +
-                    "checkpoint (docs/operations.md, A lost disk)");
+                    " group, whose members sign nothing; the group goes on without " + name() +
+                    " until you restore it from a " + "checkpoint (docs/operations.md, A lost disk)");
   }
   if (!is_local(entry().host)) {
     throw UserError(name() + " runs on host " + entry().host + "; run 'breakwater rejoin' there");

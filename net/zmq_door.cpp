@@ -187,7 +187,7 @@ void Door::displace(std::optional<Id> id) {
 
 void Door::end(Id id) {
   const Connection& connection = by_id_.at(id);
-  // The bytes of an unfinished or forged message reach no caller. Where all bytes have a pace, they have counted.
+  // The bytes of an unfinished or forged message reach no caller. The clients' door has counted them already.
   if (connection.owner && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
   to_shut_down_.emplace(connection.route, connection.tcp);
   for (const bool has_answered_hello : {false, true}) handshakes_.remove({connection.address, has_answered_hello}, id);

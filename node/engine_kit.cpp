@@ -38,7 +38,7 @@ Bytes EngineKit::encode(const Message& message) const {
 std::expected<MessagePtr, RejectReason> EngineKit::decode(ByteView frame) const {
   std::expected<MessagePtr, RejectReason> message =
       is_transfer_frame(frame) ? decode_transfer_frame(frame) : decode_own(frame);
-  // A frame may hold bytes that no field refers to. A useful message is not waste, so they would cost a liar nothing.
+  // A frame may hold bytes that no field refers to. Refuse it, or a liar could pad useful messages for free.
   const bool is_padded = message && frame.size() > kLeastReadBytes && frame.size() > 2 * encode(**message).size();
   if (is_padded) return std::unexpected(RejectReason::oversized);
   return message;

@@ -27,7 +27,7 @@ constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while t
 
 std::string mend_of_a_lost_store(const NodeParts& parts) {
   if (!parts.readmits) {
-    return "the group goes on without it and survives one crash less, until it is restored from a checkpoint "
+    return "the group goes on without it and survives one crash fewer, until it is restored from a checkpoint "
            "(docs/operations.md, A lost disk)";
   }
   return "run: " + rejoin_command(parts.store.where(), parts.self);
@@ -46,7 +46,7 @@ AgreedTime wall_clock(const Clocks& clocks) {
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count()));
 }
 
-// Of the other kinds, a liar can send any number that all pass admission.
+// True if the protocol limits how many such messages a peer can get admitted.
 bool is_limited_by_protocol(const Message& message) {
   const std::string_view name = message.name();
   return name != "checkpoint" && name != "view-change-header" && name != "proof" && !PeerService::is_question(message);
@@ -164,9 +164,12 @@ Node::Clock::duration Node::charge(const Payer& payer) {
 
 void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
   const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
-  // Receiving and decrypting came before its turn. For clients, the door limits that cost.
-  const std::uint64_t receiving = payer.is_replica ? bytes * kNanosecondsPerReceivedByte : 0;
-  count_throttled(intake_.waste(payer, nanoseconds(cost) + receiving, bytes, now));
+  // Also charge the time to receive and decrypt the bytes. For clients, the door limits that cost.
+  const std::uint64_t per_byte = payer.is_replica ? kNanosecondsPerReceivedByte : 0;
+  const std::size_t waiting = intake_.bytes_of(payer);
+  const std::size_t dropped = intake_.waste(payer, nanoseconds(cost) + bytes * per_byte, bytes, now);
+  if (dropped > 0) intake_.waste(payer, waiting * per_byte, waiting, now);  // these were received in vain too
+  count_throttled(dropped);
   if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_.drop(payer));
 }
 
@@ -285,10 +288,13 @@ void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
   const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   auto reason = intake_.refusal(payer, frame.size(), now);
   if (reason && !payer.is_replica) parts_.transport.wasted(ClientId(payer.id));
-  if (reason && payer.is_replica) parts_.transport.wasted(ReplicaId(payer.id), frame.size());
+  const std::size_t expected = intake_.bytes_of(payer) + frame.size();
   if (!reason) {
     reason = intake_.push(payer, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
   }
+  // A full queue may have dropped the input of another sender instead.
+  const std::size_t lost = expected - intake_.bytes_of(payer);
+  if (lost > 0 && payer.is_replica) parts_.transport.wasted(ReplicaId(payer.id), lost);
   if (reason) parts_.replica.count_rejected(*reason);
 }
 

@@ -196,7 +196,7 @@ std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::
 }
 
 constexpr const char* kMayNotVote =
-    "; this replica must not vote on it: 'breakwater store check' says what is sound, and 'breakwater rejoin' "
+    "; this replica must not vote on it: 'breakwater store check' lists the damage, and 'breakwater rejoin' "
     "brings it back as one that lost its store";
 
 std::string damage_report(const std::filesystem::path& directory, const FileCheck& check) {
@@ -244,7 +244,7 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
   if (!read) return std::unexpected(read.error());
   if (!read->check.fault) return {};
   return std::unexpected(StoreError{directory.string() + " is damaged: " + *read->check.fault +
-                                    "; stop its replica, then 'breakwater store check' says what is sound"});
+                                    "; stop its replica, then 'breakwater store check' lists the damage"});
 }
 
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,

@@ -7,18 +7,6 @@
 
 namespace breakwater::pbft {
 
-namespace {
-
-// A replica with a wrong state goes back to a certified one, and executes later checkpoints again. It must not sign one
-// of them twice, even if it has dropped its first vote. It drops only its oldest votes, and those below the stable
-// checkpoint. Peers need no such vote: they get the stable certificate, or vote on a later checkpoint.
-bool may_have_dropped_vote(SequenceNumber n, SequenceNumber stable,
-                           const std::map<SequenceNumber, SignedStatement>& kept) {
-  return n < stable || (!kept.empty() && n < kept.begin()->first);
-}
-
-}  // namespace
-
 void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   const SequenceNumber sequence = slot.sequence;
   const std::optional<Digest>& state = execution.state;
@@ -27,16 +15,16 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   const bool was_behind = executed_ < stable_;
   executed_ = sequence;
   proposer_.executed(sequence);
-  std::set<RequestQueue::Key> great;
+  std::set<RequestQueue::Key> large;
   if (slot.batch != nullptr) {
     for (const RequestPtr& r : slot.batch->requests) {
       requests_.executed({r->client, r->number});
-      if (RequestQueue::is_great(*r)) great.emplace(r->client, r->number);
+      if (RequestQueue::is_large(*r)) large.emplace(r->client, r->number);
     }
   }
   for (const Execution::Fresh& fresh : execution.fresh) {
-    const bool was_great = great.contains({fresh.client, fresh.number});
-    requests_.served({fresh.client, fresh.number}, was_great, request_clock_.now());
+    const bool was_large = large.contains({fresh.client, fresh.number});
+    requests_.served({fresh.client, fresh.number}, was_large, request_clock_.now());
     request_clock_.worked(fresh.work, fresh.extra_work);
   }
   for (const auto& [client, last] : execution.spent) requests_.spent(client, last);
@@ -47,7 +35,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
   // A checkpoint is signed once; after a restart the journal's own is sent again.
   if (!own_checkpoints_.contains(sequence)) {
-    if (may_have_dropped_vote(sequence, stable_, own_checkpoints_)) return;
+    if (may_have_dropped_vote(sequence)) return;
     own_checkpoints_[sequence] = own_vote_on(sequence, *state);
     journal_own_checkpoint(own_checkpoints_[sequence]);
     forget_old_checkpoints();
@@ -57,6 +45,13 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
     return quarantine("executing slot " + std::to_string(sequence.value) + " again gave another state", sequence);
   }
   count_own_vote(vote);
+}
+
+// A replica with a wrong state goes back to a certified one, and executes later checkpoints again. It must not sign one
+// of them twice, even if it has dropped its first vote. It drops only its oldest votes, and those below the stable
+// checkpoint. Peers need no such vote: they get the stable certificate, or vote on a later checkpoint.
+bool PbftEngine::may_have_dropped_vote(SequenceNumber n) const {
+  return n < stable_ || (!own_checkpoints_.empty() && n < own_checkpoints_.begin()->first);
 }
 
 // If this replica does not vote on `n`, it keeps the root unsigned, to compare it with the certified root.

@@ -78,6 +78,9 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   }
   reject(reason, message->name(), message->sender());
   if (m == nullptr || m->sender() == config_.self || !config_.knows(m->header.statement.signer)) return;
+  if (reason == RejectReason::bad_nested_signature && !rests_on_first_keys(*m, config_)) {
+    return leave_view_of(m->sender(), m->view(), false);
+  }
   Evidence evidence{EvidenceKind::forged_request, m->header, std::nullopt, {}};
   if (const auto* pre_prepare = dynamic_cast<const PrePrepare*>(m.get())) {
     evidence.body = pre_prepare->batch->encoded;

@@ -105,6 +105,7 @@ class PbftEngine final : public Engine {
   // --- checkpointing.cpp (section 4.3)
   void on_checkpoint(const Checkpoint& m);
   void on_stable_checkpoint(const StableCheckpoint& m);
+  bool may_have_dropped_vote(SequenceNumber n) const;
   SignedStatement own_vote_on(SequenceNumber n, const Digest& root);
   void count_own_vote(const SignedStatement& vote);
   void check_stable(SequenceNumber sequence);

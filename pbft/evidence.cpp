@@ -121,16 +121,24 @@ bool is_own_proposal(const Evidence& evidence, const SignatureChecker& checker) 
          checker.holds(new_view->header);
 }
 
+bool has_bad_certificates(const SignedMessage& message, const SignatureChecker& checker, const Config& config) {
+  if (!knows_signers_in(message, config)) return false;
+  if (!is_sound(message, config)) return true;
+  std::vector<Carried> carried;
+  message.list_carried(carried, config.cluster);
+  return rests_on_first_keys(message, config) && !all_hold(carried, checker);
+}
+
 // True when `body` proves that no correct replica signs `header`.
 bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, const Config& config) {
   const SignedStatement& header = evidence.first;
-  std::vector<Carried> carried;
   if (evidence.kind == EvidenceKind::forged_request) {
     const BatchPtr batch = decode_batch(evidence.body);
     if (header.statement.kind != StatementKind::pre_prepare || batch == nullptr ||
         batch->digest != header.statement.digest) {
       return false;
     }
+    std::vector<Carried> carried;
     PrePrepare(header, batch).list_carried(carried, config.cluster);
     return is_own_proposal(evidence, checker) && !all_hold(carried, checker);
   }
@@ -140,18 +148,14 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
         view_change_body_digest(evidence.body) != header.statement.digest) {
       return false;
     }
-    const ViewChange view_change(header, std::move(*body), evidence.body);
-    view_change.list_carried(carried, config.cluster);
-    return knows_signers_in(view_change, config) && (!is_sound(view_change, config) || !all_hold(carried, checker));
+    return has_bad_certificates(ViewChange(header, std::move(*body), evidence.body), checker, config);
   }
   std::optional<NewView::Body> body = decode_new_view_body(evidence.body);
   if (header.statement.kind != StatementKind::new_view || !body ||
       new_view_body_digest(evidence.body) != header.statement.digest) {
     return false;
   }
-  const NewView new_view(header, std::move(*body), evidence.body);
-  new_view.list_carried(carried, config.cluster);
-  return knows_signers_in(new_view, config) && (!is_sound(new_view, config) || !all_hold(carried, checker));
+  return has_bad_certificates(NewView(header, std::move(*body), evidence.body), checker, config);
 }
 
 // Returns nothing if `signer` is a member of the group, in an incarnation that is known here.

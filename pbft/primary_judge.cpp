@@ -19,8 +19,8 @@ bool PrimaryJudge::has_changed_lines(ClientId client, const RequestQueue& reques
 
 // Returns the clients that a correct primary must include in its next proposal, or soon after. They had already waited
 // for longest_way() when the previous proposal arrived here.
-std::vector<ClientId> PrimaryJudge::waiting(const RequestQueue& requests, Time time, bool great) {
-  std::vector<ClientId> clients = requests.waiting_since(time.now - time.longest_way(), great);
+std::vector<ClientId> PrimaryJudge::waiting(const RequestQueue& requests, Time time, bool large) {
+  std::vector<ClientId> clients = requests.waiting_since(time.now - time.longest_way(), large);
   std::erase_if(clients, [&](ClientId client) { return has_changed_lines(client, requests, time); });
   return clients;
 }
@@ -31,28 +31,28 @@ void PrimaryJudge::proposed(const Batch& batch, const RequestQueue& requests, Ti
   if (requests.size() > kMaxWaitingRequests / 2) crowded_until_ = time.now + 2 * time.timeout;
   if (!can_tell || before.now < time.longest_way()) return turns_.pass_over();
   turns_.proposed(batch, waiting(requests, before, false));
-  judge_great(batch, requests, before);
+  judge_large(batch, requests, before);
 }
 
 // From the line for large requests, a correct primary takes the client that was served least.
-void PrimaryJudge::judge_great(const Batch& batch, const RequestQueue& requests, Time before) {
+void PrimaryJudge::judge_large(const Batch& batch, const RequestQueue& requests, Time before) {
   std::vector<ClientId> clients = waiting(requests, before, true);
-  for (const ClientId client : clients) great_.enter(client);
-  for (const ClientId client : great_waiting_) {
-    if (std::ranges::find(clients, client) == clients.end()) great_.leave(client);
+  for (const ClientId client : clients) large_.enter(client);
+  for (const ClientId client : large_waiting_) {
+    if (std::ranges::find(clients, client) == clients.end()) large_.leave(client);
   }
-  great_waiting_ = std::move(clients);
-  great_.next();
+  large_waiting_ = std::move(clients);
+  large_.next();
   const auto is_theirs = [&](const RequestPtr& request) {
-    return requests.stands_with_great(*request) && !has_changed_lines(request->client, requests, before);
+    return requests.stands_with_large(*request) && !has_changed_lines(request->client, requests, before);
   };
   const bool had_turn = std::ranges::any_of(batch.requests, is_theirs);
-  if (had_turn) great_idle_ticks_ = 0;
-  if (had_turn || great_waiting_.empty()) is_great_unfair_ = false;
+  if (had_turn) large_idle_ticks_ = 0;
+  if (had_turn || large_waiting_.empty()) is_large_unfair_ = false;
   constexpr std::uint64_t kUneven = kMaxBatchBytes;  // a request's cost is not known exactly in advance
   for (const RequestPtr& request : batch.requests | std::views::filter(is_theirs)) {
-    is_great_unfair_ |= great_.lead(request->client) > kUneven;
-    great_.charge(request->client, requests.cost_of(*request));
+    is_large_unfair_ |= large_.lead(request->client) > kUneven;
+    large_.charge(request->client, requests.cost_of(*request));
   }
 }
 
@@ -82,9 +82,9 @@ std::string_view PrimaryJudge::fault(const Sight& sight, const RequestQueue& req
   if (idle_ticks_ > time.longest_way()) return "its primary proposed nothing while requests waited";
   // Blame an unfair slot only briefly: the wait for the next slot says little about the last one.
   const bool is_recent = time.now - last_proposal_ < time.timeout / 8;
-  great_idle_ticks_ = sight.recess || great_waiting_.empty() ? 0 : great_idle_ticks_ + 1;
-  const bool is_great_left_out = is_great_unfair_ || great_idle_ticks_ > time.timeout / 4;
-  const bool is_left_out = is_great_left_out || (turns_.is_unfair() && somebody_waits(requests, time));
+  large_idle_ticks_ = sight.recess || large_waiting_.empty() ? 0 : large_idle_ticks_ + 1;
+  const bool is_large_left_out = is_large_unfair_ || large_idle_ticks_ > time.timeout / 4;
+  const bool is_left_out = is_large_left_out || (turns_.is_unfair() && somebody_waits(requests, time));
   if (is_left_out && is_recent) return "its primary served others first";
   return {};
 }
@@ -124,11 +124,11 @@ bool PrimaryJudge::is_turn_over() const { return lead_.is_over() && !mutant(Muta
 void PrimaryJudge::left_view() {
   turns_.left_view();
   lead_.begin();
-  great_ = {};
-  great_waiting_.clear();
+  large_ = {};
+  large_waiting_.clear();
   lines_.clear();
-  is_great_unfair_ = lied_ = false;
-  great_idle_ticks_ = 0;
+  is_large_unfair_ = lied_ = false;
+  large_idle_ticks_ = 0;
   faults_ = unsaid_ticks_ = idle_ticks_ = pauses_ = doubt_ticks_ = 0;
 }
 

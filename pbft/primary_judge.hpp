@@ -69,8 +69,8 @@ class PrimaryJudge {
   std::string_view fault(const Sight& sight, const RequestQueue& requests, Time time);
   std::string_view find_reason(const Sight& sight, const RequestQueue& requests, Time time);
   bool has_changed_lines(ClientId client, const RequestQueue& requests, Time time);
-  std::vector<ClientId> waiting(const RequestQueue& requests, Time time, bool great);
-  void judge_great(const Batch& batch, const RequestQueue& requests, Time before);
+  std::vector<ClientId> waiting(const RequestQueue& requests, Time time, bool large);
+  void judge_large(const Batch& batch, const RequestQueue& requests, Time before);
 
   struct Line {
     bool takes_long;
@@ -81,10 +81,10 @@ class PrimaryJudge {
   TurnToLead lead_;
   std::map<ClientId, Line> lines_;  // for the clients that sent requests in this view
   // The accounts that a correct primary must have for the clients in the line for large requests (RequestQueue).
-  FairOrder<ClientId> great_;
-  std::vector<ClientId> great_waiting_;
-  bool is_great_unfair_ = false;
-  std::uint64_t great_idle_ticks_ = 0;  // for how long that line had no turn
+  FairOrder<ClientId> large_;
+  std::vector<ClientId> large_waiting_;
+  bool is_large_unfair_ = false;
+  std::uint64_t large_idle_ticks_ = 0;  // for how long that line had no turn
   std::uint64_t faults_ = 0;
   std::string_view last_fault_;
   std::uint64_t unsaid_ticks_ = 0, idle_ticks_ = 0;  // how long the primary has owed a message, or not proposed

@@ -40,7 +40,7 @@ void PbftEngine::speak_up() {
     send_after_persist(std::make_shared<Checkpoint>(vote));
     if (n > stable_ && in_window(n)) checkpoint_votes_[n][config_.self] = vote;
   }
-  if (view_changing_) return;  // the new view brings the rest
+  if (view_changing_) return renew_view_change();  // the new view brings the rest
   // The silent replica could not judge the primary, so waiting requests get a full timeout. Otherwise a replica that
   // has just rejoined would doubt the primary.
   requests_.disarm_all();

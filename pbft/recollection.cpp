@@ -29,7 +29,7 @@ bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
   if (s.signer.incarnation < config_.incarnations->at(config_.self, stable_.next())) return false;
   switch (s.kind) {
     case StatementKind::checkpoint:  // healing a wrong state moves executed_ back, but keeps later votes
-      return s.sequence > executed_ && !own_checkpoints_.contains(s.sequence);
+      return s.sequence > executed_ && !own_checkpoints_.contains(s.sequence) && !may_have_dropped_vote(s.sequence);
     case StatementKind::view_change:
     case StatementKind::new_view:
     case StatementKind::pre_prepare:

@@ -47,10 +47,10 @@ bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
 // proposing.
 void PbftEngine::relay() {
   constexpr std::int64_t kLeastBytes = 512;  // the fixed cost of a request, however small
-  for (const bool great : {false, true}) {
-    std::int64_t& room = room_for_relays_[great ? 1 : 0];
+  for (const bool large : {false, true}) {
+    std::int64_t& room = room_for_relays_[large ? 1 : 0];
     while (room > 0) {
-      RequestPtr request = requests_.take_relay(great, request_clock_.now());
+      RequestPtr request = requests_.take_relay(large, request_clock_.now());
       if (request == nullptr) break;
       if (!requests_.is_unproposed({request->client, request->number})) continue;
       room -= kLeastBytes + static_cast<std::int64_t>(request->body.size());

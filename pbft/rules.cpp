@@ -172,6 +172,16 @@ bool is_sound(const Message& message, const Config& config) {
   return true;
 }
 
+bool rests_on_first_keys(const SignedMessage& message, const Config& config) {
+  std::vector<Carried> carried;
+  message.list_carried(carried, config.cluster);
+  return std::ranges::none_of(carried, [&](const Carried& c) {
+    const Signatory& signer = c.signed_statement.statement.signer;
+    if (c.carriage == Carriage::outer || !config.knows(signer)) return false;
+    return signer.incarnation != config.incarnations->at(ReplicaId(signer.id), SequenceNumber(0));
+  });
+}
+
 bool knows_signers_in(const SignedMessage& message, const Config& config) {
   std::vector<Carried> carried;
   message.list_carried(carried, config.cluster);

@@ -62,5 +62,8 @@ bool is_sound(const Message& message, const Config& config);
 // not executed the readmission yet. Such a message cannot be judged yet. Signers outside the group are ignored here:
 // they are never valid.
 bool knows_signers_in(const SignedMessage& message, const Config& config);
+// False if a statement inside the message names a key that a readmission brought. More than f liars can make a correct
+// replica believe in another key for that incarnation. So a bad signature inside such a message convicts nobody.
+bool rests_on_first_keys(const SignedMessage& message, const Config& config);
 
 }  // namespace breakwater::pbft

@@ -32,7 +32,7 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   TurnsOfOthers::Work served;
   std::uint64_t work = 0;
   for (const RequestPtr& request : batch.requests) {
-    if (RequestQueue::is_great(*request)) continue;
+    if (RequestQueue::is_large(*request)) continue;
     served[request->client] += work_of(*request);
     work += work_of(*request);
   }

@@ -32,6 +32,29 @@ inline Record taken_over_record(const std::set<SequenceNumber>& checkpoints) {
   return {Table::meta, taken_over_key(), value.take()};
 }
 
+// This key in Table::meta lists the installed states: a u64 and a root each. The replica did not compute them, and more
+// than f liars can invent one. Later slots then have other results here, and only that root shows it.
+inline Bytes installed_states_key() { return to_bytes("installed states"); }
+using InstalledStates = std::set<std::pair<SequenceNumber, Digest>>;
+
+inline std::expected<InstalledStates, StoreError> installed_states(const Store& store) {
+  const auto value = store.get(Table::meta, installed_states_key());
+  if (!value) return std::unexpected(value.error());
+  InstalledStates states;
+  if (!*value) return states;
+  for (Reader in(**value); in.remaining() >= sizeof(std::uint64_t) + Digest::kSize;) {
+    const SequenceNumber n(in.u64());
+    states.emplace(n, *Digest::from(in.raw(Digest::kSize)));
+  }
+  return states;
+}
+
+inline Record installed_states_record(const InstalledStates& states) {
+  Writer value;
+  for (const auto& [n, root] : states) value.u64(n.value).fixed(root);
+  return {Table::meta, installed_states_key(), value.take()};
+}
+
 // In Table::transcripts: the slot, big-endian, and a digest of its record, since one slot may be given up twice.
 inline Bytes past_slot_key(SequenceNumber sequence, ByteView record) {
   return Writer().ordered_u64(sequence.value).fixed(hash("past slot", record)).take();

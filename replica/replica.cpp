@@ -11,6 +11,11 @@ namespace breakwater {
 
 namespace {
 
+bool executes_in_order() { return !mutant(Mutant::out_of_order); }
+bool keeps_order_of_batch() { return !mutant(Mutant::unordered_apply); }
+bool keeps_past_history() { return !mutant(Mutant::install_erases); }
+bool checks_installed_state() { return !mutant(Mutant::one_donor_trusted) && !mutant(Mutant::installs_unverified); }
+
 // We measured half a microsecond for a unit of execution work, and a tenth of a millisecond to order a small request.
 constexpr std::uint64_t kOrderingPerUnit = kLeastRequestWork / 200;
 // The cost that each ordinary command adds to a request, measured with 1, 32 and 256 commands per request.
@@ -280,10 +285,10 @@ void Replica::send(const Outbound& outbound) {
 }
 
 Execution Replica::execute(const Committed& slot) {
-  BW_ASSERT(slot.sequence == executed_.next() || mutant(Mutant::out_of_order));
+  BW_ASSERT(slot.sequence == executed_.next() || !executes_in_order());
   parts_.outlet.flush();  // votes must not wait while the slot executes
   const std::vector<Application::Answer> answers =
-      mutant(Mutant::unordered_apply) ? application_.apply(shuffled(slot, parts_.self)) : application_.apply(slot);
+      keeps_order_of_batch() ? application_.apply(slot) : application_.apply(shuffled(slot, parts_.self));
   executed_ = slot.sequence;
   ++counters_.slots;
   counters_.requests += answers.size();
@@ -407,8 +412,7 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
     records.push_back({table, Bytes(key.begin(), key.end()), std::nullopt});
   };
   const auto is_kept = [&](ByteView key) {
-    return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from &&
-           !mutant(Mutant::install_erases);
+    return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from && keeps_past_history();
   };
   // Do not read the slots that stay. They may be gigabytes, and meanwhile the group would get a window ahead again.
   const auto expired = parts_.store.scan_keys(Table::archive, [&](ByteView key) {
@@ -438,6 +442,13 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
   checkpoints->erase(checkpoints->begin(), checkpoints->lower_bound(install.keeps_slots_from.value_or(last)));
   checkpoints->insert(last);
   records.push_back(taken_over_record(*checkpoints));
+  auto states = installed_states(parts_.store);
+  if (!states) return std::unexpected(states.error());
+  // A state stays as long as a slot that was executed on it.
+  const auto first_kept = states->lower_bound({install.keeps_slots_from.value_or(last), Digest{}});
+  if (first_kept != states->begin()) states->erase(states->begin(), std::prev(first_kept));
+  states->emplace(last, install.snapshot.root);
+  records.push_back(installed_states_record(*states));
   return parts_.store.scan(Table::roots, {}, [&](ByteView key, ByteView) {
     erase(Table::roots, key);
     return true;
@@ -472,8 +483,7 @@ std::expected<bool, Unsaved> Replica::install(const Install& install) {
 std::expected<bool, Unsaved> Replica::reload(const Snapshot& snapshot) {
   application_.clear();
   std::expected<void, StoreError> loaded = load_leaves();
-  if (loaded && application_.root() != snapshot.root && !mutant(Mutant::one_donor_trusted) &&
-      !mutant(Mutant::installs_unverified)) {
+  if (loaded && application_.root() != snapshot.root && checks_installed_state()) {
     loaded = std::unexpected(StoreError{parts_.store.where() + ": the leaves of checkpoint " +
                                         std::to_string(snapshot.sequence.value) + " do not hash to its root"});
   }

@@ -17,6 +17,9 @@ constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
 
+bool checks_each_part() { return !mutant(Mutant::one_donor_trusted); }
+bool checks_whole_state() { return checks_each_part() && !mutant(Mutant::installs_unverified); }
+
 constexpr std::uint32_t node_of_bucket(std::uint32_t bucket) { return StateTree::kBuckets + bucket; }
 
 const StateRequest::Want* want_of(const std::vector<StateRequest::Want>& wants, std::uint32_t index) {
@@ -152,7 +155,7 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& aske
 bool StateFetcher::take_bucket(const StateAnswer::Given& given, const Asked& asked) {
   if (want_of(asked.wants, given.index) == nullptr) return false;
   const bool is_proved = state_bucket_digest(given.digests) == nodes_[node_of_bucket(given.index)];
-  if (!is_proved && !mutant(Mutant::one_donor_trusted)) return false;
+  if (!is_proved && checks_each_part()) return false;
   bytes_ += given.digests.size() * Digest::kSize;
   open_bucket(given.index, given.digests);
   return true;
@@ -185,7 +188,7 @@ bool StateFetcher::take_leaves(const StateAnswer::Given& given, const Asked& ask
     if (!std::ranges::binary_search(want->places, leaf.place)) return false;
     if (!seen.insert(leaf.place).second) return false;  // given twice
     const bool is_proved = state_leaf(leaf.key, leaf.value) == bucket.leaves[leaf.place];
-    if (!is_proved && !mutant(Mutant::one_donor_trusted)) return false;
+    if (!is_proved && checks_each_part()) return false;
     if (bucket.places[leaf.place] == Place::staged || bucket.places[leaf.place] == Place::home) continue;
     if (!is_proved) bucket.leaves[leaf.place] = state_leaf(leaf.key, leaf.value);
     bucket.places[leaf.place] = Place::staged;
@@ -457,7 +460,7 @@ std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::inst
   });
   if (!emptied) return std::unexpected(emptied.error());
   const bool is_proved = state_node_over(std::move(buckets)) == target_->root;
-  if (!is_proved && !mutant(Mutant::installs_unverified) && !mutant(Mutant::one_donor_trusted)) return std::nullopt;
+  if (!is_proved && checks_whole_state()) return std::nullopt;
   return records;
 }
 

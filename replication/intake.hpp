@@ -60,6 +60,7 @@ class Intake {
   void forgive_waste(const Payer& payer, std::uint64_t cost) { waste_.forgive(payer, cost); }
 
   bool empty() const { return waiting_.empty(); }
+  std::size_t bytes_of(const Payer& payer) const { return waiting_.bytes_of(payer); }
   std::size_t size() const { return waiting_.size(); }
 
  private:

@@ -5,6 +5,10 @@
 
 namespace breakwater {
 
+namespace {
+bool waits_for_the_disk(const Outbound& outbound) { return outbound.after && !mutant(Mutant::send_before_sync); }
+}  // namespace
+
 std::expected<void, Unsaved> EffectLoop::run(Engine& engine, World& world) {
   for (;;) {
     if (!under_way_) {
@@ -24,13 +28,13 @@ void EffectLoop::announce(const Ready& ready, World& world) {
   for (const Rejected& rejected : ready.rejected) world.rejected(rejected);
   for (const EvidenceFound& evidence : ready.evidence) world.found(evidence);
   for (const Outbound& outbound : ready.send) {
-    if (!outbound.after || mutant(Mutant::send_before_sync)) world.send(outbound);
+    if (!waits_for_the_disk(outbound)) world.send(outbound);
   }
 }
 
 void EffectLoop::send_durable(const Ready& ready, World& world) {
   for (const Outbound& outbound : ready.send) {
-    if (!outbound.after || mutant(Mutant::send_before_sync)) continue;
+    if (!waits_for_the_disk(outbound)) continue;
     BW_ASSERT(*outbound.after <= ready.token);
     world.send(outbound);
   }

@@ -19,7 +19,7 @@ bool Proposer::do_small_clients_compete(const RequestQueue& requests) const {
 // While slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of votes. While
 // small clients compete, no further slot opens, because an open slot delays every request behind it.
 bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight) const {
-  const std::size_t waiting = requests.unproposed() - (sight.recess ? requests.unproposed_great() : 0);
+  const std::size_t waiting = requests.unproposed() - (sight.recess ? requests.unproposed_large() : 0);
   if (waiting == 0) return false;
   if (do_small_clients_compete(requests)) {
     return sight.open == 0 && !sight.is_behind && !small_clients_.are_awaited();

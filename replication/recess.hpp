@@ -20,21 +20,21 @@ namespace breakwater {
 class Recess {
  public:
   struct Content {
-    bool great;   // the batch has large requests
+    bool large;   // the batch has large requests
     bool others;  // the batch has requests from another line
   };
   static Content content_of(const Batch& batch, const RequestQueue& requests) {
-    return {std::ranges::any_of(batch.requests, [](const auto& r) { return RequestQueue::is_great(*r); }),
-            !std::ranges::all_of(batch.requests, [&](const auto& r) { return requests.stands_with_great(*r); })};
+    return {std::ranges::any_of(batch.requests, [](const auto& r) { return RequestQueue::is_large(*r); }),
+            !std::ranges::all_of(batch.requests, [&](const auto& r) { return requests.stands_with_large(*r); })};
   }
   void proposed(SequenceNumber slot, std::uint64_t tick, Content content) {
     if (content.others) others_asked_ = tick;
-    open_[slot] = {tick, content.great};
+    open_[slot] = {tick, content.large};
   }
   // `extra_work` is the work of long commands (RequestQueue::took).
   void executed(SequenceNumber slot, std::uint64_t tick, std::uint64_t extra_work) {
     const auto own = open_.find(slot);
-    if (own != open_.end() && (own->second.has_great || extra_work > 0)) {
+    if (own != open_.end() && (own->second.has_large || extra_work > 0)) {
       const std::uint64_t since = std::max(own->second.proposed, last_executed_);
       work_ += extra_work;
       const std::uint64_t took = std::max(tick - since, work_ / kWorkPerTick);
@@ -45,11 +45,11 @@ class Recess {
     last_executed_ = tick;
   }
   // Used to allow only one open slot with large requests at a time.
-  bool has_great() const {
-    return std::ranges::any_of(open_, [](const auto& slot) { return slot.second.has_great; });
+  bool has_large() const {
+    return std::ranges::any_of(open_, [](const auto& slot) { return slot.second.has_large; });
   }
   bool lasts(std::uint64_t tick) const {
-    return (has_great() || tick < end_) && others_asked_ && tick - *others_asked_ < kPatience;
+    return (has_large() || tick < end_) && others_asked_ && tick - *others_asked_ < kPatience;
   }
 
  private:
@@ -59,7 +59,7 @@ class Recess {
 
   struct Slot {
     std::uint64_t proposed;  // the tick
-    bool has_great;
+    bool has_large;
   };
   std::map<SequenceNumber, Slot> open_;  // not executed yet
   std::uint64_t last_executed_ = 0, end_ = 0;

@@ -5,17 +5,24 @@
 
 namespace breakwater {
 
+namespace {
+bool makes_room_for_latecomers() { return !mutant(Mutant::latecomer_refused); }
+bool turns_restart_timers() { return !mutant(Mutant::turns_forgotten); }
+bool turns_must_be_in_order() { return !mutant(Mutant::any_turn_excuses); }
+bool forgets_given_up_requests() { return !mutant(Mutant::given_up_is_timed); }
+}  // namespace
+
 // --- room
 
 // A proposed request is never replaced, because it will be decided soon.
 bool RequestQueue::is_replaced_by(const Waiting& held, const RequestHead& request) const {
-  return is_great(*held.request) && !is_great(request) && is_unproposed({request.client, request.number});
+  return is_large(*held.request) && !is_large(request) && is_unproposed({request.client, request.number});
 }
 
 bool RequestQueue::is_window_full(const RequestHead& request) const {
   const auto own = per_client_.find(request.client);
   if (own == per_client_.end()) return false;
-  const OfKind& held = own->second.of(is_great(request));
+  const OfKind& held = own->second.of(is_large(request));
   return held.waiting >= kSessionWindow || (held.waiting > 0 && held.work + request.work > kMaxWaitingWorkOfOne);
 }
 
@@ -28,26 +35,26 @@ bool RequestQueue::has_place_for(const RequestHead& request) const {
 // requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed. `gets_in` means
 // that `request` has already won a place: a large request may displace several others.
 std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& request, bool gets_in) const {
-  const bool great = is_great(request);
+  const bool large = is_large(request);
   const auto own = per_client_.find(request.client);
   auto most = own;
-  bool loses_great = great;
+  bool loses_large = large;
   if (!is_window_full(request)) {
     most = per_client_.end();
     std::uint64_t held = 0;
     for (auto client = per_client_.begin(); client != per_client_.end(); ++client) {
       const std::uint64_t holds = client->second.work() + (client == own ? request.work : 0);
-      const bool has_any = !client->second.usual.to_propose.empty() || !client->second.great.to_propose.empty();
+      const bool has_any = !client->second.usual.to_propose.empty() || !client->second.large.to_propose.empty();
       if (!has_any || holds <= held) continue;
       held = holds;
       most = client;
     }
     if (most == per_client_.end()) return std::nullopt;
-    loses_great = !most->second.great.to_propose.empty();
+    loses_large = !most->second.large.to_propose.empty();
   }
-  const std::set<RequestNumber>& candidates = most->second.of(loses_great).to_propose;
+  const std::set<RequestNumber>& candidates = most->second.of(loses_large).to_propose;
   if (candidates.empty()) return std::nullopt;
-  const bool is_last = great == loses_great ? request.number > *candidates.rbegin() : great;
+  const bool is_last = large == loses_large ? request.number > *candidates.rbegin() : large;
   if (most == own && is_last && !gets_in) return std::nullopt;
   return Key{most->first, *candidates.rbegin()};
 }
@@ -57,7 +64,7 @@ std::optional<RejectReason> RequestQueue::refusal(const RequestHead& request) co
   if (held != waiting_.end() && !is_replaced_by(held->second, request)) return RejectReason::already_pending;
   if (has_place_for(request)) return std::nullopt;
   const RejectReason reason = is_window_full(request) ? RejectReason::client_window_full : RejectReason::overloaded;
-  return mutant(Mutant::latecomer_refused) || !loser_to(request) ? std::optional(reason) : std::nullopt;
+  return !makes_room_for_latecomers() || !loser_to(request) ? std::optional(reason) : std::nullopt;
 }
 
 std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
@@ -74,12 +81,12 @@ std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
   }
   const Key key{request->client, request->number};
   const std::uint64_t work = work_of(*request);
-  const bool great = is_great(*request);
+  const bool large = is_large(*request);
   const bool added = waiting_.emplace(key, Waiting{std::move(request)}).second;
   BW_ASSERT(added);
   work_ += work;
   change(key.first, [&](OfClient& held) {
-    OfKind& alike = held.of(great);
+    OfKind& alike = held.of(large);
     ++alike.waiting;
     alike.work += work;
     alike.to_propose.insert(key.second);
@@ -121,22 +128,22 @@ std::vector<RequestKey> RequestQueue::first_of_each_client() const {
 void RequestQueue::relay(const Key& key) {
   const auto it = waiting_.find(key);
   if (it == waiting_.end() || it->second.decided) return;
-  const bool great = is_great(*it->second.request);
-  per_client_.at(key.first).of(great).to_relay.insert(key.second);
+  const bool large = is_large(*it->second.request);
+  per_client_.at(key.first).of(large).to_relay.insert(key.second);
   set_told(key, false);
-  line_up_relays(key.first, great);
+  line_up_relays(key.first, large);
 }
 
 void RequestQueue::relay_all() {
   for (const auto& [key, entry] : waiting_) relay(key);
 }
 
-RequestPtr RequestQueue::take_relay(bool great, std::uint64_t now_ticks) {
-  const std::optional<ClientId> client = relays_of(great).next();
+RequestPtr RequestQueue::take_relay(bool large, std::uint64_t now_ticks) {
+  const std::optional<ClientId> client = relays_of(large).next();
   if (!client) return nullptr;
-  const Key key{*client, *per_client_.at(*client).of(great).to_relay.begin()};
+  const Key key{*client, *per_client_.at(*client).of(large).to_relay.begin()};
   const RequestPtr request = waiting_.at(key).request;
-  relays_of(great).charge(*client, work_of(*request));
+  relays_of(large).charge(*client, work_of(*request));
   forget_relay(key);
   set_told(key, is_unproposed(key));
   arm(key, now_ticks);
@@ -144,30 +151,30 @@ RequestPtr RequestQueue::take_relay(bool great, std::uint64_t now_ticks) {
 }
 
 void RequestQueue::forget_relay(const Key& key) {
-  const bool great = is_great(*waiting_.at(key).request);
-  if (per_client_.at(key.first).of(great).to_relay.erase(key.second) > 0) line_up_relays(key.first, great);
+  const bool large = is_large(*waiting_.at(key).request);
+  if (per_client_.at(key.first).of(large).to_relay.erase(key.second) > 0) line_up_relays(key.first, large);
 }
 
 void RequestQueue::set_told(const Key& key, bool told) {
   Waiting& entry = waiting_.at(key);
   if (entry.told == told) return;
   entry.told = told;
-  const bool great = is_great(*entry.request);
-  per_client_.at(key.first).of(great).told += told ? 1 : -1;
-  line_up_relays(key.first, great);
+  const bool large = is_large(*entry.request);
+  per_client_.at(key.first).of(large).told += told ? 1 : -1;
+  line_up_relays(key.first, large);
 }
 
-void RequestQueue::line_up_relays(ClientId client, bool great) {
-  const OfKind& held = per_client_.at(client).of(great);
+void RequestQueue::line_up_relays(ClientId client, bool large) {
+  const OfKind& held = per_client_.at(client).of(large);
   const bool may_tell = held.told < std::max<std::size_t>(1, kMostTold / per_client_.size());
-  if (may_tell && !held.to_relay.empty()) relays_of(great).enter(client);
-  else relays_of(great).leave(client);
+  if (may_tell && !held.to_relay.empty()) relays_of(large).enter(client);
+  else relays_of(large).leave(client);
 }
 
 void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
   for (const auto& [client, held] : per_client_) {
-    for (const bool great : {false, true}) {
-      const Waiting* first = first_undecided(client, great);
+    for (const bool large : {false, true}) {
+      const Waiting* first = first_undecided(client, large);
       if (first == nullptr || !first->armed) continue;
       const std::uint64_t waited = now_ticks - *first->armed;
       if (waited > 0 && waited % ticks == 0) relay({client, first->request->number});
@@ -182,37 +189,37 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
 template <class Look>
 void RequestQueue::see_next(const Look& look) const {
   for (const auto& [client, held] : per_client_) {
-    for (const bool great : {false, true}) {
-      const std::set<RequestNumber>& to_propose = held.of(great).to_propose;
+    for (const bool large : {false, true}) {
+      const std::set<RequestNumber>& to_propose = held.of(large).to_propose;
       if (to_propose.empty()) continue;
       const std::optional<std::uint64_t> armed = waiting_.at({client, *to_propose.begin()}).armed;
-      if (armed) look(client, *armed, great || takes_long(client));
+      if (armed) look(client, *armed, large || takes_long(client));
     }
   }
 }
 
 std::optional<std::uint64_t> RequestQueue::oldest_unproposed() const {
   std::optional<std::uint64_t> oldest;
-  see_next([&](ClientId, std::uint64_t armed, bool great) {
-    if (!great) oldest = std::min(armed, oldest.value_or(armed));
+  see_next([&](ClientId, std::uint64_t armed, bool large) {
+    if (!large) oldest = std::min(armed, oldest.value_or(armed));
   });
   return oldest;
 }
 
 std::optional<std::uint64_t> RequestQueue::longest_without_turn() const {
   std::optional<std::uint64_t> longest;
-  see_next([&](ClientId client, std::uint64_t armed, bool great) {
-    const std::uint64_t turn = (great ? great_served_ : per_client_.at(client).usual.served).value_or(armed);
-    const std::uint64_t since = mutant(Mutant::turns_forgotten) ? armed : std::max(armed, turn);
+  see_next([&](ClientId client, std::uint64_t armed, bool large) {
+    const std::uint64_t turn = (large ? large_served_ : per_client_.at(client).usual.served).value_or(armed);
+    const std::uint64_t since = turns_restart_timers() ? std::max(armed, turn) : armed;
     longest = std::min(since, longest.value_or(since));
   });
   return longest;
 }
 
-std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_great) const {
+std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_large) const {
   std::vector<ClientId> clients;
-  see_next([&](ClientId client, std::uint64_t armed, bool great) {
-    if (great == with_great && armed <= tick) clients.push_back(client);
+  see_next([&](ClientId client, std::uint64_t armed, bool large) {
+    if (large == with_large && armed <= tick) clients.push_back(client);
   });
   return clients;
 }
@@ -223,17 +230,17 @@ std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_
 // clients excuse it for kMostTimeouts.
 bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
   constexpr std::uint64_t kMostTimeouts = 8;
-  const bool great = stands_with_great(*request.request);
+  const bool large = stands_with_large(*request.request);
   const bool is_old = now_ticks - *request.armed >= kMostTimeouts * timeout_ticks;
   const auto is_recent = [&](std::optional<std::uint64_t> turn) { return turn && now_ticks - *turn < timeout_ticks; };
-  const bool has_own = is_recent(per_client_.at(request.request->client).of(is_great(*request.request)).served);
-  return great ? has_own || (!is_old && is_recent(great_served_)) : has_own && !is_old;
+  const bool has_own = is_recent(per_client_.at(request.request->client).of(is_large(*request.request)).served);
+  return large ? has_own || (!is_old && is_recent(large_served_)) : has_own && !is_old;
 }
 
 bool RequestQueue::is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
   for (const auto& [tick, key] : armed_) {
     if (now_ticks - tick < timeout_ticks) return false;
-    if (mutant(Mutant::turns_forgotten) || !has_turns(waiting_.at(key), now_ticks, timeout_ticks)) return true;
+    if (!turns_restart_timers() || !has_turns(waiting_.at(key), now_ticks, timeout_ticks)) return true;
   }
   return false;
 }
@@ -250,11 +257,11 @@ bool RequestQueue::has_few(ClientId client) const {
 }
 
 RequestQueue::Sums RequestQueue::sums_of(ClientId client, const OfClient& held) const {
-  const std::size_t usual = held.usual.to_propose.size(), great = held.great.to_propose.size();
-  Sums sums{.unproposed = usual + great, .unproposed_great = great};
+  const std::size_t usual = held.usual.to_propose.size(), large = held.large.to_propose.size();
+  Sums sums{.unproposed = usual + large, .unproposed_large = large};
   if (has_few(client, held.work())) sums.unproposed_of_few = usual;
   else sums.work_of_busy = held.work();
-  if (takes_long(client)) sums.unproposed_great += usual;
+  if (takes_long(client)) sums.unproposed_large += usual;
   return sums;
 }
 
@@ -268,11 +275,11 @@ void RequestQueue::change(ClientId client, const Change& make) {
   const Sums after = sums_of(client, held);
   sums_.unproposed += after.unproposed - before.unproposed;
   sums_.unproposed_of_few += after.unproposed_of_few - before.unproposed_of_few;
-  sums_.unproposed_great += after.unproposed_great - before.unproposed_great;
+  sums_.unproposed_large += after.unproposed_large - before.unproposed_large;
   sums_.work_of_busy += after.work_of_busy - before.work_of_busy;
   const auto put = [&](FairOrder<ClientId>& line, bool belongs) { belongs ? line.enter(client) : line.leave(client); };
   const bool has_usual = !held.usual.to_propose.empty(), has_long = has_usual && takes_long(client);
-  put(great_, !held.great.to_propose.empty() || has_long);
+  put(large_, !held.large.to_propose.empty() || has_long);
   put(order_, has_usual && !has_long);
   put(few_first_, has_usual && has_few(client, held.work()));
 }
@@ -290,7 +297,7 @@ void RequestQueue::took(ClientId client, std::uint64_t extra_work) {
   if (!per_client_.contains(client)) return note();
   change(client, [&](OfClient& held) {
     note();
-    if (before > 0 && !takes_long(client)) held.usual.served = std::max(held.usual.served, great_served_);
+    if (before > 0 && !takes_long(client)) held.usual.served = std::max(held.usual.served, large_served_);
   });
 }
 
@@ -327,16 +334,16 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   forget_who_had_more();
   constexpr std::size_t kSmallRequest = kLeastRequestWork + 512;
   const bool is_short = limits.first_for_few > 0;
-  const bool is_others_turn = limits.requests == 1 && great_had_last_turn_ && order_.waiting() > 0;
-  const bool takes_great = !limits.is_recess && great_.waiting() > 0 && !is_others_turn;
-  great_had_last_turn_ = takes_great;
+  const bool is_others_turn = limits.requests == 1 && large_had_last_turn_ && order_.waiting() > 0;
+  const bool takes_large = !limits.is_recess && large_.waiting() > 0 && !is_others_turn;
+  large_had_last_turn_ = takes_large;
   std::vector<RequestPtr> batch;
   // Takes the next request of `line` if it fits. Returns its work, or nothing.
   const auto take = [&](FairOrder<ClientId>& line, std::size_t& bytes) -> std::optional<std::uint64_t> {
     const ClientId client = *line.next();
     const OfClient& held = per_client_.at(client);
-    const bool is_of_great = !held.great.to_propose.empty() && &line == &great_;
-    const Key key{client, *held.of(is_of_great).to_propose.begin()};
+    const bool is_of_large = !held.large.to_propose.empty() && &line == &large_;
+    const Key key{client, *held.of(is_of_large).to_propose.begin()};
     const RequestPtr request = waiting_.at(key).request;
     const std::uint64_t cost = cost_of(*request), extra_work = cost - work_of(*request);
     const std::size_t size = request->body.size() + 4 + 8 + Signature::kSize + 4 + extra_work;
@@ -347,9 +354,9 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     line.charge(client, cost);
     return work_of(*request);
   };
-  std::size_t bytes = 0, great_bytes = 0;
+  std::size_t bytes = 0, large_bytes = 0;
   auto room = static_cast<std::int64_t>(2 * limits.first_for_few * kSmallRequest);  // in a short batch
-  while (order_.waiting() > 0 && batch.size() + (takes_great ? 1 : 0) < limits.requests) {
+  while (order_.waiting() > 0 && batch.size() + (takes_large ? 1 : 0) < limits.requests) {
     const bool is_full = is_short && room <= 0;
     const bool is_first = batch.size() < limits.first_for_few && bytes < limits.bytes / 2;
     const bool is_of_few = few_first_.waiting() > 0 && (is_first || is_full);
@@ -358,7 +365,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     if (!work) break;
     if (is_first || !is_of_few) room -= static_cast<std::int64_t>(*work);
   }
-  while (takes_great && great_.waiting() > 0 && batch.size() < limits.requests && take(great_, great_bytes)) {
+  while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {
   }
   return batch;
 }
@@ -366,31 +373,31 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
 bool RequestQueue::is_unproposed(const Key& key) const {
   const auto held = waiting_.find(key);
   return held != waiting_.end() &&
-         per_client_.at(key.first).of(is_great(*held->second.request)).to_propose.contains(key.second);
+         per_client_.at(key.first).of(is_large(*held->second.request)).to_propose.contains(key.second);
 }
 
 void RequestQueue::mark_proposed(const Key& key) {
   if (!is_unproposed(key)) return;
-  const bool great = is_great(*waiting_.at(key).request);
-  change(key.first, [&](OfClient& held) { held.of(great).to_propose.erase(key.second); });
+  const bool large = is_large(*waiting_.at(key).request);
+  change(key.first, [&](OfClient& held) { held.of(large).to_propose.erase(key.second); });
   set_told(key, false);
 }
 
 void RequestQueue::forget_proposals() {
   for (const auto& [key, entry] : waiting_) {
     if (entry.decided) continue;
-    const bool great = is_great(*entry.request);
-    change(key.first, [&](OfClient& held) { held.of(great).to_propose.insert(key.second); });
+    const bool large = is_large(*entry.request);
+    change(key.first, [&](OfClient& held) { held.of(large).to_propose.insert(key.second); });
   }
 }
 
 // --- the end of a request
 
 // Returns the client's undecided request with the lowest number below `end`.
-const RequestQueue::Waiting* RequestQueue::first_undecided(ClientId client, bool of_great, RequestNumber end) const {
+const RequestQueue::Waiting* RequestQueue::first_undecided(ClientId client, bool of_large, RequestNumber end) const {
   for (auto it = waiting_.lower_bound({client, RequestNumber(0)});
        it != waiting_.end() && it->first.first == client && it->first.second < end; ++it) {
-    if (!it->second.decided && is_great(*it->second.request) == of_great) return &it->second;
+    if (!it->second.decided && is_large(*it->second.request) == of_large) return &it->second;
   }
   return nullptr;
 }
@@ -408,20 +415,20 @@ void RequestQueue::decided(const Key& key) {
 }
 
 // Only a first execution counts as a turn, because a liar can have old requests decided again and again.
-void RequestQueue::served(const Key& key, bool was_great, std::uint64_t now_ticks) {
+void RequestQueue::served(const Key& key, bool was_large, std::uint64_t now_ticks) {
   give_up_beyond(key);
-  if (was_great || takes_long(key.first)) great_served_ = now_ticks;
+  if (was_large || takes_long(key.first)) large_served_ = now_ticks;
   const auto of_client = per_client_.find(key.first);
   if (of_client == per_client_.end()) return;
-  const bool is_in_turn = first_undecided(key.first, was_great, key.second) == nullptr;
-  if (is_in_turn || mutant(Mutant::any_turn_excuses)) of_client->second.of(was_great).served = now_ticks;
+  const bool is_in_turn = first_undecided(key.first, was_large, key.second) == nullptr;
+  if (is_in_turn || !turns_must_be_in_order()) of_client->second.of(was_large).served = now_ticks;
 }
 
 // A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number
 // to the backups and keep its window at the primary full of lower numbers. A correct primary would have no room for the
 // high number, and the backups would replace that primary.
 void RequestQueue::give_up_beyond(const Key& served) {
-  if (served.second.value > UINT64_MAX - kSessionWindow || mutant(Mutant::given_up_is_timed)) return;
+  if (served.second.value > UINT64_MAX - kSessionWindow || !forgets_given_up_requests()) return;
   auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});
   while (it != waiting_.end() && it->first.first == served.first) {
     if (it->second.armed) erase(it++);
@@ -445,10 +452,10 @@ void RequestQueue::erase(Requests::iterator it) {
   const ClientId client = it->first.first;
   const std::uint64_t work = work_of(*it->second.request);
   work_ -= work;
-  const bool great = is_great(*it->second.request);
+  const bool large = is_large(*it->second.request);
   change(client, [&](OfClient& held) {
-    held.of(great).work -= work;
-    --held.of(great).waiting;
+    held.of(large).work -= work;
+    --held.of(large).waiting;
   });
   if (per_client_.at(client).waiting() == 0) per_client_.erase(client);
   waiting_.erase(it);

@@ -61,7 +61,7 @@ class RequestQueue {
   // request would wait for seconds behind the large requests of forty clients. Starts the request's timer unless it is
   // running: a primary cannot be late with a request before it hears of it. Returns null if there is nothing to relay,
   // or if enough relayed requests still wait for a proposal. More relays would delay votes.
-  RequestPtr take_relay(bool great, std::uint64_t now_ticks);
+  RequestPtr take_relay(bool large, std::uint64_t now_ticks);
 
   // The next three functions look at each client's next request that waits for a proposal in this view.
   // Returns the earliest start of a timer, ignoring large requests.
@@ -70,7 +70,7 @@ class RequestQueue {
   // lower number of its client is served.
   std::optional<std::uint64_t> longest_without_turn() const;
   // Returns the clients in the chosen line whose timer started at or before `tick`.
-  std::vector<ClientId> waiting_since(std::uint64_t tick, bool with_great) const;
+  std::vector<ClientId> waiting_since(std::uint64_t tick, bool with_large) const;
   // Whether the timer of any request, proposed or not, started at or before `tick`.
   bool has_waited_since(std::uint64_t tick) const { return !armed_.empty() && armed_.begin()->first <= tick; }
   // Whether a request's timer has run this long, and no lower number of its client was served in that time.
@@ -78,7 +78,7 @@ class RequestQueue {
 
   // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own line and do
   // not hold up their client's other requests.
-  static bool is_great(const RequestHead& request) { return request.work > kLeastRequestWork + kGreatRequest; }
+  static bool is_large(const RequestHead& request) { return request.work > kLeastRequestWork + kLargeRequest; }
 
   struct BatchLimits {
     std::size_t requests;
@@ -93,7 +93,7 @@ class RequestQueue {
   bool has_few(ClientId client) const;
   bool do_others_have_many() const { return sums_.work_of_busy >= kMany; }  // all clients but the small ones
   std::size_t unproposed() const { return sums_.unproposed; }
-  std::size_t unproposed_great() const { return sums_.unproposed_great; }    // all in the line for large requests
+  std::size_t unproposed_large() const { return sums_.unproposed_large; }    // all in the line for large requests
   std::size_t unproposed_of_few() const { return sums_.unproposed_of_few; }  // small requests of small clients
   bool is_unproposed(const Key& key) const;
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
@@ -105,7 +105,7 @@ class RequestQueue {
   void executed(const Key& key);
   // A request executed for the first time. This counts as a turn for its client and, if the request was large, for the
   // line of large requests. The client has given up its requests a window or more above this one, so their timers stop.
-  void served(const Key& key, bool was_great, std::uint64_t now_ticks);
+  void served(const Key& key, bool was_large, std::uint64_t now_ticks);
   // The client's numbers up to `last` will never execute: no primary or leader accepts them.
   void spent(ClientId client, RequestNumber last);
   // Records the extra work of the client's commands in one slot, in units of work_of().
@@ -113,7 +113,7 @@ class RequestQueue {
   // Does the same for every client in the slot. Returns the total extra work of the clients that took long.
   std::uint64_t took(const Execution& execution);
   // Whether the request is in the line for large requests, because of its size or because its client takes long.
-  bool stands_with_great(const Request& request) const { return is_great(request) || takes_long(request.client); }
+  bool stands_with_large(const Request& request) const { return is_large(request) || takes_long(request.client); }
   // Whether the client's recent commands took long.
   bool takes_long(ClientId client) const { return expected_work_.contains(client); }
   // What the client is charged when the request is proposed.
@@ -140,22 +140,22 @@ class RequestQueue {
     std::optional<std::uint64_t> served = {};  // when a number below all waiting numbers last executed
   };
   struct OfClient {
-    OfKind usual = {}, great = {};
+    OfKind usual = {}, large = {};
 
-    OfKind& of(bool are_great) { return are_great ? great : usual; }
-    const OfKind& of(bool are_great) const { return are_great ? great : usual; }
-    std::size_t waiting() const { return usual.waiting + great.waiting; }
-    std::uint64_t work() const { return usual.work + great.work; }
+    OfKind& of(bool are_large) { return are_large ? large : usual; }
+    const OfKind& of(bool are_large) const { return are_large ? large : usual; }
+    std::size_t waiting() const { return usual.waiting + large.waiting; }
+    std::uint64_t work() const { return usual.work + large.work; }
   };
   // Totals for one client, or for all clients.
   struct Sums {
-    std::size_t unproposed = 0, unproposed_of_few = 0, unproposed_great = 0;
+    std::size_t unproposed = 0, unproposed_of_few = 0, unproposed_large = 0;
     std::uint64_t work_of_busy = 0;  // the work of the clients that are not small
   };
   using Requests = std::map<Key, Waiting>;
   using Clients = std::map<ClientId, OfClient>;
 
-  static constexpr std::size_t kGreatRequest = 8 * 1024;
+  static constexpr std::size_t kLargeRequest = 8 * 1024;
   // Limits the small requests of all clients that are relayed and not yet proposed. Each client may always have one.
   static constexpr std::size_t kMostTold = 256;
   static constexpr std::uint64_t kLong = 8 * kLeastRequestWork;  // extra work in one slot: 1,600 suites listed
@@ -171,13 +171,13 @@ class RequestQueue {
   std::optional<Key> loser_to(const RequestHead& request, bool gets_in = false) const;
   template <class Look>
   void see_next(const Look& look) const;
-  const Waiting* first_undecided(ClientId client, bool of_great, RequestNumber end = RequestNumber(UINT64_MAX)) const;
+  const Waiting* first_undecided(ClientId client, bool of_large, RequestNumber end = RequestNumber(UINT64_MAX)) const;
   bool has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
   void give_up_beyond(const Key& served);
-  FairOrder<ClientId>& relays_of(bool great) { return great ? great_relays_ : relays_; }
+  FairOrder<ClientId>& relays_of(bool large) { return large ? large_relays_ : relays_; }
   void forget_relay(const Key& key);
   void set_told(const Key& key, bool told);
-  void line_up_relays(ClientId client, bool great);
+  void line_up_relays(ClientId client, bool large);
   void stop_waiting_for_primary(Requests::iterator it);
   void erase(Requests::iterator it);
 
@@ -188,13 +188,13 @@ class RequestQueue {
   std::set<std::pair<std::uint64_t, Key>> armed_;
   FairOrder<ClientId> order_;                  // clients with a small request to propose, unless they take long
   FairOrder<ClientId> few_first_;              // the small clients among those
-  FairOrder<ClientId> great_;                  // clients that have a large request or take long
-  std::optional<std::uint64_t> great_served_;  // when a request from that line last executed
-  FairOrder<ClientId> relays_, great_relays_;  // clients with a request to relay
+  FairOrder<ClientId> large_;                  // clients that have a large request or take long
+  std::optional<std::uint64_t> large_served_;  // when a request from that line last executed
+  FairOrder<ClientId> relays_, large_relays_;  // clients with a request to relay
   Sums sums_;
   std::map<ClientId, std::uint64_t> had_more_;  // the last batch before which the client had more than kFew
   std::uint64_t batches_ = 0;                   // batches taken so far
-  bool great_had_last_turn_ = false;            // matters when a batch has only one place
+  bool large_had_last_turn_ = false;            // matters when a batch has only one place
 };
 
 }  // namespace breakwater

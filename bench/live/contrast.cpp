@@ -256,7 +256,7 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   const std::optional<bool> sold = trial.load.reserve(kVoyage, kSuite, kBooking);
   trial.result.live = trial.result.recovery && sold == true;
 
-  if (!heal_network(harbor, 5s).empty()) throw ExperimentFailed("the end of a partition did not come in time");
+  if (!heal_network(harbor, 5s).empty()) throw ExperimentFailed("the replicas did not reconnect in time");
   trial.group.wait_until_level();
   const bool is_fenced = view_of(trial, stale) > old_view;
   conclude(trial);

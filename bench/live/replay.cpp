@@ -101,7 +101,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   }
   for (const auto& [reason, count] : refused) {
     std::cerr << "breakwater: " << count << " classes could not be opened (" << name_of(reason)
-              << "), and nobody can book in them; give them fewer suites: --capacity\n";
+              << "), and nobody can book in them; use shorter names, or fewer suites (--capacity)\n";
   }
   if (existed > 0 && !arguments_.capacity.empty()) {
     std::cerr << "breakwater: " << existed << " classes already exist and keep their suites; "

@@ -242,6 +242,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
     stage.run_for(2);
   }
   BOOST_REQUIRE(stage.status(3).executed.value >= 16u);
+  BOOST_TEST(installed_states(stage.store(3))->begin()->first.value == 8u);  // for the audit
   stage.reunite();
   BOOST_TEST(stage.converges());
   BOOST_TEST(!stage.convicted_by_transcript().contains(3));

@@ -157,4 +157,40 @@ BOOST_AUTO_TEST_CASE(hazard_19_bites_when_it_votes_as_if_nothing_was_lost) {
   BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);
 }
 
+// Replica 3 waits alone for view 2, and gets new keys. After a restart it learns that they count, while it still
+// listens. The others refuse its old view-change from then on, and need a new one when a replica crashes.
+BOOST_AUTO_TEST_CASE(a_view_change_is_signed_again_when_the_replica_has_listened) {
+  sim::ClusterOptions options = group_of(4);
+  options.recollection_ticks = 120;
+  Stage stage(options);
+  stage.open(200);
+  stage.run_for(100);
+  stage.rule([](ReplicaId from, ReplicaId to, const Message&) { return from.value != 1 || to.value != 3; });
+  stage.run_for(11'000);  // so it skips the turn of replica 1
+  stage.rule([](ReplicaId from, ReplicaId to, const Message&) { return from.value == 2 && to.value == 3; });
+  stage.reserve(1, 1);
+  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).view.value == 2; }, 10'000));
+  stage.rule([](ReplicaId from, ReplicaId, const Message& m) {
+    const auto* status = dynamic_cast<const Status*>(&m);
+    return from.value != 3 && (status == nullptr || !status->doubts);
+  });
+  stage.answered();
+  stage.run_for(5000);
+  stage.reunite();
+  stage.run_for(500);
+  stage.cut_off(3);
+  stage.readmit(3);
+  stage.run_for(3000);
+  stage.crash(3);
+  stage.restart(3);
+  stage.reunite();
+  stage.run_for(5000);
+  BOOST_REQUIRE(!stage.is_rejoining());
+  BOOST_REQUIRE(stage.status(3).view > stage.status(2).view);
+  stage.crash(0);
+  stage.reserve(2, 2);
+  BOOST_TEST(stage.answered());
+  BOOST_TEST(stage.heals_and_converges());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -85,7 +85,7 @@ bool is_left_for(const RequestPtr& left_out) {
   const std::uint64_t timeout = group.rig.config.view_change_timeout_ticks;
   group.rig.submit(left_out);
   BatchPtr next;  // always in flight: the primary is not idle
-  group.ticks_until_left(RequestQueue::is_great(*left_out) ? timeout * 5 / 4 : timeout * 3 / 4,
+  group.ticks_until_left(RequestQueue::is_large(*left_out) ? timeout * 5 / 4 : timeout * 3 / 4,
                          [&](std::uint64_t tick) {
                            if (tick % 10 != 0) return;
                            if (next != nullptr) group.decide(next);
@@ -101,8 +101,8 @@ BOOST_AUTO_TEST_CASE(others_first) {
 
 // Uses a large request, because the slots themselves reveal when a small request is left out.
 BOOST_AUTO_TEST_CASE(timer_reset_by_any) {
-  const RequestPtr great = EngineRig(1).request(7, 1, std::string(9000, 'x'));
-  require(is_left_for(great), "liveness: a request waits as long as others execute");
+  const RequestPtr large = EngineRig(1).request(7, 1, std::string(9000, 'x'));
+  require(is_left_for(large), "liveness: a request waits as long as others execute");
 }
 
 // The backups get a request that the primary has no room for, because the desk fills its window with lower numbers.

@@ -150,25 +150,25 @@ BOOST_AUTO_TEST_CASE(a_prepares_signature_does_not_serve_as_a_commits) {
 // Without the bound, a lying primary and a client with large requests could fill every replica's memory.
 BOOST_AUTO_TEST_CASE(what_a_primary_has_under_way_is_bounded_in_bytes) {
   EngineRig rig(1);
-  const auto great = [&](std::uint64_t first, std::uint64_t count) {
+  const auto large = [&](std::uint64_t first, std::uint64_t count) {
     std::vector<RequestPtr> requests;
     for (std::uint64_t n = first; n < first + count; ++n) {
       requests.push_back(rig.request(1, n, std::string(kMaxRequestBodyBytes - 100, 'x')));
     }
     return make_batch(AgreedTime(rig.now_us), requests);
   };
-  rig.step(rig.pre_prepare(0, 1, great(1, 2)));  // no correct primary puts two into a slot
+  rig.step(rig.pre_prepare(0, 1, large(1, 2)));  // no correct primary puts two into a slot
   BOOST_TEST(rig.was_rejected(RejectReason::oversized));
   std::uint64_t taken = 0;
   for (std::uint64_t n = rig.config.log_window + rig.config.checkpoint_interval; n > rig.config.pipeline; --n) {
     rig.rejected.clear();
-    rig.step(rig.pre_prepare(0, n, great(n, 1)));
+    rig.step(rig.pre_prepare(0, n, large(n, 1)));
     taken += rig.was_rejected(RejectReason::throttled) ? 0 : 1;
   }
   const std::uint64_t room = pbft::kMaxBytesAhead / kMaxRequestBodyBytes;
   BOOST_TEST((taken >= room - 1 && taken <= room + 1), taken << " slots in the room of " << room);
   rig.rejected.clear();
-  rig.step(rig.pre_prepare(0, 2, great(2, 1)));  // there is always room for the next slots
+  rig.step(rig.pre_prepare(0, 2, large(2, 1)));  // there is always room for the next slots
   BOOST_TEST(rig.rejected.empty());
 }
 

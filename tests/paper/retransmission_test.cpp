@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(a_primary_takes_no_proposal_from_others) {
 }
 
 // If all backups relayed whole windows of large requests at once, the primary would have no time to propose.
-BOOST_AUTO_TEST_CASE(great_requests_are_relayed_one_after_the_other) {
+BOOST_AUTO_TEST_CASE(large_requests_are_relayed_one_after_the_other) {
   EngineRig rig(1);
   constexpr std::size_t kBytes = 60'000;
   constexpr std::uint64_t kTicks = kBytes / kMaxRelayedBytes + 1;  // between two relays

@@ -79,17 +79,17 @@ BOOST_AUTO_TEST_CASE(repetitions_are_no_work) {
 }
 
 // An accomplice sends one large request after another, and the primary orders only those.
-BOOST_AUTO_TEST_CASE(great_requests_make_up_for_no_others) {
+BOOST_AUTO_TEST_CASE(large_requests_make_up_for_no_others) {
   Busy group;
   EngineRig& rig = group.rig;
   rig.submit(rig.request(7, 1));
-  BatchPtr great;
+  BatchPtr large;
   const std::uint64_t ticks = group.ticks_until_left(400, [&](std::uint64_t tick) {
     if (tick % 10 == 0) {
-      great = make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(8, tick + 1, std::string(9000, 'x'))});
-      rig.step(rig.pre_prepare(0, group.slots + 1, great));
+      large = make_batch(AgreedTime(EngineRig::kNowUs), {rig.request(8, tick + 1, std::string(9000, 'x'))});
+      rig.step(rig.pre_prepare(0, group.slots + 1, large));
     }
-    if (tick % 10 == 9) group.decide(great);
+    if (tick % 10 == 9) group.decide(large);
   });
   BOOST_TEST(ticks < rig.config.view_change_timeout_ticks * 3 / 4);
 }
@@ -193,9 +193,9 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_the_next_proposal_and_no_other_is
     if (at == pause - 1) {
       for (const BatchPtr& batch : std::exchange(held, {})) group.decide(batch);
     } else if (at % 15 == 0) {
-      const RequestPtr small = rig.request(7, tick + 1), great = rig.request(8, tick + 1, std::string(9000, 'x'));
+      const RequestPtr small = rig.request(7, tick + 1), large = rig.request(8, tick + 1, std::string(9000, 'x'));
       rig.submit(small);
-      held.push_back(make_batch(AgreedTime(rig.now_us), {small, great}));
+      held.push_back(make_batch(AgreedTime(rig.now_us), {small, large}));
       if (at > 0) rig.step(rig.pre_prepare(0, group.slots + held.size(), held.back()));
     }
   });

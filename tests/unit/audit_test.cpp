@@ -587,6 +587,19 @@ BOOST_AUTO_TEST_CASE(what_was_given_up_is_compared_too) {
   }
 }
 
+// Replica 3 installed a state at checkpoint 2, executed slots on it, and installed another state later.
+BOOST_AUTO_TEST_CASE(a_state_that_was_installed_and_replaced_is_compared_too) {
+  for (const bool was_invented : {false, true}) {
+    Harbor harbor;
+    harbor.decide(2, nullptr);
+    const Digest root = was_invented ? Digest{{9}} : harbor[0].application.root();
+    for (std::uint64_t n = 3; n <= 5; ++n) harbor.decide(n, nullptr);
+    const Record installed = installed_states_record({{SequenceNumber(2), root}});
+    BOOST_REQUIRE(harbor[3].store.commit({&installed, 1}).has_value());
+    BOOST_TEST(harbor.examine().verdict == (was_invented ? Verdict::indeterminate : Verdict::safe));
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

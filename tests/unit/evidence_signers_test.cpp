@@ -231,6 +231,28 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   BOOST_TEST(audit::judge_by_roster(hidden, group.roster, group.config).has_value());
 }
 
+// The replica may have been given another key for that incarnation, in a state that more than f liars invented.
+BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_does_not_convict_the_replica_that_carries_it) {
+  const Group group;
+  const Author carrier{"a replica", {SignerRole::replica, 2, Incarnation(0)}, kCluster, true};
+  for (const Incarnation named : {Incarnation(0), Incarnation(1)}) {
+    ViewChange::Body body;
+    body.stable_checkpoint =
+        Certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
+    body.stable_checkpoint->entries.push_back({ReplicaId(1), named, Signature{{1}}});
+    for (const std::uint32_t id : {2u, 3u}) {
+      const Author voter{"", {SignerRole::replica, id, Incarnation(0)}, kCluster, true};
+      const SignedStatement vote = sign(voter, StatementKind::checkpoint, 0, 128, {});
+      body.stable_checkpoint->entries.push_back({ReplicaId(id), Incarnation(0), vote.signature});
+    }
+    const Bytes encoded = encode_body(body);
+    const Evidence evidence{EvidenceKind::bad_view_change,
+                            sign(carrier, StatementKind::view_change, 3, 128, view_change_body_digest(encoded)),
+                            std::nullopt, encoded};
+    BOOST_TEST(group.judge(evidence).has_value() == (named == Incarnation(0)));
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -67,15 +67,15 @@ BOOST_AUTO_TEST_CASE(who_fills_the_room_is_refused) {
   BOOST_TEST(serve(intake, 2).contains(client(2)));
 }
 
-BOOST_AUTO_TEST_CASE(a_client_has_few_great_ones_waiting) {
+BOOST_AUTO_TEST_CASE(a_client_has_few_large_ones_waiting) {
   Intake<int> intake;
-  constexpr std::size_t kGreat = 240 * 1024;
+  constexpr std::size_t kLarge = 240 * 1024;
   int taken = 0;
-  while (!intake.push(client(1), 1, kGreat, 0)) ++taken;
+  while (!intake.push(client(1), 1, kLarge, 0)) ++taken;
   BOOST_TEST(taken == 17);
-  BOOST_TEST((intake.refusal(client(1), kGreat, 0) == RejectReason::overloaded));
-  BOOST_TEST(!intake.refusal(client(2), kGreat, 0));
-  for (int i = 0; i < 100; ++i) BOOST_TEST(!intake.push(kPeer, 1, kGreat, 0));
+  BOOST_TEST((intake.refusal(client(1), kLarge, 0) == RejectReason::overloaded));
+  BOOST_TEST(!intake.refusal(client(2), kLarge, 0));
+  for (int i = 0; i < 100; ++i) BOOST_TEST(!intake.push(kPeer, 1, kLarge, 0));
 }
 
 BOOST_AUTO_TEST_CASE(faults_silence_their_channel_and_drop_what_waits) {

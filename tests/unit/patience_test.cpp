@@ -27,14 +27,14 @@ BOOST_AUTO_TEST_CASE(small_requests_slow_no_clock) {
 }
 
 // The slowdown is limited, because a client could send such requests for ever to help a lying primary.
-BOOST_AUTO_TEST_CASE(great_requests_and_long_commands_slow_it_to_a_half) {
-  Patience great, costly;
-  BOOST_TEST(counted(great, 800, 100 * kLeastRequestWork) == 400u);
+BOOST_AUTO_TEST_CASE(large_requests_and_long_commands_slow_it_to_a_half) {
+  Patience large, costly;
+  BOOST_TEST(counted(large, 800, 100 * kLeastRequestWork) == 400u);
   BOOST_TEST(counted(costly, 800, kLeastRequestWork, 100 * kLeastRequestWork) == 400u);
-  BOOST_TEST(counted(great, 1000, kLeastRequestWork) >= 900u);  // the effect is gone after a second
+  BOOST_TEST(counted(large, 1000, kLeastRequestWork) >= 900u);  // the effect is gone after a second
 }
 
-BOOST_AUTO_TEST_CASE(a_great_request_now_and_then_changes_little) {
+BOOST_AUTO_TEST_CASE(a_large_request_now_and_then_changes_little) {
   Patience patience;
   std::uint64_t sum = 0;
   for (int i = 0; i < 10; ++i) sum += counted(patience, 1, 20 * kLeastRequestWork) + counted(patience, 99, 0);

@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_late_answer_is_no_clock_astray) {
 }
 
 // Large entries would take hundreds of megabytes. A follower that was down gets them from the archive.
-BOOST_AUTO_TEST_CASE(great_entries_leave_the_memory_sooner) {
+BOOST_AUTO_TEST_CASE(large_entries_leave_the_memory_sooner) {
   for (const std::size_t bytes : {std::size_t{100}, std::size_t{200'000}}) {
     Leader leader(512);
     for (int i = 0; i < 200; ++i) {

@@ -41,7 +41,7 @@ struct World {
 
 }  // namespace
 
-BOOST_AUTO_TEST_CASE(a_client_alone_may_send_a_window_of_great_requests_at_once) {
+BOOST_AUTO_TEST_CASE(a_client_alone_may_send_a_window_of_large_requests_at_once) {
   World world;
   world.pass({{kGreedy, kReadAhead / 2}});
   BOOST_TEST(!world.pace.has_to_wait(kGreedy));

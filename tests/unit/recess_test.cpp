@@ -8,13 +8,13 @@ using namespace breakwater;
 
 namespace {
 
-constexpr Recess::Content kBoth{.great = true, .others = true}, kGreat{.great = true, .others = false},
-    kOthers{.great = false, .others = true};
+constexpr Recess::Content kBoth{.large = true, .others = true}, kLarge{.large = true, .others = false},
+    kOthers{.large = false, .others = true};
 constexpr std::uint64_t kListing = 50 * kLeastRequestWork;
 
 BOOST_AUTO_TEST_SUITE(recess)
 
-BOOST_AUTO_TEST_CASE(others_have_as_much_time_as_the_great_ones_took) {
+BOOST_AUTO_TEST_CASE(others_have_as_much_time_as_the_large_ones_took) {
   Recess recess;
   recess.proposed(SequenceNumber(7), 100, kBoth);
   BOOST_TEST(recess.lasts(100));  // only one slot with large requests at a time
@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(nobody_rests_for_nobody) {
   recess.proposed(SequenceNumber(1), 0, kOthers);
   BOOST_TEST(!recess.lasts(0));
   for (std::uint64_t tick = 19; tick < 30; ++tick) {
-    recess.proposed(SequenceNumber(tick), tick, kGreat);
+    recess.proposed(SequenceNumber(tick), tick, kLarge);
     BOOST_TEST(recess.lasts(tick) == (tick < 20));
     recess.executed(SequenceNumber(tick), tick, 0);
   }
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(nobody_rests_for_nobody) {
 // A delayed slot does not extend the recess beyond its bound.
 BOOST_AUTO_TEST_CASE(it_is_bounded) {
   Recess recess;
-  recess.proposed(SequenceNumber(1), 0, kGreat);
+  recess.proposed(SequenceNumber(1), 0, kLarge);
   recess.executed(SequenceNumber(1), 90, 0);
   recess.proposed(SequenceNumber(2), 110, kOthers);
   BOOST_TEST(recess.lasts(110));

@@ -63,8 +63,8 @@ BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
     offer(queue, request(2, n));
   }
   const auto batch = queue.take_batch({50, kMaxBatchBytes});
-  const auto great = std::ranges::count(batch, ClientId(1), [](const RequestPtr& r) { return r->client; });
-  BOOST_TEST(great == 17);
+  const auto large = std::ranges::count(batch, ClientId(1), [](const RequestPtr& r) { return r->client; });
+  BOOST_TEST(large == 17);
 }
 
 BOOST_AUTO_TEST_CASE(who_has_few_requests_may_be_first_and_loses_no_turn_by_it) {
@@ -104,14 +104,14 @@ BOOST_AUTO_TEST_CASE(beside_clients_that_have_few_larger_requests_pay_for_their_
 }
 
 // This holds however many requests other clients have, and however often one of them sends large requests.
-BOOST_AUTO_TEST_CASE(great_requests_have_turns_of_their_own) {
+BOOST_AUTO_TEST_CASE(large_requests_have_turns_of_their_own) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 30; ++n) {
     offer(queue, request(1, n, 240'000));
     offer(queue, request(2, n, 90'000));
     offer(queue, request(3, n));
   }
-  BOOST_TEST(queue.unproposed_great() == 60u);
+  BOOST_TEST(queue.unproposed_large() == 60u);
   RequestQueue::BatchLimits limits{.requests = 4, .bytes = 256 * 1024};
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // the next one would not fit
   limits.is_recess = true;
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(great_requests_have_turns_of_their_own) {
 }
 
 // A request's cost is not known in advance. So a costly client stays in that line until it has been cheap for a while.
-BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_great_requests) {
+BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
   constexpr std::uint64_t kListing = 50 * kLeastRequestWork;
   RequestQueue queue;
   queue.took(ClientId(1), kListing);
@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_great_requests) {
     for (std::uint32_t client = 1; client <= 3; ++client) offer(queue, request(client, n));
   }
   queue.took(ClientId(2), kListing);
-  BOOST_TEST((queue.unproposed() == 24u && queue.unproposed_great() == 16u && queue.unproposed_of_few() == 8u));
+  BOOST_TEST((queue.unproposed() == 24u && queue.unproposed_large() == 16u && queue.unproposed_of_few() == 8u));
   RequestQueue::BatchLimits limits{.requests = 4, .bytes = 128 * 1024};
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // only one listing fits
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/4 3/5 3/6 2/1 ");
@@ -148,9 +148,9 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_great_requests) {
   BOOST_TEST(queue.is_late(90 + kTimeout, kTimeout));
 
   for (int i = 0; i < 6; ++i) queue.took(ClientId(2), 0);
-  BOOST_TEST(queue.unproposed_great() == 14u);
+  BOOST_TEST(queue.unproposed_large() == 14u);
   queue.took(ClientId(2), 0);
-  BOOST_TEST((queue.unproposed_great() == 7u && queue.unproposed_of_few() == 7u));
+  BOOST_TEST((queue.unproposed_large() == 7u && queue.unproposed_of_few() == 7u));
   BOOST_TEST(order_of(queue.take_batch(limits)) == "2/2 2/3 2/4 2/5 ");
 }
 
@@ -168,7 +168,7 @@ BOOST_AUTO_TEST_CASE(many_who_take_a_little_are_no_reason_for_a_recess) {
 }
 
 // A small request does not wait behind a large request of the same client.
-BOOST_AUTO_TEST_CASE(great_requests_hold_up_no_others_of_their_client) {
+BOOST_AUTO_TEST_CASE(large_requests_hold_up_no_others_of_their_client) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 8; ++n) offer(queue, request(1, n, n <= 4 ? 240'000 : 10));
   for (std::uint64_t n = 1; n <= 8; ++n) queue.arm(key(1, n), n);
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(great_requests_hold_up_no_others_of_their_client) {
 }
 
 // A desk fills its window at the primary with large requests, and sends small ones to the backups. Those must get in.
-BOOST_AUTO_TEST_CASE(great_requests_take_no_place_of_small_ones) {
+BOOST_AUTO_TEST_CASE(large_requests_take_no_place_of_small_ones) {
   RequestQueue queue;
   std::uint64_t number = 0;
   while (!queue.refusal(*request(1, number + 1, 250'000))) offer(queue, request(1, ++number, 250'000));
@@ -203,21 +203,21 @@ BOOST_AUTO_TEST_CASE(great_requests_take_no_place_of_small_ones) {
 }
 
 // A desk sends a large request to the primary, and a small one with the same number to the backups.
-BOOST_AUTO_TEST_CASE(a_small_request_takes_the_place_of_a_great_one_with_its_number) {
+BOOST_AUTO_TEST_CASE(a_small_request_takes_the_place_of_a_large_one_with_its_number) {
   RequestQueue queue;
   offer(queue, request(1, 1, 250'000));
   BOOST_TEST((queue.refusal(*request(1, 1, 200'000)) == RejectReason::already_pending));
   BOOST_REQUIRE(!queue.refusal(*request(1, 1)));
   BOOST_TEST(offer(queue, request(1, 1))->body.size() == 250'000u);
   BOOST_TEST((queue.refusal(*request(1, 1, 250'000)) == RejectReason::already_pending));
-  BOOST_TEST((queue.size() == 1u && queue.unproposed() == 1u && queue.unproposed_great() == 0u));
+  BOOST_TEST((queue.size() == 1u && queue.unproposed() == 1u && queue.unproposed_large() == 0u));
   offer(queue, request(1, 2, 250'000));
   queue.mark_proposed(key(1, 2));
   BOOST_TEST((queue.refusal(*request(1, 2)) == RejectReason::already_pending));  // it is decided soon
 }
 
 // A group may manage only a few large requests a second. A long wait for a first turn must not cause a view change.
-BOOST_AUTO_TEST_CASE(great_requests_wait_as_long_as_any_is_served) {
+BOOST_AUTO_TEST_CASE(large_requests_wait_as_long_as_any_is_served) {
   RequestQueue queue;
   for (const std::uint32_t client : {1u, 2u}) {
     offer(queue, request(client, 1, 240'000));
@@ -269,7 +269,7 @@ BOOST_AUTO_TEST_CASE(who_holds_most_loses_its_place) {
   BOOST_TEST((queue.refusal(*request(robbed + 1, kSessionWindow + 1)) == RejectReason::client_window_full));
 }
 
-BOOST_AUTO_TEST_CASE(great_requests_have_as_much_room_as_one_window_of_them) {
+BOOST_AUTO_TEST_CASE(large_requests_have_as_much_room_as_one_window_of_them) {
   RequestQueue queue;
   const auto fits = [&] { return queue.work() <= kMaxWaitingWork; };
   // Start with many small requests with high numbers, which later requests can evict.
@@ -370,7 +370,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_at_being_relayed_and_timers_start_then) 
 }
 
 // Otherwise forty desks could make each small request wait for one large request from every desk.
-BOOST_AUTO_TEST_CASE(great_requests_and_others_are_relayed_apart) {
+BOOST_AUTO_TEST_CASE(large_requests_and_others_are_relayed_apart) {
   RequestQueue queue;
   for (const std::uint32_t client : {1u, 2u}) offer(queue, request(client, 1, 100'000));
   for (const std::uint64_t n : {1u, 2u}) offer(queue, request(3, n));
@@ -378,8 +378,8 @@ BOOST_AUTO_TEST_CASE(great_requests_and_others_are_relayed_apart) {
   const std::vector<RequestPtr> small = {queue.take_relay(false, 1), queue.take_relay(false, 1)};
   BOOST_TEST(order_of(small) == "3/1 3/2 ");
   BOOST_TEST(!queue.take_relay(false, 1));
-  const std::vector<RequestPtr> great = {queue.take_relay(true, 1), queue.take_relay(true, 1)};
-  BOOST_TEST(order_of(great) == "1/1 2/1 ");
+  const std::vector<RequestPtr> large = {queue.take_relay(true, 1), queue.take_relay(true, 1)};
+  BOOST_TEST(order_of(large) == "1/1 2/1 ");
   BOOST_TEST(!queue.take_relay(true, 1));
 }
 
