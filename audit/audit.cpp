@@ -144,6 +144,7 @@ class Examination {
   void find_conflicts() {
     for (auto& [sequence, decision] : decided_) {
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
+      if (!decided_.contains(SequenceNumber(sequence.value - 1))) after_gaps_.push_back(sequence);
     }
     decided_.clear();
   }
@@ -314,6 +315,11 @@ class Examination {
                                  " decided more than any store here holds");
       }
     }
+    // Where no store holds the slots before an installed state, that state may be invented. Nothing links it to the
+    // slots before the gap.
+    for (const SequenceNumber n : after_gaps_) {
+      if (n <= report_.to) report_.from = std::max(report_.from, n);
+    }
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
@@ -352,6 +358,7 @@ class Examination {
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
   std::map<SequenceNumber, Digest> recomputed_;  // the state after each checkpoint, from any present store's slots
+  std::vector<SequenceNumber> after_gaps_;       // proven slots whose predecessor is in no store
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };

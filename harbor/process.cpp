@@ -87,6 +87,7 @@ std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::millisec
     if (::kill(pid, SIGTERM) != 0 && errno == EPERM) {
       throw UserError("process " + std::to_string(pid) + " is another user's; stop it as that user");
     }
+    ::kill(pid, SIGCONT);  // a suspended process could not stop cleanly
   }
   const auto deadline = Clock::now() + patience;
   for (const pid_t pid : pids) {

@@ -12,6 +12,12 @@ bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header
 
 bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
 
+// Such a body is useless here, and convicts nobody. If its signatures were checked, a liar could repeat it for ever.
+template <class M>
+bool has_wrong_incarnation(const M& m, const Config& config) {
+  return !is_valid(m, config) && is_sound(m, config);
+}
+
 }  // namespace
 
 std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const {
@@ -138,7 +144,7 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
 MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
   if (m == nullptr || !reads_bodies_only_when_needed()) return message;
-  if (m->view() == view_) return message;
+  if (m->view() == view_ && !has_wrong_incarnation(*m, config_)) return message;
   return std::make_shared<ViewChangeHeader>(m->header);
 }
 
@@ -159,7 +165,8 @@ std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage
   if (is_of_later_incarnation(asked->second, m.header) || held.view > m.view()) return RejectReason::superseded;
   if (held.view < m.view()) return std::nullopt;
   if (held != m.header.statement) {
-    if (evidence_.is_known(EvidenceKind::conflicting_view_changes, m.header)) return RejectReason::known_evidence;
+    const SignedStatement& first = std::min(asked->second, m.header);  // evidence is filed under this one
+    if (evidence_.is_known(EvidenceKind::conflicting_view_changes, first)) return RejectReason::known_evidence;
     return std::nullopt;
   }
   const auto checked = view_changes_.find(m.sender());
@@ -179,7 +186,10 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
   if (!config_.asks(m.header.statement.signer, m.sequence(), m.sequence())) return RejectReason::wrong_incarnation;
   if (m.view() == view_ && !view_changing_) {
     if (new_view_ == nullptr || new_view_->header.statement == m.header.statement) return RejectReason::duplicate;
-    if (evidence_.is_known(EvidenceKind::conflicting_new_views, m.header)) return RejectReason::known_evidence;
+    const SignedStatement& first = std::min(new_view_->header, m.header);
+    if (evidence_.is_known(EvidenceKind::conflicting_new_views, first)) return RejectReason::known_evidence;
+  } else if (has_wrong_incarnation(m, config_) || (is_sound(m, config_) && undermines_own_vote(m))) {
+    return RejectReason::wrong_incarnation;
   }
   return std::nullopt;
 }

@@ -92,7 +92,8 @@ bool PbftEngine::undermines_own_vote(const NewView& m) const {
 void PbftEngine::renew_view_change() {
   const auto own = view_changes_.find(config_.self);
   if (!view_changing_ || own == view_changes_.end() || !may_ask_for_views()) return;
-  if (own->second->header.statement.signer.incarnation == *own_incarnation_asking_from(stable_)) return;
+  // Never go back to an earlier incarnation, whatever a fetched state says: each incarnation asks for a view once.
+  if (own->second->header.statement.signer.incarnation >= *own_incarnation_asking_from(stable_)) return;
   ask_for_view();
 }
 
