@@ -186,4 +186,14 @@ BOOST_AUTO_TEST_CASE(evidence_survives_no_change) {
   BOOST_TEST(!convicts(longer));
 }
 
+// The evidence is filed under the lower of the two statements, here the first.
+BOOST_AUTO_TEST_CASE(a_second_view_change_is_not_checked_again_once_it_has_convicted) {
+  EngineRig rig(2);
+  rig.step(rig.view_change(3, 1));
+  const auto second = std::make_shared<ViewChangeHeader>(rig.sign(StatementKind::view_change, 3, 1, 8, Digest{{1}}));
+  rig.step(second);
+  BOOST_REQUIRE(rig.evidence.size() == 1u);
+  BOOST_TEST((rig.engine->admit(*second) == RejectReason::known_evidence));
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -358,7 +358,7 @@ BOOST_AUTO_TEST_CASE(evidence_that_names_an_unknown_incarnation_convicts_nobody)
   EngineRig rig(1), ahead(3);
   readmit(ahead);
   ViewChange::Body body{stable_at(ahead, 48, {0, 2, 3}), {}};
-  body.stable_checkpoint->entries[0].signature = {};  // a lie, if one could read it
+  body.stable_checkpoint->entries.pop_back();  // too few votes
   const auto view_change = ahead.view_change(3, 1, 48, body);
   const Evidence evidence{EvidenceKind::bad_view_change, view_change->header, std::nullopt, view_change->encoded_body};
   BOOST_TEST(judge(evidence, ahead.crypto(), ahead.config).has_value());

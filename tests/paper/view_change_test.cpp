@@ -588,14 +588,4 @@ BOOST_AUTO_TEST_CASE(a_repeated_proposal_gets_its_vote_after_a_restart_whatever_
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
 }
 
-// The evidence is filed under the lower of the two statements, here the first.
-BOOST_AUTO_TEST_CASE(a_second_view_change_is_not_checked_again_once_it_has_convicted) {
-  EngineRig rig(2);
-  rig.step(rig.view_change(3, 1));
-  const auto second = std::make_shared<ViewChangeHeader>(rig.sign(StatementKind::view_change, 3, 1, 8, Digest{{1}}));
-  rig.step(second);
-  BOOST_REQUIRE(rig.evidence.size() == 1u);
-  BOOST_TEST((rig.engine->admit(*second) == RejectReason::known_evidence));
-}
-
 BOOST_AUTO_TEST_SUITE_END()

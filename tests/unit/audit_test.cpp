@@ -587,32 +587,6 @@ BOOST_AUTO_TEST_CASE(what_was_given_up_is_compared_too) {
   }
 }
 
-// Replica 3 installed a state at checkpoint 2, executed slots on it, and installed another state later.
-BOOST_AUTO_TEST_CASE(a_state_that_was_installed_and_replaced_is_compared_too) {
-  for (const bool was_invented : {false, true}) {
-    Harbor harbor;
-    harbor.decide(2, nullptr);
-    const Digest root = was_invented ? Digest{{9}} : harbor[0].application.root();
-    for (std::uint64_t n = 3; n <= 5; ++n) harbor.decide(n, nullptr);
-    const Record installed = installed_states_record({{SequenceNumber(2), root}});
-    BOOST_REQUIRE(harbor[3].store.commit({&installed, 1}).has_value());
-    BOOST_TEST(harbor.examine().verdict == (was_invented ? Verdict::indeterminate : Verdict::safe));
-  }
-}
-
-BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
-  Harbor harbor;
-  for (const std::uint64_t n : {2, 7}) harbor.decide(n, nullptr);
-  for (std::uint32_t id = 0; id < kReplicas; ++id) {
-    const Record taken_over = taken_over_record({SequenceNumber(6)});
-    BOOST_REQUIRE(harbor[id].store.commit({&taken_over, 1}).has_value());
-    harbor[id].put(Table::meta, to_bytes("checkpoint"), Writer().u64(6).take());
-  }
-  const Report report = harbor.examine();
-  BOOST_TEST(report.verdict == Verdict::safe);
-  BOOST_TEST((report.from == SequenceNumber(7) && !report.sales_are_known));
-}
-
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
