@@ -10,6 +10,7 @@ find_program(CCACHE ccache)
 if(CCACHE)  # With relative paths, a second checkout and the build of the mutants find their objects in the cache.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
 endif()
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)  # or assertions would name the checkout, and miss the cache
 # Line numbers are enough for a backtrace, and save a quarter of the time. The preset `debug` has the variables, too.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor
