@@ -76,7 +76,7 @@ breakwater_library(bench/live bw_bench bw_harbor)
 breakwater_library(cli bw_bench_live CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 # Smaller groups for the engines, so that a change there is quick to try.
-set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 6)
+set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
 # The codecs use the same names for different schemas, and CLI11 stays behind its wall.
 file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp)
 set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
