@@ -29,34 +29,4 @@ class AdversaryEngine : public LyingEngine {
   const Pen pen_;
 };
 
-using EngineMaker = std::unique_ptr<Engine> (*)(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_equivocator(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_silent(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_forger(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_double_voter(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_corrupter(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_replayer(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_slow(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_censor(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_favourer(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_aloof(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_bad_checkpointer(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_bad_view_changer(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_bad_new_viewer(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_view_flooder(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_colluder(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_bad_voter(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_view_change_stuffer(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&,
-                                                 Signer&);
-std::unique_ptr<Engine> make_far_behind(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_accuser(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_false_requester(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-std::unique_ptr<Engine> make_random(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
-
-using OutletMaker = std::unique_ptr<Outlet> (*)(Outlet&, const Strategy&);
-std::unique_ptr<Outlet> make_lying_outlet(Outlet&, const Strategy&);
-std::unique_ptr<Outlet> make_silent_outlet(Outlet&, const Strategy&);
-std::unique_ptr<Outlet> make_random_outlet(Outlet&, const Strategy&);
-std::unique_ptr<Outlet> make_bad_donor_outlet(Outlet&, const Strategy&);
-
 }  // namespace breakwater::adversary

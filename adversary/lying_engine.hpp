@@ -16,6 +16,7 @@ class LyingEngine : public Engine {
   std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
   std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
   MessagePtr worth_checking(MessagePtr message) const override { return correct_->worth_checking(std::move(message)); }
+  bool has_used_up(const Message& message) const override { return correct_->has_used_up(message); }
   void step(Verified<MessagePtr> message) override {
     see(*message);
     correct_->step(std::move(message));

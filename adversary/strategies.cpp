@@ -4,10 +4,22 @@
 #include <charconv>
 #include <limits>
 
-#include "adversary/adversary_engine.hpp"
-#include "adversary/raft_adversary.hpp"
-
 namespace breakwater::adversary {
+
+// Each strategy's file defines one of these functions.
+using EngineMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
+using RaftMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const raft::Config&);
+using OutletMaker = std::unique_ptr<Outlet>(Outlet&, const Strategy&);
+EngineMaker make_equivocator, make_silent, make_forger, make_double_voter, make_corrupter, make_replayer, make_slow,
+    make_censor, make_favourer, make_aloof, make_bad_checkpointer, make_bad_view_changer, make_bad_new_viewer,
+    make_view_flooder, make_colluder, make_bad_voter, make_view_change_stuffer, make_far_behind, make_accuser,
+    make_false_requester, make_random;
+RaftMaker make_raft_equivocator, make_raft_silent, make_raft_slow, make_raft_censor, make_raft_forger,
+    make_raft_double_voter, make_raft_bad_candidate, make_raft_false_leader, make_raft_term_flooder, make_raft_replayer,
+    make_raft_corrupter, make_raft_false_requester, make_raft_random;
+OutletMaker make_lying_outlet, make_silent_outlet, make_random_outlet, make_bad_donor_outlet;
+// Not a lie by itself: gets the replica elected, for lies that only a leader can tell.
+RaftMaker make_raft_campaigner;
 
 namespace {
 
@@ -19,12 +31,12 @@ struct Option {
 constexpr std::string_view kClient = "client";
 constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit per id
 
-// To add a strategy, write a file for it and add a row here.
+// To add a strategy, write a file for it, name its function above, and add a row here.
 struct Entry {
   std::string_view name;
-  EngineMaker pbft;    // null: the PBFT engine is honest
-  RaftMaker raft;      // null: the Raft engine is honest
-  OutletMaker outlet;  // for what no engine sends (answers to clients, archived slots, state); null: honest
+  EngineMaker* pbft;    // null: the PBFT engine is honest
+  RaftMaker* raft;      // null: the Raft engine is honest
+  OutletMaker* outlet;  // for what no engine sends (answers to clients, archived slots, state); null: honest
   Option option = {};
   bool campaigns = true;              // in a Raft group, the liar must be the leader
   std::string_view not_in_raft = {};  // why the strategy cannot be used in a Raft group

@@ -7,6 +7,7 @@
 #include "crypto/merkle.hpp"
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
+#include "replica/past_history.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::audit {
@@ -135,6 +136,7 @@ std::vector<Record> records_of(const CheckpointFile& file) {
   const Bytes number = Writer().u64(file.sequence.value).take();
   std::vector<Record> records{{Table::meta, to_bytes("checkpoint"), number}};
   records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
+  records.push_back(installed_states_record({{file.sequence, file.root}}));
   if (!file.slot.empty()) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
   if (file.certificate) {

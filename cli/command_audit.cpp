@@ -9,41 +9,12 @@
 #include "cli/output.hpp"
 #include "harbor/engine_tools.hpp"
 #include "harbor/harbor_audit.hpp"
-#include "harbor/ownership.hpp"
-#include "harbor/proof_file.hpp"
 #include "harbor/reading_apart.hpp"
 #include "replication/printable.hpp"
 
 namespace breakwater::cli {
 
 namespace {
-
-struct EvidenceFile {
-  const pbft::Evidence& evidence;
-  std::filesystem::path file;
-};
-
-// Writes files such as <harbor>/evidence/replica-0-conflicting_pre_prepares-v0-s20-<hash>.bwe. The hash separates two
-// contradictions of the same kind, view and slot.
-std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector<pbft::Evidence>& found) {
-  std::vector<EvidenceFile> files;
-  if (found.empty()) return files;
-  const std::filesystem::path directory = harbor.dir / "evidence";
-  std::filesystem::create_directories(directory);
-  for (const pbft::Evidence& evidence : found) {
-    const Bytes bytes = pbft::encode(evidence);
-    const std::string name = "replica-" + std::to_string(evidence.accused().value) + "-" +
-                             std::string(pbft::name_of(evidence.kind)) + "-v" + std::to_string(evidence.view().value) +
-                             "-s" + std::to_string(evidence.sequence().value) + "-" +
-                             to_hex(hash("evidence", bytes).view()).substr(0, 8) + ".bwe";
-    const std::filesystem::path file = directory / name;
-    std::filesystem::remove(file);
-    if (const auto written = write_new_file(file, bytes, harbor.dir); !written) throw UserError(written.error());
-    files.push_back({evidence, file});
-  }
-  static_cast<void>(give_to_owner_of(harbor.dir, directory));
-  return files;
-}
 
 Json ids_json(const std::set<ReplicaId>& replicas) {
   Json ids = Json::array();

@@ -12,8 +12,9 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "cli/sim_trace.hpp"
-#include "cli/sim_workers.hpp"
+#include "crypto/keys.hpp"
 #include "sim/run.hpp"
+#include "sim/workers.hpp"
 
 namespace breakwater::cli {
 
@@ -100,7 +101,7 @@ std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
          " --profile " + a.profile + liars + " --seed " + std::to_string(seed);
 }
 
-void show_violation(const SimArguments& a, const SimFailure& failure) {
+void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
   std::cout << "VIOLATED " << failure.property << " with seed " << failure.seed << ": " << failure.detail
             << "\n  rerun: " << rerun_command(a, failure.seed) << "\n";
 }
@@ -164,17 +165,20 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
   auto next_progress = started;
-  const SimTotals totals = run_seeds(first, last, plan_options(a), jobs, a.first, [&](const SimTotals& now) {
+  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+  const auto ran = sim::run_seeds(first, last, plan_options(a), jobs, a.first, [&](const sim::Totals& now) {
     if (::isatty(STDERR_FILENO) == 0 || std::chrono::steady_clock::now() < next_progress) return;
     next_progress = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
     std::cerr << "\r" << now.seeds << " of " << last - first + 1 << " seeds, " << now.failures.size() << " violations, "
               << now.simulated_ms / 3'600'000 << " simulated hours" << std::flush;
   });
+  if (!ran) throw UserError(ran.error());
+  const sim::Totals& totals = *ran;
   if (::isatty(STDERR_FILENO) != 0) std::cerr << "\n";
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   if (options.json) {
     nlohmann::json violations = nlohmann::json::array();
-    for (const SimFailure& f : totals.failures) {
+    for (const sim::FailedSeed& f : totals.failures) {
       violations.push_back(
           {{"seed", f.seed}, {"property", f.property}, {"detail", f.detail}, {"rerun", rerun_command(a, f.seed)}});
     }
@@ -192,7 +196,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
                 {"seconds", seconds},
                 {"trace_hash", hash.str()}});
   } else {
-    for (const SimFailure& f : totals.failures) show_violation(a, f);
+    for (const sim::FailedSeed& f : totals.failures) show_violation(a, f);
     std::cout << totals.seeds << " seeds, " << totals.failures.size() << " violations; " << totals.commands
               << " commands, " << std::fixed << std::setprecision(1)
               << static_cast<double>(totals.simulated_ms) / 3'600'000 << " simulated hours in " << seconds << " s ("

@@ -3,6 +3,8 @@
 #include "crypto/keys.hpp"
 #include "harbor/engine_tools.hpp"
 #include "harbor/former_configs.hpp"
+#include "harbor/ownership.hpp"
+#include "harbor/proof_file.hpp"
 #include "harbor/store_files.hpp"
 #include "node/former_stores.hpp"
 #include "node/process_table.hpp"
@@ -184,6 +186,26 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
     report.name_accused([&](ReplicaId id) { return harbor.config.replicas.at(id).incarnation; });
   }
   return report;
+}
+
+std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector<pbft::Evidence>& found) {
+  std::vector<EvidenceFile> files;
+  if (found.empty()) return files;
+  const std::filesystem::path directory = harbor.dir / "evidence";
+  std::filesystem::create_directories(directory);
+  for (const pbft::Evidence& evidence : found) {
+    const Bytes bytes = pbft::encode(evidence);
+    const std::string name = "replica-" + std::to_string(evidence.accused().value) + "-" +
+                             std::string(pbft::name_of(evidence.kind)) + "-v" + std::to_string(evidence.view().value) +
+                             "-s" + std::to_string(evidence.sequence().value) + "-" +
+                             to_hex(hash("evidence", bytes).view()).substr(0, 8) + ".bwe";
+    const std::filesystem::path file = directory / name;
+    std::filesystem::remove(file);
+    if (const auto written = write_new_file(file, bytes, harbor.dir); !written) throw UserError(written.error());
+    files.push_back({evidence, file});
+  }
+  static_cast<void>(give_to_owner_of(harbor.dir, directory));
+  return files;
 }
 
 }  // namespace breakwater

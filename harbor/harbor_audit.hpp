@@ -12,4 +12,13 @@ namespace breakwater {
 // process.
 audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress);
 
+struct EvidenceFile {
+  const pbft::Evidence& evidence;
+  std::filesystem::path file;
+};
+
+// Writes files such as <harbor>/evidence/replica-0-conflicting_pre_prepares-v0-s20-<hash>.bwe. The hash separates two
+// contradictions of the same kind, view and slot. The result refers to `found`. Throws if a file cannot be written.
+std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector<pbft::Evidence>& found);
+
 }  // namespace breakwater

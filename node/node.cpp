@@ -46,12 +46,6 @@ AgreedTime wall_clock(const Clocks& clocks) {
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count()));
 }
 
-// True if the protocol limits how many such messages a peer can get admitted.
-bool is_limited_by_protocol(const Message& message) {
-  const std::string_view name = message.name();
-  return name != "checkpoint" && name != "view-change-header" && name != "proof" && !PeerService::is_question(message);
-}
-
 }  // namespace
 
 Node::Node(NodeParts parts)
@@ -67,7 +61,8 @@ Node::Node(NodeParts parts)
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
-    const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
+    const std::uint64_t late_copies = pool_.has_threads() ? answers.size() + kLateVotesPerSlot : 0;
+    const std::uint64_t of_peers = late_copies * kWastePerRequest + (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
     for (std::uint32_t id = 0; id < parts_.quorums.n; ++id) intake_.forgive_waste(Payer::of(ReplicaId(id)), of_peers);
     if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
@@ -357,10 +352,8 @@ void Node::on_checked(VerificationPool::Done done) {
 bool Node::step(const Payer& payer, VerificationPool::Result result) {
   if (auto* message = std::get_if<Authenticated>(&result)) {
     if (message->dropped && proves_fault(*message->dropped)) on_fault(payer);
-    const bool is_useful = message->good && is_limited_by_protocol(***message->good);
     peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
-    parts_.replica.step(std::move(*message));
-    return is_useful;
+    return parts_.replica.step(std::move(*message));
   }
   auto& request = std::get<VerificationPool::RequestResult>(result);
   if (request) return parts_.replica.request(std::move(*request));

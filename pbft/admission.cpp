@@ -47,6 +47,14 @@ std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
   }
 }
 
+// A message that changed the state is refused when it comes again. One that left no trace could be repeated for ever.
+bool PbftEngine::has_used_up(const Message& message) const {
+  if (!admit(message)) return false;
+  // A liar can make any number of different messages of these kinds.
+  const MessageKind kind = static_cast<const PbftMessage&>(message).kind();
+  return kind != MessageKind::checkpoint && kind != MessageKind::view_change_header && kind != MessageKind::proof;
+}
+
 std::optional<RejectReason> PbftEngine::current_view_only(ViewNumber view) const {
   if (view < view_) return RejectReason::stale_view;
   if (view > view_) return RejectReason::future_view;
@@ -76,6 +84,7 @@ std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) c
   if (n <= stable_) return RejectReason::outside_watermarks;
   if (n > high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
   if (early_.contains(n)) return RejectReason::duplicate;
+  if (!has_room_ahead(m)) return RejectReason::throttled;
   const Slot* slot = find_slot(n);
   if (slot != nullptr && slot->pre_prepare) {
     if (slot->pre_prepare->statement.digest == m.digest()) return RejectReason::duplicate;

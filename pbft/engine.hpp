@@ -36,6 +36,7 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   MessagePtr worth_checking(MessagePtr message) const override;
+  bool has_used_up(const Message& message) const override;
   void step(Verified<MessagePtr> message) override;
   void convict(Verified<SignedLie> signed_lie) override;
   void distrust(Verified<UnsignedLie> unsigned_lie) override;

@@ -73,7 +73,6 @@ bool PbftEngine::has_room_ahead(const PrePrepare& m) const {
 
 void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   const SequenceNumber n = m.sequence();
-  if (!has_room_ahead(m)) return reject(RejectReason::throttled, m.name(), m.sender());
   if (!may_vote_on(n)) {
     early_.emplace(n, std::make_shared<PrePrepare>(m));
     return;

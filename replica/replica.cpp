@@ -70,28 +70,33 @@ std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message) const
   return message;
 }
 
-void Replica::step(Authenticated message) {
+bool Replica::step(Authenticated message) {
   if (message.dropped) count_rejected(*message.dropped);
   else if (is_paused()) count_rejected(RejectReason::no_room);
-  if (is_paused()) return;
+  if (is_paused()) return false;
   if (message.unsigned_lie) engine_->distrust(std::move(*message.unsigned_lie));
   if (message.signed_lie) engine_->convict(std::move(*message.signed_lie));
-  if (message.good) step(std::move(*message.good));
+  return message.good && step(std::move(*message.good));
 }
 
-void Replica::step(Verified<MessagePtr> message) {
-  if (const RequestPtr request = (*message)->passed_on(); request != nullptr && application_.knows_answer(*request)) {
-    return count_rejected(RejectReason::already_executed);
+bool Replica::step(Verified<MessagePtr> verified) {
+  const MessagePtr message = *verified;
+  std::optional<RejectReason> refusal;
+  if (const RequestPtr request = message->passed_on(); request != nullptr && application_.knows_answer(*request)) {
+    refusal = RejectReason::already_executed;
+  } else if (PeerService::is_question(*message)) {
+    if (!service_.ask(std::move(verified))) count_rejected(RejectReason::throttled);
+    return false;
+  } else if (const auto* part = dynamic_cast<const TransferMessage*>(message.get())) {
+    refusal = transfer_.step(*part);
+  } else {
+    // A copy may have arrived while the signatures were checked. The engine counts that rejection itself.
+    const bool is_new = !engine_->admit(*message);
+    engine_->step(std::move(verified));
+    return is_new && engine_->has_used_up(*message);
   }
-  if (PeerService::is_question(**message)) {
-    if (!service_.ask(std::move(message))) count_rejected(RejectReason::throttled);
-    return;
-  }
-  if (const auto* part = dynamic_cast<const TransferMessage*>(message->get())) {
-    if (const auto reason = transfer_.step(*part)) count_rejected(*reason);
-    return;
-  }
-  engine_->step(std::move(message));
+  if (refusal) count_rejected(*refusal);
+  return !refusal;
 }
 
 void Replica::tick(AgreedTime wall_clock) {

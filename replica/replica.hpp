@@ -77,8 +77,8 @@ class Replica final : private World {
   std::optional<RejectReason> admit(const RequestHead& request) const;
 
   // Inputs. They have no outside effect until the next run(). While the disk is full, they are dropped and counted.
-  // Takes the authenticator's verdict on a peer's message, good or bad.
-  void step(Authenticated message);
+  // Takes the authenticator's verdict on a peer's message, good or bad. Returns whether the message was useful.
+  bool step(Authenticated message);
   // Answers from the session table, passes the request to the engine, or redirects the client.
   // Returns whether the engine took it.
   bool request(Verified<RequestPtr> request);
@@ -121,7 +121,7 @@ class Replica final : private World {
 
  private:
   explicit Replica(const ReplicaParts& parts);
-  void step(Verified<MessagePtr> message);
+  bool step(Verified<MessagePtr> message);
   std::expected<void, StoreError> restore();
   std::expected<void, StoreError> load_leaves();
   std::expected<Recovered, StoreError> read_journal() const;

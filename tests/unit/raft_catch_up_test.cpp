@@ -52,6 +52,7 @@ struct Member {
         engine->executed(slot, execution);
       }
       if (ready.fetch) fetches.push_back(*ready.fetch);
+      for (const Rejected& rejected : ready.rejected) last_refusal = rejected.reason;
       installs += ready.install ? 1 : 0;
     }
   }
@@ -73,6 +74,7 @@ struct Member {
   std::vector<ArchiveRead> served;
   std::vector<Fetch> fetches;
   int installs = 0;
+  std::optional<RejectReason> last_refusal;
 };
 
 // Replica 0, with the votes of replica 1.
@@ -177,6 +179,36 @@ BOOST_AUTO_TEST_CASE(a_snapshot_is_called_off_when_slots_arrive) {
     follower.perform();
     BOOST_TEST(follower.installs == (slots_arrive ? 0 : 1));
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_follower_names_why_it_refuses) {
+  Member follower(2);
+  const auto refuses = [&](const MessagePtr& message, RejectReason reason) {
+    follower.last_refusal.reset();
+    follower.hear(message);
+    return follower.last_refusal == reason;
+  };
+  const auto vote_for = [](std::uint32_t id, std::uint64_t term, std::uint64_t last) {
+    return std::make_shared<RequestVote>(ReplicaId(id), ViewNumber(term), false, SequenceNumber(last),
+                                         ViewNumber(last));
+  };
+  const auto first_entry = [](std::uint64_t term) {
+    return std::make_shared<AppendEntries>(ReplicaId(0), ViewNumber(term), SequenceNumber(0), ViewNumber(0),
+                                           SequenceNumber(1), 0, AgreedTime(kNow),
+                                           std::vector<Entry>{{ViewNumber(term), nullptr}});
+  };
+  follower.hear(vote_for(0, 1, 0));
+  BOOST_TEST(refuses(vote_for(1, 1, 0), RejectReason::already_voted));
+  follower.hear(first_entry(1));
+  BOOST_TEST(refuses(vote_for(1, 1, 0), RejectReason::log_behind));
+  BOOST_TEST(refuses(vote_for(1, 2, 1), RejectReason::leader_is_alive));
+  BOOST_TEST(refuses(first_entry(2), RejectReason::conflicts_with_committed));
+  BOOST_TEST(refuses(vote_for(1, 1, 1), RejectReason::stale_term));
+  BOOST_TEST(
+      refuses(std::make_shared<InstallSnapshot>(ReplicaId(0), ViewNumber(2), SequenceNumber(8), Bytes(), kNullDigest),
+              RejectReason::bad_snapshot));
+  BOOST_TEST(refuses(std::make_shared<InstallSnapshotResult>(ReplicaId(1), ViewNumber(2), SequenceNumber(8)),
+                     RejectReason::not_leader));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,59 @@
+// What a replica refuses before it checks a signature, and which messages count as waste.
+#include <boost/test/unit_test.hpp>
+
+#include "pbft/limits.hpp"
+#include "tests/support/engine_rig.hpp"
+
+namespace breakwater::testing::admission_test {
+
+BOOST_AUTO_TEST_SUITE(admission)
+
+BOOST_AUTO_TEST_CASE(needless_messages_are_refused_by_name) {
+  EngineRig rig(1);
+  const BatchPtr b = rig.batch(1);
+  const auto refusal = [&](const MessagePtr& m) { return rig.engine->admit(*m); };
+  BOOST_TEST((refusal(std::make_shared<BatchBody>(ReplicaId(2), b)) == RejectReason::unwanted_batch));
+  BOOST_TEST((refusal(rig.decided(2, 0, kMaxCatchUpSlots + 1, b)) == RejectReason::unwanted_slot));
+  rig.step(rig.pre_prepare(0, 1, b));
+  rig.step(rig.prepare(2, 0, 1, b->digest));
+  BOOST_TEST((refusal(rig.prepare(3, 0, 1, b->digest)) == RejectReason::already_prepared));
+  for (const std::uint32_t voter : {0u, 2u}) rig.step(rig.commit(voter, 0, 1, b->digest));
+  BOOST_TEST((refusal(rig.commit(3, 0, 1, b->digest)) == RejectReason::already_decided));
+}
+
+BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_are_no_waste) {
+  EngineRig rig(1);
+  const BatchPtr b = rig.batch(1);
+  const MessagePtr messages[] = {rig.pre_prepare(0, 1, b), rig.prepare(2, 0, 1, b->digest),
+                                 rig.commit(0, 0, 1, b->digest), rig.commit(2, 0, 1, b->digest),
+                                 rig.decided(3, 0, 3, rig.batch(3))};
+  for (const MessagePtr& m : messages) {
+    BOOST_TEST(!rig.engine->has_used_up(*m), m->name());
+    rig.step(m);
+    BOOST_TEST(rig.engine->has_used_up(*m), m->name());
+  }
+}
+
+// Its signatures hold, and it leaves no trace. So a lying primary can make a backup check it again and again.
+BOOST_AUTO_TEST_CASE(a_refused_proposal_is_waste) {
+  EngineRig rig(1);
+  const auto twice = rig.pre_prepare(0, 1, make_batch(AgreedTime(rig.now_us), {rig.request(1, 1), rig.request(1, 1)}));
+  rig.step(twice);
+  BOOST_TEST(rig.was_rejected(RejectReason::duplicate_request));
+  BOOST_TEST(!rig.engine->has_used_up(*twice));
+}
+
+BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_are_waste) {
+  EngineRig rig(1);
+  const MessagePtr messages[] = {rig.checkpoint(2, 800, kNullDigest),
+                                 std::make_shared<ViewChangeHeader>(rig.view_change(2, 9)->header)};
+  for (const MessagePtr& m : messages) {
+    rig.step(m);
+    BOOST_TEST((rig.engine->admit(*m) == RejectReason::duplicate), m->name());
+    BOOST_TEST(!rig.engine->has_used_up(*m), m->name());
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::testing::admission_test
