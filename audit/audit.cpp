@@ -101,7 +101,7 @@ class Examination {
       decision.views.insert(slot.view);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
-      if (history.state && !is_former) recomputed_[slot.sequence] = *history.state;
+      if (history.state) recomputed_[slot.sequence] = *history.state;
       if (history.state && !history.is_past) story->states[slot.sequence] = *history.state;
       return true;
     };
@@ -144,7 +144,6 @@ class Examination {
   void find_conflicts() {
     for (auto& [sequence, decision] : decided_) {
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
-      if (!decided_.contains(SequenceNumber(sequence.value - 1))) after_gaps_.push_back(sequence);
     }
     decided_.clear();
   }
@@ -239,7 +238,7 @@ class Examination {
         roots[*sequence].push_back(*root);
         const auto recomputed = story.states.find(*sequence);
         if (recomputed == story.states.end() || recomputed->second == *root) return true;
-        report_.state_digests_equal = false;
+        note_different_states(*sequence);
         story.findings.add(exhibit.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
                            " is not the one that its slots lead to");
         return true;
@@ -250,25 +249,34 @@ class Examination {
       if (it->second.size() != compared) continue;
       report_.common_checkpoint = it->first;
       const auto differs = [&](const Digest& d) { return d != it->second.front(); };
-      if (std::ranges::any_of(it->second, differs)) report_.state_digests_equal = false;
+      if (std::ranges::any_of(it->second, differs)) note_different_states(it->first);
       return;
     }
   }
 
-  // A replica may have executed slots on an invented state, and replaced that state later.
+  // More than f liars can give a correct replica an invented state, and can write its root into their own stores. So
+  // only the audit's own replay confirms an installed state.
   void compare_installed_states(const std::map<SequenceNumber, std::vector<Digest>>& roots) {
     std::map<SequenceNumber, std::set<Digest>> states;
     for (const Source& source : sources_) {
-      if (source.is_former || report_.accused.contains(source.replica)) continue;
+      if (report_.accused.contains(source.replica)) continue;
       const auto installed = installed_states(*source.store);
       if (!installed) source.story->findings.add(installed.error().message);
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) states[n].insert(root);
+      // Older programs kept no root.
+      for (const SequenceNumber n : taken_over(*source.store).value_or(std::set<SequenceNumber>{})) states[n];
     }
     for (auto& [n, seen] : states) {
       if (const auto kept = roots.find(n); kept != roots.end()) seen.insert(kept->second.begin(), kept->second.end());
       if (const auto state = recomputed_.find(n); state != recomputed_.end()) seen.insert(state->second);
-      if (seen.size() > 1) report_.state_digests_equal = false;
+      else unconfirmed_.insert(n);
+      if (seen.size() > 1) note_different_states(n);
     }
+  }
+
+  void note_different_states(SequenceNumber checkpoint) {
+    report_.state_digests_equal = false;
+    report_.states_differ_at = std::min(report_.states_differ_at.value_or(checkpoint), checkpoint);
   }
 
   // A replica that was readmitted with an empty store knows the earlier decisions only from the other replicas.
@@ -315,10 +323,10 @@ class Examination {
                                  " decided more than any store here holds");
       }
     }
-    // Where no store holds the slots before an installed state, that state may be invented. Nothing links it to the
-    // slots before the gap.
-    for (const SequenceNumber n : after_gaps_) {
-      if (n <= report_.to) report_.from = std::max(report_.from, n);
+    // Replicas may have executed the same slots on different states. Their roots show that, but an installation erases
+    // them. So if any of these slots ran on an unconfirmed state, the verdict begins after the last such state.
+    if (!unconfirmed_.empty() && *unconfirmed_.begin() < report_.to) {
+      report_.from = std::max(report_.from, unconfirmed_.rbegin()->next());
     }
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
@@ -357,8 +365,8 @@ class Examination {
   std::map<SequenceNumber, Decision> decided_;
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
-  std::map<SequenceNumber, Digest> recomputed_;  // the state after each checkpoint, from any present store's slots
-  std::vector<SequenceNumber> after_gaps_;       // proven slots whose predecessor is in no store
+  std::map<SequenceNumber, Digest> recomputed_;  // the state after each checkpoint, from any store's slots
+  std::set<SequenceNumber> unconfirmed_;         // installed states that no replay reaches
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };

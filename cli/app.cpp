@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "cli/commands.hpp"
+#include "crypto/keys.hpp"
 #include "node/harbor_dir.hpp"
 #include "node/scheduling.hpp"
 #include "replication/printable.hpp"
@@ -91,6 +92,7 @@ std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
 int run(int argc, char** argv) {
   occupy_standard_descriptors();
   std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
+  std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
   allow_many_connections();
   if (argc == 1) {
     std::cout << kQuickStart;
@@ -99,6 +101,7 @@ int run(int argc, char** argv) {
   GlobalOptions options;
   int exit_code = kDone;
   try {
+    if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
     exit_code = run_command_line(argc, argv, [&](Subcommand app) { add_commands(app, options); });
   } catch (const UserError& error) {
     std::cerr << "breakwater: " << one_line(error.what()) << "\n";

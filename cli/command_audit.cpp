@@ -154,11 +154,13 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
   for (const SequenceNumber n : report.checkpoints_in_conflict) {
     std::cout << "  a quorum vouches for another state at checkpoint " << n.value << "\n";
   }
-  if (!report.state_digests_equal) std::cout << "  state digests DIFFER";
-  else
-    std::cout << (report.common_checkpoint ? "  state digests equal" : "  no common checkpoint to compare states by");
-  if (report.common_checkpoint) std::cout << " at checkpoint " << report.common_checkpoint->value;
-  std::cout << "\n";
+  if (report.states_differ_at) {
+    std::cout << "  state digests DIFFER at checkpoint " << report.states_differ_at->value << "\n";
+  } else if (report.common_checkpoint) {
+    std::cout << "  state digests equal at checkpoint " << report.common_checkpoint->value << "\n";
+  } else {
+    std::cout << "  no common checkpoint to compare states by\n";
+  }
 }
 
 // A long list shows only this many entries.

@@ -230,7 +230,6 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
     return kDone;
   }
   const Plan plan = planned(a);
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   std::ofstream report = open_report(a.report);
   catch_interrupts();
 

@@ -33,7 +33,6 @@ Json statement_json(const SignedStatement& s) {
 }
 
 int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
   const Roster roster = config->roster();

@@ -104,7 +104,6 @@ void print_proved(const Receipt& receipt, const std::vector<Line>& lines, const 
 }
 
 int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   const auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
   const Roster roster = config->roster();

@@ -12,7 +12,6 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "cli/sim_trace.hpp"
-#include "crypto/keys.hpp"
 #include "sim/run.hpp"
 #include "sim/workers.hpp"
 
@@ -88,6 +87,9 @@ sim::PlanOptions plan_options(const SimArguments& a) {
   }
   if (options.replicas == 0 && a.replicas != "mixed") {
     throw UserError("--replicas " + a.replicas + ": choose " + (raft ? "3, 4, 5, 7" : "4, 5, 7, 10") + " or mixed");
+  }
+  if (*profile == sim::Profile::costly && (raft || !a.byzantine.empty())) {
+    throw UserError("--profile costly has its own liar, in a PBFT group; leave out --engine and --byzantine");
   }
   for (const std::string& item : a.byzantine) add_liar(options, item);
   return options;
@@ -165,7 +167,6 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
   auto next_progress = started;
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   const auto ran = sim::run_seeds(first, last, plan_options(a), jobs, a.first, [&](const sim::Totals& now) {
     if (::isatty(STDERR_FILENO) == 0 || std::chrono::steady_clock::now() < next_progress) return;
     next_progress = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);

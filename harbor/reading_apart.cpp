@@ -12,6 +12,7 @@
 #include <cerrno>
 
 #include "harbor/user_error.hpp"
+#include "replication/assert.hpp"
 
 namespace breakwater {
 
@@ -34,8 +35,7 @@ void go_on_apart() {
   if (child < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
   if (child == 0) return become_reader(self);
   int ended = 0;
-  while (::waitpid(child, &ended, 0) < 0 && errno == EINTR) {
-  }
+  while (::waitpid(child, &ended, 0) < 0) BW_ASSERT(errno == EINTR);
   if (WIFEXITED(ended)) ::_exit(WEXITSTATUS(ended));
   const int deadly = WTERMSIG(ended);
   if (std::ranges::find(kOfReading, deadly) == kOfReading.end()) {  // it was killed: die of the same signal

@@ -61,8 +61,8 @@ Node::Node(NodeParts parts)
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
-    const std::uint64_t late_copies = pool_.has_threads() ? answers.size() + kLateVotesPerSlot : 0;
-    const std::uint64_t of_peers = late_copies * kWastePerRequest + (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
+    const std::uint64_t of_peers = (pool_.has_threads() ? kWasteOfLateVotes : 0) +
+                                   (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
     for (std::uint32_t id = 0; id < parts_.quorums.n; ++id) intake_.forgive_waste(Payer::of(ReplicaId(id)), of_peers);
     if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
@@ -111,24 +111,25 @@ std::expected<int, ConfigError> Node::run() {
 bool Node::take_input() {
   peer_was_heard_ = false;
   serving_time_.begin_round(std::exchange(effects_time_, {}));
-  std::size_t taken = read_sockets();
+  std::size_t taken = read_sockets(true);
   const Clock::time_point end = parts_.clocks.steady() + kLongestRound;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
     for (VerificationPool::Done& done : pool_.collect()) on_checked(std::move(done));
     serve();
-    if (intake_.empty() || peer_was_heard_ || parts_.clocks.steady() >= end) break;
-    taken = read_sockets();
+    if (peer_was_heard_ || parts_.clocks.steady() >= end) break;
+    taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
+    if (intake_.empty()) break;
   }
   return taken < kMaxFramesAtOnce && intake_.empty() && pool_.pending() == 0;
 }
 
-// Waits for input if there is nothing else to do before the next tick.
-std::size_t Node::read_sockets() {
+// With `may_wait`, waits for input if there is nothing else to do before the next tick.
+std::size_t Node::read_sockets(bool may_wait) {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick_ - parts_.clocks.steady());
   const std::chrono::milliseconds none(0);
   return parts_.transport.poll(
-      intake_.empty() ? std::max(left, none) : none, kMaxFramesAtOnce,
+      may_wait && intake_.empty() ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](FromReplica from, ByteView frame) { on_arrival(Payer::of(from.replica), frame, {}); },
       [this](const FromClient& from, ByteView frame) { on_arrival(Payer::of(from.client), frame, from.route); });
 }

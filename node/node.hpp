@@ -84,7 +84,7 @@ class Node {
   void submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes);
 
   bool take_input();
-  std::size_t read_sockets();
+  std::size_t read_sockets(bool may_wait);
   void serve();
   Clock::duration charge(const Payer& payer);
   void waste(const Payer& payer, Clock::duration cost, std::size_t bytes);

@@ -212,8 +212,7 @@ std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) cons
     case MessageKind::batch_body: {
       const BatchPtr& batch = static_cast<const BatchBody&>(m).batch;
       for (const auto& [n, slot] : log_) {
-        const SignedStatement* const lacking = slot.without_body();
-        if (lacking != nullptr && batch != nullptr && lacking->statement.digest == batch->digest) return std::nullopt;
+        if (batch != nullptr && wants_body(n, slot, *batch)) return std::nullopt;
       }
       return RejectReason::unwanted_batch;
     }

@@ -164,6 +164,7 @@ class PbftEngine final : public Engine {
   void pass_on_prepares(const PreparedCertificate& prepared, ReplicaId to);
   void pass_on(MessagePtr message, ReplicaId to);
   bool is_new_view_late() const;
+  bool wants_body(SequenceNumber n, const Slot& slot, const Batch& batch) const;
   void on_batch_body(const BatchBody& m);
   void on_decided_slot(const DecidedSlot& m);
   bool busy() const;

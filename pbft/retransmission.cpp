@@ -186,11 +186,17 @@ void PbftEngine::pass_on(MessagePtr message, ReplicaId to) {
   if (is_of_third && passes_on_words_of_others()) send_now(std::move(message), to);
 }
 
+// A proposal that is known only from a vote gets its body when its turn has come. Otherwise two liars could use votes
+// to bypass the limit on the bytes of early proposals.
+bool PbftEngine::wants_body(SequenceNumber n, const Slot& slot, const Batch& batch) const {
+  const SignedStatement* const lacking = slot.without_body();
+  return lacking != nullptr && lacking->statement.digest == batch.digest && (slot.pre_prepare || may_vote_on(n));
+}
+
 void PbftEngine::on_batch_body(const BatchBody& m) {
   for (auto& [n, slot] : log_) {
-    const SignedStatement* const lacking = slot.without_body();
-    if (lacking == nullptr || lacking->statement.digest != m.batch->digest) continue;
-    const SignedStatement pre_prepare = *lacking;
+    if (!wants_body(n, slot, *m.batch)) continue;
+    const SignedStatement pre_prepare = *slot.without_body();
     if (!slot.pre_prepare) {
       // At a primary, this is its own proposal from before a restart: see recollection.cpp.
       if (!is_primary()) on_pre_prepare(PrePrepare(pre_prepare, m.batch));

@@ -147,6 +147,10 @@ class Seeds {
     int status = 0;
     ::waitpid(worker.pid, &status, 0);
     if (worker.left == 0) return;
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) {  // not the seed's fault, as far as we know
+      error_ = "the process of seed " + std::to_string(worker.next) + " was killed; if memory ran out, lower --jobs";
+      return;
+    }
     ++totals_.seeds;
     totals_.failures.push_back({worker.next, "crash", "the process ended with status " + std::to_string(status)});
     if (worker.left > 1 && !exhausted_by_failure()) start(worker.next + 1, worker.left - 1);

@@ -30,6 +30,13 @@ const Tampering kTamperings[] = {
 
 BOOST_AUTO_TEST_SUITE(audit)
 
+// The audit runs in a child process, and a monitoring daemon may pass this setting on.
+BOOST_AUTO_TEST_CASE(the_exit_code_survives_a_caller_that_ignores_children) {
+  const Finished finished =
+      Process({"env", "--ignore-signal=CHLD", BREAKWATER_PROGRAM, "audit", "--dir", "/nonexistent"}).finish();
+  BOOST_TEST(finished.exit_code == 2, finished);
+}
+
 BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
   const HarborRig rig;
   rig.start();

@@ -28,6 +28,11 @@ BOOST_AUTO_TEST_CASE(seeds_are_told_as_the_contract_says) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(the_costly_liar_works_alone_and_under_pbft) {
+  BOOST_TEST(sim({"--profile", "costly", "--engine", "raft", "--seed", "1"}).exit_code == 2);
+  BOOST_TEST(sim({"--profile", "costly", "--byzantine", "1=silent", "--seed", "1"}).exit_code == 2);
+}
+
 BOOST_AUTO_TEST_CASE(one_seed_leaves_a_trace_and_its_diagram) {
   const TemporaryDirectory place;
   const std::string text = (place.path() / "run.txt").string(), diagram = (place.path() / "run.mmd").string();

@@ -21,6 +21,17 @@ BOOST_AUTO_TEST_CASE(needless_messages_are_refused_by_name) {
   BOOST_TEST((refusal(rig.commit(3, 0, 1, b->digest)) == RejectReason::already_decided));
 }
 
+// A lying primary signs the proposal, and a lying backup shows it in a vote. The body must not wait in memory.
+BOOST_AUTO_TEST_CASE(a_vote_opens_no_room_for_a_body_far_ahead) {
+  EngineRig rig(1, 7);
+  for (const std::uint64_t n : {rig.config.pipeline, rig.config.pipeline + 1}) {
+    const BatchPtr b = rig.batch(n);
+    rig.step(rig.prepare(2, 0, n, b->digest));
+    rig.step(std::make_shared<BatchBody>(ReplicaId(2), b));
+    BOOST_TEST(rig.was_rejected(RejectReason::unwanted_batch) == (n > rig.config.pipeline));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(the_messages_of_the_normal_case_are_no_waste) {
   EngineRig rig(1);
   const BatchPtr b = rig.batch(1);

@@ -110,6 +110,23 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
   BOOST_TEST((report.from == SequenceNumber(7) && !report.sales_are_known));
 }
 
+// No store begins with slot 1, so nothing is replayed. The other stores' roots may be those of liars.
+BOOST_AUTO_TEST_CASE(the_verdict_begins_after_the_last_state_that_no_replay_confirms) {
+  Harbor harbor;
+  for (std::uint64_t n = 2; n <= 7; ++n) harbor.decide(n, nullptr);
+  const Record first_slot{Table::archive, sequence_key(SequenceNumber(1)), std::nullopt};
+  for (std::uint32_t id = 0; id < kReplicas; ++id) BOOST_REQUIRE(harbor[id].store.commit({&first_slot, 1}).has_value());
+  const auto installs = [&](std::uint32_t id, std::uint64_t n) {
+    const Record installed = installed_states_record({{SequenceNumber(n), Digest{{9}}}});
+    BOOST_REQUIRE(harbor[id].store.commit({&installed, 1}).has_value());
+    return harbor.examine();
+  };
+  BOOST_TEST(installs(2, 9).from.value == 2u);  // no slot ran on it
+  BOOST_TEST(installs(2, 3).from.value == 4u);
+  BOOST_TEST(installs(3, 5).from.value == 6u);
+  BOOST_TEST(installs(3, 9).verdict == Verdict::indeterminate);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
