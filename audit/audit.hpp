@@ -28,8 +28,9 @@ struct Conflict {
   std::set<ReplicaId> guilty;  // the replicas proven to have signed both sides of this conflict
 };
 
-// A member's earlier store. It can prove a violation, or that a current store lacks slots. Such a store was often set
-// aside because of damage, so its problems are reported separately and do not affect the verdict.
+// A member's earlier store. It can prove a violation, or show a doubtful state or slots that a current store lacks.
+// Such a store was often set aside because of damage, so its damage is reported separately and does not affect the
+// verdict.
 struct FormerStore {
   ReplicaId replica;  // the store's owner
   const Store* store;

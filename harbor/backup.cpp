@@ -103,8 +103,8 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor, std::ost
   // After a restore that was given up, either file may hold a key that cluster.toml does not know.
   const auto present = load_secret_keys(key);
   const bool is_known = present && SigningKey::from_seed(present->seed).public_key() == replica.key;
-  if (!is_known && std::filesystem::exists(kept)) std::filesystem::remove(key);
-  else if (std::filesystem::exists(key)) std::filesystem::rename(key, kept);
+  if (std::filesystem::exists(key) && (is_known || !std::filesystem::exists(kept))) std::filesystem::rename(key, kept);
+  std::filesystem::remove(key);  // rename() does nothing if both names are links to one file
   const NewKeys keys = new_keys();
   if (const auto written = write_secret_keys(key, keys.secret); !written) throw UserError(written.error().message);
   static_cast<void>(give_to_owner_of(harbor.dir, harbor.replica_dir(id)));
@@ -113,7 +113,8 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor, std::ost
   std::ostringstream marks;  // the earlier ones count again if this restore is called off
   marks << replica.incarnation.next().value << "\n" << std::ifstream(mark).rdbuf();
   std::filesystem::remove(mark);
-  std::filesystem::remove(harbor.replica_dir(id) / "rejoin");  // an unfinished readmission ends here
+  // An unfinished readmission ends here. The checkpoint may know its key already.
+  for (const char* name : {"rejoin", "key.next"}) std::filesystem::remove(harbor.replica_dir(id) / name);
   if (const auto written = write_new_file(mark, to_bytes(marks.str()), harbor.dir); !written)
     throw UserError(written.error());
   replica.succeed({replica.incarnation.next(), kBeforeAnyCheckpoint, checkpoint}, keys.key, keys.curve_key);

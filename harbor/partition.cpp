@@ -1,6 +1,6 @@
 #include "harbor/partition.hpp"
 
-#include "node/process_table.hpp"
+#include "harbor/group_status.hpp"
 
 namespace breakwater {
 
@@ -17,7 +17,7 @@ std::set<ReplicaId> tell(const Harbor& harbor, const std::map<ReplicaId, std::se
   HarborClient client(harbor, "operator");
   std::set<ReplicaId> waiting;
   for (const auto& [id, order] : orders) {
-    if (running_replica(harbor.dir, id.value)) waiting.insert(id);
+    if (process_of(harbor, harbor.config.replicas.at(id)) != ReplicaProcess::gone) waiting.insert(id);
   }
   if (waiting.empty()) throw UserError("no replica runs; start them with: " + start_command(harbor));
   const auto deadline = Client::Clock::now() + timeout;

@@ -61,8 +61,7 @@ Node::Node(NodeParts parts)
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
-    const std::uint64_t of_peers = (pool_.has_threads() ? kWasteOfLateVotes : 0) +
-                                   (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
+    const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
     for (std::uint32_t id = 0; id < parts_.quorums.n; ++id) intake_.forgive_waste(Payer::of(ReplicaId(id)), of_peers);
     if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
@@ -337,13 +336,22 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   return parts_.replica.admit(request);
 }
 
+// Threads check only requests and proposals, which have nearly all signatures. Any other message may come from several
+// peers at once. If it waited for a thread, its copies would be admitted too, and correct peers would be charged.
 void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
   was_submitted_ = true;
-  if (!pool_.has_threads()) return on_checked({payer, pool_.check(payer, std::move(input)), bytes, {}});
+  const auto* message = std::get_if<MessagePtr>(&input);
+  const bool is_for_threads = pool_.has_threads() && (message == nullptr || (*message)->name() == "pre-prepare");
+  if (!is_for_threads) return on_checked({payer, pool_.check(payer, std::move(input)), bytes, {}});
   if (const auto reason = pool_.submit(payer, std::move(input), bytes)) parts_.replica.count_rejected(*reason);
 }
 
 void Node::on_checked(VerificationPool::Done done) {
+  // A liar's copy may overtake a correct primary's proposal, so the thread's time is not held against the sender.
+  // Further copies find their signatures in the cache.
+  const auto* message = std::get_if<Authenticated>(&done.result);
+  if (pool_.has_threads() && message != nullptr && message->good && !parts_.replica.admit(**message->good))
+    done.cost = {};
   const bool was_useful = step(done.payer, std::move(done.result));
   const Clock::duration cost = done.cost + charge(done.payer);
   if (!was_useful) waste(done.payer, cost, done.bytes);

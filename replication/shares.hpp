@@ -59,8 +59,6 @@ inline constexpr std::uint64_t kWasteBurst = 50'000'000;
 // Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint. A replica that
 // catches up also gets each batch from each peer.
 inline constexpr std::uint64_t kWastePerRequest = 100'000, kWastePerCheckpoint = 1'000'000, kWastePerBatchByte = 10;
-// With verification threads, a peer's two votes on a slot may become needless while their signatures are checked.
-inline constexpr std::uint64_t kWasteOfLateVotes = 200'000;
 
 // --- what peers ask for (replica/peer_service.hpp)
 

@@ -75,8 +75,8 @@ class Seeds {
   std::expected<Totals, std::string> run(std::uint32_t jobs, const std::function<void(const Totals&)>& progress) {
     while (true) {
       while (workers_.size() < jobs && !exhausted() && !error_) start_next();
-      if (error_) return std::unexpected(*error_);
-      if (workers_.empty()) break;
+      if (error_ && totals_.failures.empty()) return std::unexpected(*error_);
+      if (error_ || workers_.empty()) break;  // a violation matters more than the error
       wait_for_news();
       progress(totals_);
     }

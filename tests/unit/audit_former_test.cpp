@@ -125,6 +125,12 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_the_last_state_that_no_replay_conf
   BOOST_TEST(installs(2, 3).from.value == 4u);
   BOOST_TEST(installs(3, 5).from.value == 6u);
   BOOST_TEST(installs(3, 9).verdict == Verdict::indeterminate);
+  BOOST_TEST(installs(3, UINT64_MAX).verdict == Verdict::indeterminate);
+
+  // Replica 3 had executed slot 6 already when it went back to the state of slot 5.
+  const Bytes slot = **harbor[3].store.get(Table::archive, sequence_key(SequenceNumber(6)));
+  harbor[3].put(Table::transcripts, past_slot_key(SequenceNumber(6), slot), slot);
+  BOOST_TEST(installs(3, 5).from.value == 7u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
