@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "audit/store_report.hpp"
 #include "booking/booking_machine.hpp"
@@ -117,10 +118,10 @@ class Walk {
       is_whole_ = can_apply_ = false;
       return;
     }
-    if (!report_.first) can_apply_ = n.value == 1;
+    if (!std::exchange(has_begun_, true)) can_apply_ = n.value == 1;
     else if (n != previous_.next()) note_gap(n);
     if (is_over_) return;
-    if (!report_.first || n < *report_.first) report_.first = n;
+    if (is_archived && !report_.first) report_.first = n;  // abandoned slots may be much older than the archive
     previous_ = n;
 
     const bool is_past = !is_archived || (!taken_over_.empty() && n <= *taken_over_.rbegin());
@@ -169,7 +170,8 @@ class Walk {
   SequenceNumber previous_;  // the slot that was read last
   SequenceNumber archived_;  // the slot that was read last from the archive
   bool can_apply_ = false;   // the state before the next slot is known
-  bool is_whole_ = true;     // nothing was missing or unproven yet
+  bool has_begun_ = false;
+  bool is_whole_ = true;  // nothing was missing or unproven yet
   bool is_over_ = false;
   HistoryReport report_;
 };

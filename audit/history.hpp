@@ -24,7 +24,7 @@ struct HistorySlot {
 
 // A summary of a store's history.
 struct HistoryReport {
-  std::optional<SequenceNumber> first;    // the oldest slot that is kept
+  std::optional<SequenceNumber> first;    // the oldest slot of the archive
   SequenceNumber last;                    // every slot from there to here is proven; 0 when there is none
   std::vector<Readmission> readmissions;  // executed in this history
 };

@@ -11,6 +11,11 @@ namespace breakwater::booking {
 
 namespace {
 
+bool guards_ownership() { return !mutant(Mutant::bookings_for_all); }
+bool limits_holds() { return !mutant(Mutant::holds_uncounted); }
+bool keeps_desks_from_barring() { return !mutant(Mutant::any_desk_bars); }
+bool counts_listed_work() { return !mutant(Mutant::work_uncharged); }
+
 Bytes class_key(const std::string& voyage, const std::string& suite_class) {
   return Writer().u8('b').u8('c').text(voyage).text(suite_class).take();
 }
@@ -83,7 +88,7 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
 
 // A command that a quick check refuses costs no extra work.
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
-  if (mutant(Mutant::work_uncharged)) return 0;
+  if (!counts_listed_work()) return 0;
   if (const auto* const open = std::get_if<Open>(&command)) {
     const bool is_begun = context.role == ClientRole::operator_role && open->suites <= kMaxSuitesPerClass;
     return is_begun ? (open->suites + open->names.size()) * kWorkPerSuiteOpened : 0;
@@ -109,7 +114,7 @@ Result BookingMachine::apply_command(const Command& command, const CommandContex
   return std::visit(
       [&]<class C>(const C& c) {
         if constexpr (kBarsOthers<C>) {
-          if (context.role == ClientRole::desk && !mutant(Mutant::any_desk_bars)) return refused(Reason::not_permitted);
+          if (context.role == ClientRole::desk && keeps_desks_from_barring()) return refused(Reason::not_permitted);
         }
         if constexpr (requires { control_.on(c, context.now); }) return control_.on(c, context.now);
         else return on(c, context);
@@ -201,7 +206,7 @@ Result BookingMachine::take(const Target& target, BookingNumber number, const Gu
   if (voyage.suite(*index).booking) return refused(Reason::suite_taken);
   if (const Reason stale = control_.judge(guard, context.now); stale != Reason::none) return refused(stale);
   const bool is_held = booking.state == BookingState::held;
-  if (is_held && !mutant(Mutant::holds_uncounted)) {
+  if (is_held && limits_holds()) {
     const auto held = holds_of_.find(context.client);
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
     if (holds >= context.rules.max_holds_per_client) return refused(Reason::too_many_holds);
@@ -228,7 +233,7 @@ BookingView BookingMachine::view_of(BookingNumber number, const Booking& booking
 Reason BookingMachine::judge_change(const Booking* booking, const Guard& guard, const CommandContext& context) const {
   if (booking == nullptr) return Reason::unknown_booking;
   const bool is_own = booking->owner == context.client || context.role == ClientRole::operator_role;
-  if (!is_own && !mutant(Mutant::bookings_for_all)) return Reason::not_permitted;
+  if (!is_own && guards_ownership()) return Reason::not_permitted;
   if (booking->state == BookingState::expired) return Reason::hold_expired;
   return control_.judge(guard, context.now);
 }

@@ -9,6 +9,8 @@ namespace breakwater::booking {
 
 namespace {
 
+bool checks_fence() { return !mutant(Mutant::fence_unchecked); }
+bool tokens_only_grow() { return !mutant(Mutant::token_reset); }
 bool is_ttl(std::uint64_t seconds) { return seconds > 0 && seconds <= kMaxTtlSeconds; }
 
 Bytes job_key(const std::string& job) { return Writer().u8('b').u8('j').text(job).take(); }
@@ -41,7 +43,7 @@ Result ControlPlane::on(const Acquire& acquire, AgreedTime now) {
   if (known == jobs_.end() && jobs_.size() >= kMaxJobs) return refused(Reason::malformed);
   if (known != jobs_.end() && runs(known->second, now)) return refused(Reason::lease_held);
   Job& job = jobs_[acquire.job];
-  job.token = mutant(Mutant::token_reset) ? 1 : job.token + 1;
+  job.token = tokens_only_grow() ? job.token + 1 : 1;
   job.candidate = acquire.candidate;
   start_lease(job, acquire.ttl_seconds, now);
   job_changed(acquire.job);
@@ -92,7 +94,7 @@ Result ControlPlane::on(const ShowJob& show, AgreedTime now) const {
 Result ControlPlane::on(const ShowEpoch&, AgreedTime) const { return accepted(EpochView{epoch_}); }
 
 Reason ControlPlane::judge(const Guard& guard, AgreedTime now) const {
-  if (guard.fence && is_stale(*guard.fence, now) && !mutant(Mutant::fence_unchecked)) return Reason::stale_token;
+  if (guard.fence && is_stale(*guard.fence, now) && checks_fence()) return Reason::stale_token;
   if (guard.epoch && *guard.epoch != epoch_) return Reason::stale_epoch;
   return Reason::none;
 }

@@ -272,29 +272,29 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<BenchArguments>();
   bench::Choice& choice = a->choice;
   command.add_flag("--full", choice.full,
-                   "run every rung and the attacks; takes about an hour instead of a few minutes");
+                   "measure every setup and the attacks; takes about an hour instead of a few minutes");
   command.add_flag(
       "--attack", a->attack,
-      "skip the ladder; measure throughput under attack by lying replicas and by clients, "
+      "measure only throughput under attack by lying replicas and by clients, "
       "compared with the group without a fault; --replicas, --bundle, --outstanding and --payload change the "
       "group, --only chooses attacks");
   command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
   command.add_option("--report", a->report, "also write a page with charts to this file");
   command.add_option("--only", choice.pattern,
-                     "run only rungs or attacks whose names contain this; * matches any text");
-  command.add_option("--engine", a->engine, "custom rungs: all groups of this engine").one_of({"pbft", "raft"});
-  command.add_option("--replicas", choice.replicas, "custom rungs: all groups of these sizes").comma_separated();
-  command.add_option("--bundle", choice.bundles, "custom rungs: commands in a request")
+                     "run only setups or attacks whose names contain this; * matches any text");
+  command.add_option("--engine", a->engine, "custom setups: all groups of this engine").one_of({"pbft", "raft"});
+  command.add_option("--replicas", choice.replicas, "custom setups: all groups of these sizes").comma_separated();
+  command.add_option("--bundle", choice.bundles, "custom setups: commands in a request")
       .comma_separated()
       .range(1u, kMaxCommandsPerRequest);
-  command.add_option("--outstanding", choice.outstanding, "custom rungs: total commands in flight")
+  command.add_option("--outstanding", choice.outstanding, "custom setups: total commands in flight")
       .comma_separated()
       .range(1, 4096);
-  command.add_option("--payload", choice.payloads, "custom rungs: average bytes per command")
+  command.add_option("--payload", choice.payloads, "custom setups: average bytes per command")
       .comma_separated()
       .range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload);
-  command.add_flag("--in-memory", choice.in_memory, "custom rungs: keep stores in memory and sync nothing");
-  command.add_option("--windows", a->windows, "measuring windows per rung").range(1, 1000).show_default();
+  command.add_flag("--in-memory", choice.in_memory, "custom setups: keep stores in memory and sync nothing");
+  command.add_option("--windows", a->windows, "measuring windows per setup").range(1, 1000).show_default();
   command.add_option("--window-ms", a->window_ms, "length of a window").range(50, 600000).show_default();
   command.add_option("--warm-up-ms", a->warm_up_ms, "load before the first window").range(0, 600000).show_default();
   command.add_option("--open-loop", a->open_loop, "send this many commands a second, answered or not").range(1.0, 1e6);

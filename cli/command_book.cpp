@@ -28,12 +28,24 @@ booking::Fence parse_fence(const std::string& text) {
   throw UserError("--fence: '" + text + "' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token");
 }
 
+// Fields that many commands share need no text of their own.
+std::string help_for(const booking::Field& field) {
+  constexpr std::pair<std::string_view, const char*> kUsual[] = {
+      {"voyage", "the voyage's name"},  {"booking", "the booking's number"}, {"class", "the class of the suites"},
+      {"suite", "the suite's name"},    {"job", "the job's name"},           {"shard", "the shard's name"},
+      {"owner", "the new owner's name"}};
+  for (const auto& [name, help] : kUsual) {
+    if (*field.help == 0 && name == field.name) return help;
+  }
+  return field.help;
+}
+
 template <class C>
 void add_fields(Subcommand command, C& c) {
   C::fields(c, [&]<class T>(const booking::Field& field, T& value) {
     std::string flag = std::string("--") + field.name;
     std::ranges::replace(flag, '_', '-');
-    const Option option = command.add_option(flag, value, field.help).required(field.is_required);
+    const Option option = command.add_option(flag, value, help_for(field)).required(field.is_required);
     // Otherwise CLI11 would take the next word as a name too, and read "[a]" as "a".
     if (std::is_same_v<T, std::vector<std::string>>) option.comma_separated().one_value_each_time();
   });

@@ -54,7 +54,8 @@ int partition(const GlobalOptions& options, const PartitionArguments& a) {
     for (const ReplicaId id : deaf) silent.push_back(id.value);
     print_json({{"sides", a.heal ? Json(nullptr) : Json(a.sides)}, {"not_told", std::move(silent)}});
   } else {
-    std::cout << (a.heal ? "the network is whole" : "the network is split: " + a.sides) << "\n";
+    if (!deaf.empty()) std::cout << "not every replica has confirmed the change\n";
+    else std::cout << (a.heal ? "the network is whole" : "the network is split: " + a.sides) << "\n";
     for (const ReplicaId id : deaf) std::cout << "  replica " << id.value << " did not answer in time\n";
   }
   return deaf.empty() ? kDone : kUnknown;

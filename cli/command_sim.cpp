@@ -221,7 +221,10 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly").show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();
-  command.add_option("--seed", a->seed, "run one seed and show its schedule, shrunk if it fails").excludes(seeds);
+  command
+      .add_option("--seed", a->seed,
+                  "run one seed and show its schedule; if it fails, show a shorter one that still fails")
+      .excludes(seeds);
   command.add_option("--trace", a->trace,
                      "with --seed: write a readable trace to this file, and a sequence diagram "
                      "of its last part to the same name with .mmd");

@@ -34,13 +34,18 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const ClusterC
 }
 
 // Throws UserError if a readmission takes effect at a later checkpoint. A group restored from this file would never
-// reach that checkpoint.
+// reach that checkpoint. Also throws if a restore would give a replica an incarnation that the file has passed.
 void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor, const Roster& roster) {
   Membership members(roster.apart(), harbor.config.group_rules());
   for (const auto& [key, value] : file.leaves) {
     if (Membership::owns(key)) members.load_leaf(key, value);
   }
   for (const Readmission& r : members.readmissions()) {
+    if (r.era.incarnation > harbor.config.replicas.at(r.replica).incarnation.next()) {
+      throw UserError(harbor.cluster_file().string() + " is an old copy: it lacks keys of replica " +
+                      std::to_string(r.replica.value) +
+                      " that the checkpoint knows; take the latest one from another host");
+    }
     if (r.era.effective <= file.sequence) continue;
     throw UserError("a group cannot be restored from checkpoint " + std::to_string(file.sequence.value) +
                     ": the new keys of replica " + std::to_string(r.replica.value) + " count from checkpoint " +

@@ -341,14 +341,17 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
 void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
   was_submitted_ = true;
   const auto* message = std::get_if<MessagePtr>(&input);
-  const bool is_for_threads = pool_.has_threads() && (message == nullptr || (*message)->name() == "pre-prepare");
+  // A proposal takes only a free thread, so that a liar cannot pile up copies that were all admitted.
+  const bool is_for_threads =
+      message == nullptr ? pool_.has_threads()
+                         : (*message)->name() == "pre-prepare" && pool_.pending() < parts_.protocol.verify_threads;
   if (!is_for_threads) return on_checked({payer, pool_.check(payer, std::move(input)), bytes, {}});
   if (const auto reason = pool_.submit(payer, std::move(input), bytes)) parts_.replica.count_rejected(*reason);
 }
 
 void Node::on_checked(VerificationPool::Done done) {
   // A liar's copy may overtake a correct primary's proposal, so the thread's time is not held against the sender.
-  // Further copies find their signatures in the cache.
+  // At most one copy for each thread gets that excuse.
   const auto* message = std::get_if<Authenticated>(&done.result);
   if (pool_.has_threads() && message != nullptr && message->good && !parts_.replica.admit(**message->good))
     done.cost = {};

@@ -8,6 +8,7 @@ namespace breakwater::pbft {
 
 namespace {
 
+bool stops_voting_when_it_asks() { return !mutant(Mutant::votes_after_asking); }
 bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header.statement.kind == kind; }
 
 bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
@@ -63,7 +64,7 @@ std::optional<RejectReason> PbftEngine::current_view_only(ViewNumber view) const
 }
 
 std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const {
-  if (mutant(Mutant::votes_after_asking) && view_changing_ && view.next() == view_) return std::nullopt;
+  if (!stops_voting_when_it_asks() && view_changing_ && view.next() == view_) return std::nullopt;
   return current_view_only(view);
 }
 
@@ -85,6 +86,7 @@ std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) c
   if (n > high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
   if (early_.contains(n)) return RejectReason::duplicate;
   if (!has_room_ahead(m)) return RejectReason::throttled;
+  if (const auto fault = may_vote_on(n) ? std::nullopt : proposal_fault(*m.batch)) return fault;
   const Slot* slot = find_slot(n);
   if (slot != nullptr && slot->pre_prepare) {
     if (slot->pre_prepare->statement.digest == m.digest()) return RejectReason::duplicate;
@@ -226,7 +228,8 @@ std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) cons
     }
     case MessageKind::stable_checkpoint: {
       const Certificate& votes = static_cast<const StableCheckpoint&>(m).votes;
-      if (votes.statement.sequence <= stable_) return RejectReason::outside_watermarks;
+      const bool is_renewal = votes.statement.sequence == stable_ && is_stable_certificate_outdated();
+      if (votes.statement.sequence <= stable_ && !is_renewal) return RejectReason::outside_watermarks;
       if (!is_stable_certificate(votes, config_)) return RejectReason::bad_certificate;
       return std::nullopt;
     }

@@ -106,6 +106,7 @@ void PbftEngine::on_checkpoint(const Checkpoint& m) {
 }
 
 void PbftEngine::on_stable_checkpoint(const StableCheckpoint& m) {
+  if (m.votes.statement.sequence == stable_) return renew_stable_certificate(m.votes);
   Certificate certificate = m.votes;
   certificate.entries.resize(config_.quorums.quorum);  // a view-change has no room for more
   make_stable(certificate);

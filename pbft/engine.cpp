@@ -68,6 +68,7 @@ void PbftEngine::tick(AgreedTime wall_clock) {
   recollect();
   tick_requests();
   tick_view(std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks));
+  if (is_stable_certificate_outdated()) renew_stable_certificate(*stable_certificate_);
   tick_transfer();
   tick_status();
   // Decided slots go to the archive with the next transaction. If there was none since the last tick, they get their

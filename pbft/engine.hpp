@@ -183,6 +183,8 @@ class PbftEngine final : public Engine {
   void renew_view_change();
   void speak_up();
   void adopt_late_proposals();
+  bool is_stable_certificate_outdated() const;
+  void renew_stable_certificate(const Certificate& other);
 
   // --- recollection.cpp
   bool is_beyond_memory(const StatementMessage& m) const;

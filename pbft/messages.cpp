@@ -6,10 +6,26 @@ namespace breakwater::pbft {
 
 namespace {
 
-constexpr std::string_view kKindNames[] = {
-    "",       "pre-prepare",     "prepare",    "commit",       "checkpoint", "view-change",        "new-view",
-    "status", "relayed-request", "batch-body", "decided-slot", "proof",      "view-change-header", "stable-checkpoint"};
-static_assert(std::size(kKindNames) == kMessageKinds + 1);
+constexpr std::string_view name_of_kind(MessageKind kind) {
+  switch (kind) {
+    case MessageKind::pre_prepare: return "pre-prepare";
+    case MessageKind::prepare: return "prepare";
+    case MessageKind::commit: return "commit";
+    case MessageKind::checkpoint: return "checkpoint";
+    case MessageKind::view_change: return "view-change";
+    case MessageKind::new_view: return "new-view";
+    case MessageKind::status: return "status";
+    case MessageKind::relayed_request: return "relayed-request";
+    case MessageKind::batch_body: return "batch-body";
+    case MessageKind::decided_slot: return "decided-slot";
+    case MessageKind::proof: return "proof";
+    case MessageKind::view_change_header: return "view-change-header";
+    case MessageKind::stable_checkpoint: return "stable-checkpoint";
+  }
+  return "";
+}
+static_assert(name_of_kind(static_cast<MessageKind>(kMessageKinds + 1)).empty(),
+              "kMessageKinds must name the last kind");
 
 void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage) {
   if (batch == nullptr) return;
@@ -30,7 +46,7 @@ void list_view_change_body(std::vector<Carried>& out, const ViewChange::Body& bo
 
 }  // namespace
 
-std::string_view PbftMessage::name() const { return kKindNames[static_cast<std::size_t>(kind())]; }
+std::string_view PbftMessage::name() const { return name_of_kind(kind()); }
 
 void StatementMessage::list_carried(std::vector<Carried>& out, const Digest&) const {
   out.push_back({Carriage::outer, header});

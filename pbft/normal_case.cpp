@@ -171,7 +171,9 @@ void PbftEngine::on_prepare(const Prepare& m) {
 void PbftEngine::check_prepared(Slot& slot) {
   if (!slot.has_body() || slot.prepared_in(slot.pre_prepare->statement.view) || quarantined_) return;
   const Statement& proposal = slot.pre_prepare->statement;
-  if (!speaks_on(proposal.sequence)) return;
+  // While this replica lagged, it may have accepted a new-view under a replaced key. Peers would refuse the
+  // certificate.
+  if (!speaks_on(proposal.sequence) || !config_.votes_on(proposal.signer, proposal.sequence)) return;
   const std::size_t needed = prepares_needed(config_);
   std::vector<Certificate::Entry> votes = matching(slot.prepares, proposal.view, proposal.digest);
   std::erase_if(votes, [&](const Certificate::Entry& e) { return !may_prepare(e.signer, proposal.view, config_); });

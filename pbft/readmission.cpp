@@ -97,6 +97,30 @@ void PbftEngine::renew_view_change() {
   ask_for_view();
 }
 
+// A replica that lags does not know the latest readmissions, so it may accept a liar's vote under a replaced key. The
+// checkpoint is still right, but peers refuse every view-change that carries this certificate.
+bool PbftEngine::is_stable_certificate_outdated() const {
+  return stable_certificate_ && !signers_vote_there(*stable_certificate_, config_);
+}
+
+// Builds a valid certificate for the same checkpoint, from `other` and the votes that are held here. Each correct
+// replica signs the checkpoint or holds a certificate, and send_status() asks for both. So enough votes will come.
+void PbftEngine::renew_stable_certificate(const Certificate& other) {
+  Slot::Votes votes;
+  const auto take = [&](const SignedStatement& vote) {
+    if (config_.votes_on(vote.statement.signer, stable_)) votes.emplace(ReplicaId(vote.statement.signer.id), vote);
+  };
+  for (const Certificate::Entry& entry : other.entries) take(other.signed_by(entry));
+  for (const auto& [signer, vote] : checkpoint_votes_[stable_]) take(vote);
+  const auto own = own_checkpoints_.find(stable_);
+  if (own != own_checkpoints_.end() && is_mine(own->second)) take(own->second);
+  std::vector<Certificate::Entry> entries = matching(votes, ViewNumber(0), stable_certificate_->statement.digest);
+  if (entries.size() < config_.quorums.quorum) return;
+  entries.resize(config_.quorums.quorum);
+  stable_certificate_->entries = std::move(entries);
+  journal_stable();
+}
+
 // Adopts the proposals of the O set that were too far beyond the last slot executed here.
 void PbftEngine::adopt_late_proposals() {
   if (new_view_ == nullptr || view_changing_) return;

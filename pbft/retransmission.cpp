@@ -43,6 +43,7 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
   status->fetching = fetching_.has_value();
   status->doubts = !view_changing_ && judge_.doubts();
   status->stable_checkpoint = stable_;
+  if (is_stable_certificate_outdated()) status->stable_checkpoint.value -= config_.checkpoint_interval;
   status->decided = delivered_;
   for (const auto& [n, slot] : log_) {
     if (n <= delivered_) continue;

@@ -72,9 +72,9 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
     if (n <= sequence) install.records.push_back(forgotten_checkpoint(n));
   }
   installing_ = Installation{sequence, std::nullopt};
-  // This slot is never executed here, and the group needs the vote, so it goes into the same transaction. But a replica
-  // that went back from a wrong state may have signed another root for this slot.
-  if (sequence > stable_ && own_checkpoints_.lower_bound(sequence) == own_checkpoints_.end()) {
+  // This slot is never executed here, and the group may need the vote, so it goes into the same transaction. But a
+  // replica that went back from a wrong state may have signed another root for this slot.
+  if (sequence >= stable_ && !quarantined_ && own_checkpoints_.lower_bound(sequence) == own_checkpoints_.end()) {
     installing_->own_vote = own_vote_on(sequence, checkpoint.digest);
     install.records.push_back(checkpoint_record(*installing_->own_vote));
   }

@@ -12,6 +12,9 @@ namespace breakwater {
 
 namespace {
 
+bool hashes_sessions() { return !mutant(Mutant::sessions_outside_digest); }
+bool has_one_budget_per_slot() { return !mutant(Mutant::work_per_request); }
+
 const Bytes kTimeKey = to_bytes("t");
 
 // Runs a request's commands in order, all within one budget. `run` executes one command.
@@ -54,7 +57,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
       continue;
     }
     CommandContext context = context_of(request->client);
-    if (context.role != ClientRole::operator_role && !mutant(Mutant::work_per_request)) {
+    if (context.role != ClientRole::operator_role && has_one_budget_per_slot()) {
       context.extra_work_left -= extra_work[request->client];
     }
     Done done = run_all(*request, context, [&](ByteView command, const CommandContext& at_command) {
@@ -157,7 +160,7 @@ std::optional<Bytes> Application::leaf(ByteView key) const {
 void Application::refresh_tree() {
   std::vector<Bytes> changed = machine_.take_changed();
   for (Bytes& key : sessions_.take_changed()) {
-    if (!mutant(Mutant::sessions_outside_digest)) changed.push_back(std::move(key));
+    if (hashes_sessions()) changed.push_back(std::move(key));
   }
   for (Bytes& key : membership_.take_changed()) changed.push_back(std::move(key));
   if (now_changed_) changed.push_back(kTimeKey);

@@ -5,6 +5,10 @@
 
 namespace breakwater {
 
+namespace {
+bool charges_askers() { return !mutant(Mutant::askers_not_charged); }
+}  // namespace
+
 bool PeerService::is_question(const Message& message) {
   return message.name() == "status" || dynamic_cast<const StateRequest*>(&message) != nullptr;
 }
@@ -45,7 +49,7 @@ std::optional<PeerService::Turn> PeerService::next() {
 void PeerService::charge(ReplicaId peer, std::size_t bytes) {
   const std::size_t cost = kAnswerCost + bytes;
   spent_ += cost;
-  if (!mutant(Mutant::askers_not_charged)) queue_.charge(peer, cost);
+  if (charges_askers()) queue_.charge(peer, cost);
 }
 
 }  // namespace breakwater

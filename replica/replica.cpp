@@ -434,10 +434,11 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
     return true;
   });
   if (!slots) return slots;
+  bool keeps_older_past = false;
   const auto past = parts_.store.scan_keys(Table::transcripts, [&](ByteView key) {
-    if (is_past_slot(key) && Reader(key).ordered_u64() < install.keeps_slots_from.value_or(last).value) {
-      erase(Table::transcripts, key);
-    }
+    if (!is_past_slot(key)) return true;
+    if (Reader(key).ordered_u64() < install.keeps_slots_from.value_or(last).value) erase(Table::transcripts, key);
+    else keeps_older_past = true;
     return true;
   });
   if (!past) return past;
@@ -449,9 +450,9 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
   records.push_back(taken_over_record(*checkpoints));
   auto states = installed_states(parts_.store);
   if (!states) return std::unexpected(states.error());
-  // A state stays as long as a slot that was executed on it.
+  // A state stays as long as a slot that was executed on it. An abandoned slot may have run on any earlier state.
   const auto first_kept = states->lower_bound({install.keeps_slots_from.value_or(last), Digest{}});
-  if (first_kept != states->begin()) states->erase(states->begin(), std::prev(first_kept));
+  if (first_kept != states->begin() && !keeps_older_past) states->erase(states->begin(), std::prev(first_kept));
   states->emplace(last, install.snapshot.root);
   records.push_back(installed_states_record(*states));
   return parts_.store.scan(Table::roots, {}, [&](ByteView key, ByteView) {

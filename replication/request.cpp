@@ -5,13 +5,16 @@
 namespace breakwater {
 
 namespace {
+
+bool tells_equal_requests_apart() { return !mutant(Mutant::request_without_nonce); }
+
 constexpr std::uint32_t kHasNonce = 0x8000'0000;  // a flag in the count field
-}
+}  // namespace
 
 Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce) {
   Writer out;
   const auto count = static_cast<std::uint32_t>(commands.size());
-  if (nonce == 0 || mutant(Mutant::request_without_nonce)) out.u32(count);
+  if (nonce == 0 || !tells_equal_requests_apart()) out.u32(count);
   else out.u32(count | kHasNonce).u64(nonce);
   for (const Bytes& command : commands) out.blob(command);
   return out.take();

@@ -9,6 +9,9 @@ namespace breakwater {
 
 namespace {
 
+bool executes_each_number_once() { return !mutant(Mutant::re_execute); }
+bool keeps_numbers_below_long_results() { return !mutant(Mutant::results_spend_numbers); }
+
 constexpr std::size_t kKeyBytes = 5, kLongKeyBytes = kKeyBytes + 8;
 constexpr std::size_t kMinEntryBytes = 8 + 32 + 8 + 4;  // without results
 
@@ -63,7 +66,7 @@ void SessionTable::move_window(ClientId client, Session& session) {
   const auto newest = std::prev(session.cached.end());
   for (auto it = session.cached.begin(); session.cached_bytes > kMaxCachedBytesPerClient && it != newest; ++it) {
     drop({client, it->first}, session, it->second);
-    if (mutant(Mutant::results_spend_numbers)) session.floor = it->first;
+    if (!keeps_numbers_below_long_results()) session.floor = it->first;
   }
 }
 
@@ -106,7 +109,7 @@ void SessionTable::bound_here() {
 }
 
 SessionVerdict SessionTable::judge(ClientId client, RequestNumber number, const Digest& request) const {
-  const Cached* cached = mutant(Mutant::re_execute) ? nullptr : held(client, number);
+  const Cached* cached = executes_each_number_once() ? held(client, number) : nullptr;
   if (cached != nullptr) {
     if (cached->request != request) return SessionVerdict::number_reused;
     return cached->results.empty() ? SessionVerdict::expired : SessionVerdict::duplicate;

@@ -4,6 +4,10 @@
 
 namespace breakwater {
 
+namespace {
+bool charges_for_work() { return !mutant(Mutant::work_is_free); }
+}  // namespace
+
 void FairOrder<Payer>::enter(const Payer& payer) {
   if (!payer.is_replica) clients_.enter(payer.id);
   sides_.enter(side_of(payer));
@@ -21,7 +25,7 @@ std::optional<Payer> FairOrder<Payer>::next() {
 }
 
 void FairOrder<Payer>::charge(const Payer& payer, std::uint64_t cost) {
-  if (mutant(Mutant::work_is_free)) return;
+  if (!charges_for_work()) return;
   if (!payer.is_replica) clients_.charge(payer.id, cost);
   sides_.charge(side_of(payer), cost);
 }

@@ -25,7 +25,8 @@ ALLOWED["cli"] = set(ALLOWED)
 ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("net", "raft"): {"raft/messages.hpp", "raft/entry.hpp"}}
 # Third-party headers that one folder alone may use.
-ONLY_USER = {"sodium.h": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net", "nlohmann/json.hpp": "cli"}
+ONLY_USER = {"sodium.h": "crypto", "sodium/": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net",
+             "nlohmann/": "cli"}
 CLI11_USER = "cli/command_line.cpp"
 # node/ gets its clocks from outside.
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
@@ -64,8 +65,9 @@ def violations(root):
                     found.append(f"{name} includes {included}: use a path from the root, and nothing from tests/")
                 if included.startswith("CLI/") and name.as_posix() != CLI11_USER:
                     found.append(f"{name} includes {included}: only {CLI11_USER} may")
-                if included in ONLY_USER and ONLY_USER[included] != folder:
-                    found.append(f"{name} includes {included}: only {ONLY_USER[included]}/ may")
+                only_user = ONLY_USER.get(included) or ONLY_USER.get(included.split("/")[0] + "/")
+                if only_user not in (None, folder):
+                    found.append(f"{name} includes {included}: only {only_user}/ may")
                 if folder in PURE and included in NO_WORLD and (name.as_posix(), included) != UNORDERED:
                     found.append(f"{name} includes <{included}>: {folder}/ has no clock, thread, chance or I/O")
                 if included == NOT_IN_HEADERS and file.suffix == ".hpp":

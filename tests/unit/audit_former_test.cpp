@@ -133,6 +133,19 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_the_last_state_that_no_replay_conf
   BOOST_TEST(installs(3, 5).from.value == 7u);
 }
 
+// Replica 3 once went back to an earlier state. Its archive has expired since, but the abandoned slot is still there.
+BOOST_AUTO_TEST_CASE(an_abandoned_slot_does_not_extend_the_verdict) {
+  Harbor harbor;
+  for (std::uint64_t n = 2; n <= 7; ++n) harbor.decide(n, nullptr);
+  const Bytes slot = **harbor[3].store.get(Table::archive, sequence_key(SequenceNumber(2)));
+  harbor[3].put(Table::transcripts, past_slot_key(SequenceNumber(2), slot), slot);
+  for (std::uint64_t n = 1; n <= 4; ++n) {
+    const Record expired{Table::archive, sequence_key(SequenceNumber(n)), std::nullopt};
+    BOOST_REQUIRE(harbor[3].store.commit({&expired, 1}).has_value());
+  }
+  BOOST_TEST(harbor.examine().from.value == 5u);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
