@@ -51,8 +51,8 @@ class Examination {
   struct Story {
     Findings findings;
     std::optional<SequenceNumber> first;
-    std::optional<SequenceNumber> read_to;    // a store may have grown since
-    SequenceNumber last_past;                 // the last slot that it executed before it installed a state
+    std::optional<SequenceNumber> read_to;  // a store may have grown since
+    SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
     std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
   };
 
@@ -100,7 +100,7 @@ class Examination {
       Decision& decision = decided_[slot.sequence];
       decision.stores[slot.digest].insert(id);
       decision.views.insert(slot.view);
-      if (history.is_past) story->last_past = std::max(story->last_past, slot.sequence);
+      if (history.is_past && !history.answers) story->last_unknown = std::max(story->last_unknown, slot.sequence);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
       if (history.state) recomputed_[slot.sequence] = *history.state;
@@ -264,19 +264,7 @@ class Examination {
       if (report_.accused.contains(source.replica)) continue;
       const auto installed = installed_states(*source.store);
       if (!installed) source.story->findings.add(installed.error().message);
-      const auto note = [&](SequenceNumber n) {
-        if (recomputed_.contains(n)) return;
-        unconfirmed_.first = std::min(unconfirmed_.first, n);
-        // A replica that goes back to a state has executed the next slots twice, the first time on another state.
-        const SequenceNumber last = std::max(n, source.story->last_past);
-        if (last >= unconfirmed_.last) unconfirmed_ = {unconfirmed_.first, last, source.replica};
-      };
-      for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
-        states[n].insert(root);
-        note(n);
-      }
-      // Older programs kept no root.
-      std::ranges::for_each(taken_over(*source.store).value_or(std::set<SequenceNumber>{}), note);
+      for (const auto& [n, root] : installed.value_or(InstalledStates{})) states[n].insert(root);
     }
     for (auto& [n, seen] : states) {
       if (const auto kept = roots.find(n); kept != roots.end()) seen.insert(kept->second.begin(), kept->second.end());
@@ -285,18 +273,24 @@ class Examination {
     }
   }
 
-  // Replicas may have executed the same slots on different states. Their roots show that, but an installation erases
-  // them. So if any slot of the verdict ran on an unconfirmed state, the verdict begins after the last such state.
-  void leave_out_unconfirmed() {
-    if (unconfirmed_.first >= report_.to || report_.from > report_.to) return;
-    if (unconfirmed_.last < report_.to) {
-      report_.from = std::max(report_.from, unconfirmed_.last.next());
-      return;
+  // Two replicas may have executed the same slots on different states. Their roots would show that, but an installation
+  // erases them. So the verdict leaves out the slots before an installed state, unless a replay confirms both that
+  // state and the one that the replica gave up.
+  void leave_out_unconfirmed(const Source& source) {
+    const auto note = [&](SequenceNumber n) {
+      if (n < report_.to && !recomputed_.contains(n)) report_.from = std::max(report_.from, n.next());
+    };
+    for (const auto& [n, root] : installed_states(*source.store).value_or(InstalledStates{})) note(n);
+    std::ranges::for_each(taken_over(*source.store).value_or(std::set<SequenceNumber>{}), note);  // of older programs
+    const SequenceNumber last = source.story->last_unknown;
+    if (last < report_.to) {
+      report_.from = std::max(report_.from, last.next());
+    } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
+      report_.doubts.push_back(
+          "replica " + std::to_string(source.replica.value) +
+          " gave up a state that no replay confirms; audit again when all stores reach beyond slot " +
+          std::to_string(last.value));
     }
-    report_.doubts.push_back(
-        "replica " + std::to_string(unconfirmed_.last_in.value) +
-        " took over a state that no store's slots confirm; audit again when all stores reach beyond slot " +
-        std::to_string(unconfirmed_.last.value));
   }
 
   void note_different_states(SequenceNumber checkpoint) {
@@ -348,7 +342,9 @@ class Examination {
                                  " decided more than any store here holds");
       }
     }
-    leave_out_unconfirmed();
+    for (const Source& source : sources_) {
+      if (!report_.accused.contains(source.replica)) leave_out_unconfirmed(source);
+    }
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
@@ -369,13 +365,6 @@ class Examination {
     }
   }
 
-  // The installed states that no replay reaches. Any store can claim any numbers here.
-  struct Unconfirmed {
-    SequenceNumber first{UINT64_MAX};
-    SequenceNumber last;  // of these states, and of the slots that were executed before them
-    ReplicaId last_in;    // the owner of the store
-  };
-
   struct Decision {
     std::map<Digest, std::set<ReplicaId>> stores;
     std::set<ViewNumber> views;
@@ -394,7 +383,6 @@ class Examination {
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
   std::map<SequenceNumber, Digest> recomputed_;  // the state after each checkpoint, from any store's slots
-  Unconfirmed unconfirmed_;
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };

@@ -163,8 +163,10 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   audit::Signatures signatures;
   audit::Findings findings;
   std::optional<SequenceNumber> last, begins;
+  bool has_past = false;
   audit::walk_history(file->store(), group, roster, signatures, findings, [&](const audit::HistorySlot& history) {
     const SequenceNumber n = history.slot.sequence;
+    has_past |= history.is_past;
     if (history.is_past) return true;
     if (!begins) begins = n;
     if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
@@ -185,6 +187,8 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     std::cout << "nothing yet: the log ends with slot " << last->value << "\n";
   } else if (first && begins) {
     std::cout << "not here any more: the log begins with slot " << begins->value << "\n";
+  } else if (first && has_past) {
+    std::cout << "nothing yet: this replica has taken over a state, and its log begins with the next slot\n";
   }
   if (const auto lines = findings.lines(); !lines.empty()) {
     throw UserError(lines.front() + "; the log above may be incomplete");

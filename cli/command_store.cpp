@@ -68,7 +68,7 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
   if (report->first_slot) {
     std::cout << "slots " << report->first_slot->value << " to " << report->last_slot->value << ", "
               << report->signatures.certificates_checked - report->signatures.certificates_invalid
-              << " with a good certificate\n";
+              << " kept with a good certificate\n";
   }
   if (report->evidence != 0) std::cout << report->evidence << " pieces of evidence\n";
 }

@@ -34,17 +34,8 @@ Certificate certificate_of(const std::vector<SignedStatement>& votes) {
   return certificate;
 }
 
-void expect_progress(Stage& stage) {
-  stage.reserve(9, 9);
-  BOOST_TEST(stage.answered(120'000));
-  BOOST_TEST(stage.violation() == "");
-}
-
-BOOST_AUTO_TEST_SUITE(replaced_key)
-
-// If the liar keeps its valid vote from the others, nobody has a valid certificate.
-BOOST_DATA_TEST_CASE(a_checkpoint_vote, boost::unit_test::data::make({false, true}), keeps_valid_vote) {
-  Stage stage(group_of(4));
+// Replica 0 lies. Returns the checkpoint of its vote.
+std::uint64_t vote_under_old_key(Stage& stage, bool keeps_valid_vote) {
   stage.open(200);
   stage.cut_off(3);
   const std::uint64_t n = change_keys(stage, 0) + 2 * stage.config(2).checkpoint_interval;
@@ -64,10 +55,51 @@ BOOST_DATA_TEST_CASE(a_checkpoint_vote, boost::unit_test::data::make({false, tru
   const auto lie = std::make_shared<Checkpoint>(SignedStatement{old, stage.signer(0).sign(old)});
   stage.crash(0);
   stage.inject(ReplicaId(0), ReplicaId(3), lie);
+  return n;
+}
+
+void expect_progress(Stage& stage) {
+  stage.reserve(9, 9);
+  BOOST_TEST(stage.answered(120'000));
+  BOOST_TEST(stage.violation() == "");
+}
+
+BOOST_AUTO_TEST_SUITE(replaced_key)
+
+// If the liar keeps its valid vote from the others, nobody has a valid certificate.
+BOOST_DATA_TEST_CASE(a_checkpoint_vote, boost::unit_test::data::make({false, true}), keeps_valid_vote) {
+  Stage stage(group_of(4));
+  const std::uint64_t n = vote_under_old_key(stage, keeps_valid_vote);
   for (const std::uint32_t id : {1, 2}) stage.inject(ReplicaId(0), ReplicaId(3), sent_by<Checkpoint>(stage, id, 0, n));
   stage.run_for(10);
   BOOST_REQUIRE(stage.status(3).stable_checkpoint.value == n);
   stage.reunite();
+  expect_progress(stage);
+}
+
+// The checkpoint becomes stable in the round that decides its slot. A crash must not cost replica 3 its own vote.
+BOOST_DATA_TEST_CASE(a_checkpoint_vote_and_a_crash, boost::unit_test::data::make({0u, 1u}), transaction) {
+  auto options = group_of(4);
+  options.whole_rounds = true;
+  Stage stage(options);
+  const std::uint64_t n = vote_under_old_key(stage, true);
+  MessagePtr last_slot;
+  stage.rule([&](ReplicaId, ReplicaId to, const Message& m) {
+    if (to.value != 3) return true;
+    const auto* slot = dynamic_cast<const DecidedSlot*>(&m);
+    if (slot == nullptr || slot->sequence().value != n) return slot != nullptr || m.name() == "status";
+    last_slot = std::make_shared<DecidedSlot>(*slot);
+    return false;
+  });
+  BOOST_REQUIRE(stage.run_until([&] { return last_slot && stage.status(3).executed.value == n - 1; }, 20'000));
+  stage.run_for(100);
+  stage.crash_at_commit(3, transaction);
+  stage.inject(last_slot->sender(), ReplicaId(3), last_slot);
+  for (const std::uint32_t id : {1, 2}) stage.inject(ReplicaId(id), ReplicaId(3), sent_by<Checkpoint>(stage, id, 0, n));
+  stage.run_for(5);
+  stage.reunite();
+  BOOST_REQUIRE(stage.run_until([&] { return !stage.is_up(3); }, 5000));
+  stage.restart(3);
   expect_progress(stage);
 }
 

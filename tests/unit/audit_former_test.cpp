@@ -124,13 +124,27 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_the_last_state_that_no_replay_conf
   BOOST_TEST(installs(2, 9).from.value == 2u);  // no slot ran on it
   BOOST_TEST(installs(2, 3).from.value == 4u);
   BOOST_TEST(installs(3, 5).from.value == 6u);
-  BOOST_TEST(installs(3, 9).verdict == Verdict::indeterminate);
-  BOOST_TEST(installs(3, UINT64_MAX).verdict == Verdict::indeterminate);
+  BOOST_TEST(installs(3, UINT64_MAX).from.value == 4u);
 
   // Replica 3 had executed slot 6 already when it went back to the state of slot 5.
   const Bytes slot = **harbor[3].store.get(Table::archive, sequence_key(SequenceNumber(6)));
   harbor[3].put(Table::transcripts, past_slot_key(SequenceNumber(6), slot), slot);
   BOOST_TEST(installs(3, 5).from.value == 7u);
+}
+
+// The other stores confirm the state that replica 3 installed, but not the one on which it had executed slots before.
+BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_ran_on_an_unknown_state) {
+  for (const std::uint64_t last : {5, 7}) {
+    Harbor harbor;
+    for (std::uint64_t n = 2; n <= 7; ++n) harbor.decide(n, nullptr);
+    const Record expired{Table::archive, sequence_key(SequenceNumber(1)), std::nullopt};
+    BOOST_REQUIRE(harbor[3].store.commit({&expired, 1}).has_value());
+    const Bytes slot = **harbor[3].store.get(Table::archive, sequence_key(SequenceNumber(last)));
+    harbor[3].put(Table::transcripts, past_slot_key(SequenceNumber(last), slot), slot);
+    const Report report = harbor.examine();
+    BOOST_TEST(report.verdict == (last == 5 ? Verdict::safe : Verdict::indeterminate));
+    BOOST_TEST((last == 7 || report.from.value == 6u));
+  }
 }
 
 // Replica 3 once went back to an earlier state. Its archive has expired since, but the abandoned slot is still there.
