@@ -224,7 +224,7 @@ class Examination {
     }
   }
 
-  // Compares each store's roots with its own slots, and with the other stores at their highest common checkpoint. Roots
+  // Compares each store's roots with its own slots, and with every other store that has the same checkpoint. Roots
   // are not signed. So in a group that signs, a root that differs is only a finding about that store.
   void compare_roots() {
     std::map<SequenceNumber, std::vector<Digest>> roots;
@@ -247,12 +247,9 @@ class Examination {
       });
     }
     compare_installed_states(roots);
-    for (auto it = roots.rbegin(); it != roots.rend(); ++it) {
-      if (it->second.size() != compared) continue;
-      report_.common_checkpoint = it->first;
-      const auto differs = [&](const Digest& d) { return d != it->second.front(); };
-      if (std::ranges::any_of(it->second, differs)) note_different_states(it->first);
-      return;
+    for (const auto& [n, seen] : roots) {
+      if (seen.size() == compared) report_.common_checkpoint = n;
+      if (std::ranges::count(seen, seen.front()) != std::ssize(seen)) note_different_states(n);
     }
   }
 
@@ -288,8 +285,8 @@ class Examination {
     } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
       report_.doubts.push_back(
           "replica " + std::to_string(source.replica.value) +
-          " gave up a state that no replay confirms; audit again when all stores reach beyond slot " +
-          std::to_string(last.value));
+          " gave up a state that no replay confirms; audit again when every replica has executed a slot after " +
+          std::to_string(std::max(last.value, report_.slots)));
     }
   }
 

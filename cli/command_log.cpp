@@ -188,7 +188,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   } else if (first && begins) {
     std::cout << "not here any more: the log begins with slot " << begins->value << "\n";
   } else if (first && has_past) {
-    std::cout << "nothing yet: this replica has taken over a state, and its log begins with the next slot\n";
+    std::cout << "no slots here: this replica has taken over a state, and has executed nothing since\n";
   }
   if (const auto lines = findings.lines(); !lines.empty()) {
     throw UserError(lines.front() + "; the log above may be incomplete");

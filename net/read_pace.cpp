@@ -49,6 +49,11 @@ void ReadPace::empty(double seconds) {
   std::erase_if(buckets_, [](const auto& entry) { return entry.second.bytes == 0 && entry.second.wasted == 0; });
 }
 
+bool ReadPace::has_wasted_most(std::uint32_t client) const {
+  const auto bucket = buckets_.find(client);
+  return bucket != buckets_.end() && bucket->second.wasted == 2 * kWastedAhead;
+}
+
 bool ReadPace::has_to_wait(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
   return bucket != buckets_.end() && bucket->second.waits;

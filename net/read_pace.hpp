@@ -21,6 +21,8 @@ class ReadPace {
   // Counts a useless frame from this client. Each client has its own limit for these, independent of other clients.
   void wasted(std::uint32_t client, std::uint64_t frames = 1);
   bool has_to_wait(std::uint32_t client) const;
+  // True if further waste would not make the wait any longer.
+  bool has_wasted_most(std::uint32_t client) const;
 
  private:
   struct Bucket {

@@ -64,6 +64,8 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   if (known == ids_.end()) return backlog_.piece_of_new_or_ended(address_of(socket_.host_of_last_piece()));
   const Id id = known->second;
   Connection& connection = by_id_.at(id);
+  // The wait does not stop what is buffered already, and one client may have many connections full of junk.
+  if (rules_.has_pace && connection.waits && pace_.has_wasted_most(*connection.owner)) return displace(id);
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
     arrived_[*connection.owner] += std::max(piece.bytes.size(), kLeastReadBytes);
@@ -102,6 +104,8 @@ void Door::shake_hands(Id id) {
     ++counters_.refused_handshakes;
     return end(id);
   }
+  // Bytes that came with the handshake would bypass the wait. The owner connects again later.
+  if (channel.is_open() && pace_.has_to_wait(admitted->second)) return displace(id);
   if (!socket_.send(connection.route, std::move(answer))) return end(id);
   if (channel.is_open()) let_in(id, connection, admitted->second);
 }

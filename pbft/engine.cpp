@@ -79,12 +79,13 @@ void PbftEngine::tick(AgreedTime wall_clock) {
 
 // Stops before the next checkpoint, whose slot must enter the archive together with this replica's checkpoint vote.
 // Archived slots are not executed again after a restart, so the vote could otherwise be lost, and the group may need
-// it. That includes the vote on the stable checkpoint: see renew_stable_certificate().
+// it. Even a stable checkpoint needs it, if its certificate must be renewed.
 void PbftEngine::persist_deferred() {
   const SequenceNumber next_checkpoint((executed_.value / config_.checkpoint_interval + 1) *
                                        config_.checkpoint_interval);
-  const auto end = std::ranges::find_if(
-      deferred_, [&](const Deferred& d) { return d.slot >= next_checkpoint && d.slot >= stable_; });
+  const auto end = std::ranges::find_if(deferred_, [&](const Deferred& d) {
+    return d.slot >= next_checkpoint && (d.slot > stable_ || (d.slot == stable_ && is_stable_certificate_outdated()));
+  });
   for (auto it = deferred_.begin(); it != end; ++it) outbox_.persist(std::move(it->record));
   deferred_.erase(deferred_.begin(), end);
   archive_is_due_ = false;

@@ -149,7 +149,7 @@ SequenceNumber PbftEngine::first_to_keep(SequenceNumber last) const {
 
 // Garbage collection: erases all records of slots at or below the stable checkpoint.
 void PbftEngine::forget_journal(SequenceNumber up_to) {
-  archive_is_due_ = true;  // in the same transaction: an executed slot must be in the journal or the archive
+  archive_is_due_ = true;  // in the same transaction: a decided slot must be in the journal or the archive
   for (const auto& [n, slot] : log_) {
     if (n > up_to) break;
     outbox_.erase(Table::journal, slot_key(n, 'a'));

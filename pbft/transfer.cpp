@@ -67,6 +67,9 @@ void PbftEngine::fetched(SequenceNumber sequence, bool whole) {
   // proof, so they must outlive the installation. The latest certificates may not be on disk yet.
   persist_deferred();
   Install install{{sequence, {}, checkpoint.digest}, {}, first_to_keep(sequence)};
+  for (const Deferred& d : deferred_) {  // these waited for a checkpoint vote
+    if (d.slot >= first_to_keep(sequence) && d.slot <= sequence) install.records.push_back(d.record);
+  }
   // This replica's votes up to the checkpoint no longer bind it: the checkpoint is stable without them.
   for (const auto& [n, vote] : own_checkpoints_) {
     if (n <= sequence) install.records.push_back(forgotten_checkpoint(n));

@@ -35,6 +35,14 @@ void RaftEngine::note_clock(ReplicaId whose, AgreedTime reading) {
 
 void RaftEngine::read_own_clock(AgreedTime reading) {
   const std::int64_t passed = ahead(reading, std::exchange(wall_clock_, reading));
+  // Rounds may follow each other quickly, so an answer is late by its age: after an eighth of the allowed skew or a
+  // little more.
+  const std::int64_t period = static_cast<std::int64_t>(config_.max_clock_skew_us / 8);
+  if (const std::int64_t age = std::abs(ahead(reading, marked_at_)); age >= period) {
+    fresh_round_ = age <= 2 * period ? marked_round_ : round_ + 1;
+    marked_round_ = round_ + 1;
+    marked_at_ = reading;
+  }
   if (!is_astray(passed)) return;  // this time passed for the others too
   for (auto& [other, its] : clocks_ahead_) its -= passed;
 }

@@ -204,6 +204,9 @@ class RaftEngine final : public Engine {
   std::vector<RequestPtr> new_reads_;
   std::multiset<ClientId> readers_;  // the clients in reads_ and new_reads_
   std::uint64_t round_ = 0;
+  // Answers to `fresh_round_` or later are young enough for their clock readings to count (clocks.cpp).
+  std::uint64_t fresh_round_ = 0, marked_round_ = 0;
+  AgreedTime marked_at_;
 
   // Follower state.
   bool catch_up_answer_is_due_ = false;

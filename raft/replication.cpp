@@ -204,7 +204,7 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
   progress.heard_tick = ticks_;
   if (m.round > progress.round && m.round <= round_) {
     progress.round = m.round;
-    const bool is_fresh = m.round + 1 >= round_;
+    const bool is_fresh = m.round + 1 >= round_ || m.round >= fresh_round_;
     if (is_fresh || !clocks_ahead_.contains(m.sender())) note_clock(m.sender(), m.clock);
     confirm_reads();
   }

@@ -147,6 +147,17 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_ran_on_an_unknown_state
   }
 }
 
+// A liar can erase its roots, so that no checkpoint is in all stores.
+BOOST_AUTO_TEST_CASE(roots_are_compared_between_any_two_stores) {
+  Harbor harbor;
+  harbor.decide(2, nullptr);
+  harbor[2].put(Table::roots, sequence_key(SequenceNumber(40)), Bytes(Digest::kSize, 2));
+  harbor[3].put(Table::roots, sequence_key(SequenceNumber(40)), Bytes(Digest::kSize, 3));
+  const Report report = harbor.examine();
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
+  BOOST_TEST((report.states_differ_at == SequenceNumber(40)));
+}
+
 // Replica 3 once went back to an earlier state. Its archive has expired since, but the abandoned slot is still there.
 BOOST_AUTO_TEST_CASE(an_abandoned_slot_does_not_extend_the_verdict) {
   Harbor harbor;

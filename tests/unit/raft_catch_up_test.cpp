@@ -145,6 +145,27 @@ BOOST_AUTO_TEST_CASE(a_late_answer_is_no_clock_astray) {
   BOOST_TEST(leader.engine->status().role != "leader");
 }
 
+// Each answer takes several heartbeats to arrive, and the leader's clock runs twice as fast as the follower's.
+BOOST_AUTO_TEST_CASE(a_clock_astray_is_seen_over_a_slow_network) {
+  Leader leader;
+  std::deque<std::pair<std::uint64_t, std::shared_ptr<const AppendEntriesResult>>> on_their_way;
+  const std::uint64_t ticks = 2 * config_of(0).max_clock_skew_us / 10'000;
+  std::uint64_t tick = 0;
+  for (; tick < ticks && leader.engine->status().role == "leader"; ++tick) {
+    leader.now_us += 20'000;
+    leader.tick();
+    for (const auto& append : leader.take_appends_to(1)) {
+      auto answer = std::make_shared<AppendEntriesResult>(*leader.answer_to(*append, 1));
+      answer->clock = AgreedTime(kNow + tick * 10'000);
+      on_their_way.emplace_back(tick + 3 * config_of(0).heartbeat_ticks, answer);
+    }
+    for (; !on_their_way.empty() && on_their_way.front().first <= tick; on_their_way.pop_front()) {
+      leader.hear(on_their_way.front().second);
+    }
+  }
+  BOOST_TEST((tick > ticks / 4 && tick < ticks), "it led for " << tick << " ticks");
+}
+
 // Large entries would take hundreds of megabytes. A follower that was down gets them from the archive.
 BOOST_AUTO_TEST_CASE(large_entries_leave_the_memory_sooner) {
   for (const std::size_t bytes : {std::size_t{100}, std::size_t{200'000}}) {
