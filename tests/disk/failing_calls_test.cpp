@@ -37,9 +37,16 @@ Life live(Scratch& scratch, std::size_t k, int error) {
     life.failed = call.kind;
     return error;
   };
-  auto opened = start_on(scratch.store());
-  life.at_opening = !opened;
-  std::unique_ptr<LmdbDisk> disk = opened ? std::move(*opened) : open_sound(scratch);
+  // A start may be refused only because of the failed call, and the next one must work.
+  const auto start = [&] {
+    const bool had_failed = life.failed.has_value();
+    auto opened = start_on(scratch.store());
+    if (opened) return std::move(*opened);
+    BOOST_TEST((life.failed && !had_failed), opened.error());
+    life.at_opening = true;
+    return open_sound(scratch);
+  };
+  std::unique_ptr<LmdbDisk> disk = start();
   for (std::size_t i = 0; i < all.transactions.size();) {
     const auto done = disk->commit(all.transactions[i]);
     if (done) {
@@ -64,7 +71,7 @@ Life live(Scratch& scratch, std::size_t k, int error) {
   }
   BOOST_TEST((content_of(*disk) == all.contents.back()));
   disk = nullptr;
-  disk = open_sound(scratch);
+  disk = start();
   BOOST_TEST((content_of(*disk) == all.contents.back()));
   life.stopped |= disk->salvaged().has_value();  // the sync at opening failed: a write of the previous process was lost
   on_disk_call = nullptr;
