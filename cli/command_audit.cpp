@@ -124,7 +124,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
 // Prints the grounds for the verdict.
 void print_grounds(const audit::Report& report, const Harbor& harbor) {
   const audit::Signatures::Counts& counts = report.signatures;
-  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty()) {
+  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || !report.state_digests_equal) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
   } else if (!report.sales_are_known) {
     std::cout << "  no store here has all slots from slot 1 on, so the sales are not recomputed\n";

@@ -353,10 +353,10 @@ void Node::on_checked(VerificationPool::Done done) {
   // A liar's copy may overtake a correct primary's proposal, so the thread's time is not held against the sender.
   // At most one copy for each thread gets that excuse.
   const auto* message = std::get_if<Authenticated>(&done.result);
-  if (pool_.has_threads() && message != nullptr && message->good && !parts_.replica.admit(**message->good))
-    done.cost = {};
-  const bool was_useful = step(done.payer, std::move(done.result));
-  const Clock::duration cost = done.cost + charge(done.payer);
+  const bool is_late =
+      pool_.has_threads() && message != nullptr && message->good && !parts_.replica.admit(**message->good);
+  const bool was_useful = step(done.payer, std::move(done.result)) && !is_late;
+  const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.payer);
   if (!was_useful) waste(done.payer, cost, done.bytes);
 }
 

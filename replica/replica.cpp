@@ -90,10 +90,8 @@ bool Replica::step(Verified<MessagePtr> verified) {
   } else if (const auto* part = dynamic_cast<const TransferMessage*>(message.get())) {
     refusal = transfer_.step(*part);
   } else {
-    // A copy may have arrived while the signatures were checked. The engine counts that rejection itself.
-    const bool is_new = !engine_->admit(*message);
     engine_->step(std::move(verified));
-    return is_new && engine_->has_used_up(*message);
+    return engine_->has_used_up(*message);
   }
   if (refusal) count_rejected(*refusal);
   return !refusal;
