@@ -42,6 +42,7 @@ class Examination {
     if (keys.signatures() != nullptr) judge_signatures(*keys.signatures());
     account();
     compare_roots();
+    compare_installed_states();
     conclude();
     return std::move(report_);
   }
@@ -54,6 +55,7 @@ class Examination {
     std::optional<SequenceNumber> read_to;  // a store may have grown since
     SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
     std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
+    std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
   };
 
   struct Source {
@@ -103,7 +105,8 @@ class Examination {
       if (history.is_past && !history.answers) story->last_unknown = std::max(story->last_unknown, slot.sequence);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
-      if (history.state) recomputed_[slot.sequence] = *history.state;
+      if (history.state) recomputed_.insert(slot.sequence);
+      if (history.state) note_state(slot.sequence, *history.state);
       if (history.state && !history.is_past) story->states[slot.sequence] = *history.state;
       return true;
     };
@@ -224,10 +227,10 @@ class Examination {
     }
   }
 
-  // Compares each store's roots with its own slots, and with every other store that has the same checkpoint. Roots
-  // are not signed. So in a group that signs, a root that differs is only a finding about that store.
+  // Compares each store's roots with its own slots, and with every other state of the same checkpoint. Roots are not
+  // signed. So in a group that signs, a root that differs is only a finding about that store.
   void compare_roots() {
-    std::map<SequenceNumber, std::vector<Digest>> roots;
+    std::map<SequenceNumber, std::size_t> holders;
     std::size_t compared = 0;
     for (const auto& [id, exhibit] : stores_) {
       if (exhibit.store == nullptr || report_.accused.contains(id)) continue;
@@ -237,48 +240,55 @@ class Examination {
         const std::optional<SequenceNumber> sequence = sequence_of_key(key);
         const std::optional<Digest> root = Digest::from(value);
         if (!sequence || !root) return true;
-        roots[*sequence].push_back(*root);
+        ++holders[*sequence];
+        note_state(*sequence, *root);
         const auto recomputed = story.states.find(*sequence);
         if (recomputed == story.states.end() || recomputed->second == *root) return true;
-        note_different_states(*sequence);
         story.findings.add(exhibit.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
                            " is not the one that its slots lead to");
         return true;
       });
     }
-    compare_installed_states(roots);
-    for (const auto& [n, seen] : roots) {
-      if (seen.size() == compared) report_.common_checkpoint = n;
-      if (std::ranges::count(seen, seen.front()) != std::ssize(seen)) note_different_states(n);
+    for (const auto& [n, stores] : holders) {
+      if (stores == compared) report_.common_checkpoint = n;
     }
   }
 
-  // More than f liars can give a correct replica an invented state, and can write its root into their own stores. So
-  // only the audit's own replay confirms an installed state.
-  void compare_installed_states(const std::map<SequenceNumber, std::vector<Digest>>& roots) {
-    std::map<SequenceNumber, std::set<Digest>> states;
+  void compare_installed_states() {
     for (const Source& source : sources_) {
       if (report_.accused.contains(source.replica)) continue;
       const auto installed = installed_states(*source.store);
       if (!installed) source.story->findings.add(installed.error().message);
-      for (const auto& [n, root] : installed.value_or(InstalledStates{})) states[n].insert(root);
+      source.story->installed = taken_over(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
+      for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
+        note_state(n, root);
+        source.story->installed.insert(n);
+      }
     }
-    for (auto& [n, seen] : states) {
-      if (const auto kept = roots.find(n); kept != roots.end()) seen.insert(kept->second.begin(), kept->second.end());
-      if (const auto state = recomputed_.find(n); state != recomputed_.end()) seen.insert(state->second);
-      if (seen.size() > 1) note_different_states(n);
-    }
+  }
+
+  // Takes every state that the audit learns of: replayed, kept as a root, or installed.
+  void note_state(SequenceNumber checkpoint, const Digest& root) {
+    if (states_.try_emplace(checkpoint, root).first->second == root) return;
+    report_.states_differ_at = std::min(report_.states_differ_at.value_or(checkpoint), checkpoint);
+  }
+
+  // Equal batches give equal results only on equal states, and states can be compared only at checkpoints. So a store
+  // counts from the first checkpoint after which it holds all slots.
+  SequenceNumber comparable_from(const Story& story) const {
+    const std::uint64_t first = story.first.value_or(SequenceNumber(1)).value;
+    const std::uint64_t interval = group_.reading.rules.checkpoint_interval;
+    const std::uint64_t skipped = (interval - (first - 1) % interval) % interval;
+    return SequenceNumber(first + std::min(skipped, UINT64_MAX - first));
   }
 
   // Two replicas may have executed the same slots on different states. Their roots would show that, but an installation
   // erases them. So the verdict leaves out the slots before an installed state, unless a replay confirms both that
-  // state and the one that the replica gave up.
+  // state and the one that the replica gave up. Other stores' roots confirm nothing: f+1 liars can invent a state.
   void leave_out_unconfirmed(const Source& source) {
-    const auto note = [&](SequenceNumber n) {
+    for (const SequenceNumber n : source.story->installed) {
       if (n < report_.to && !recomputed_.contains(n)) report_.from = std::max(report_.from, n.next());
-    };
-    for (const auto& [n, root] : installed_states(*source.store).value_or(InstalledStates{})) note(n);
-    std::ranges::for_each(taken_over(*source.store).value_or(std::set<SequenceNumber>{}), note);  // of older programs
+    }
     const SequenceNumber last = source.story->last_unknown;
     if (last < report_.to) {
       report_.from = std::max(report_.from, last.next());
@@ -288,11 +298,6 @@ class Examination {
           " gave up a state that no replay confirms; audit again when every replica has executed a slot after " +
           std::to_string(std::max(last.value, report_.slots)));
     }
-  }
-
-  void note_different_states(SequenceNumber checkpoint) {
-    report_.state_digests_equal = false;
-    report_.states_differ_at = std::min(report_.states_differ_at.value_or(checkpoint), checkpoint);
   }
 
   // A replica that was readmitted with an empty store knows the earlier decisions only from the other replicas.
@@ -324,8 +329,7 @@ class Examination {
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
         report_.doubts.push_back("the store of " + name + " is damaged or was altered");
       }
-      report_.from =
-          std::max({report_.from, stories_[member].first.value_or(SequenceNumber(1)), remembers_from(member)});
+      report_.from = std::max({report_.from, comparable_from(stories_[member]), remembers_from(member)});
     }
     report_.to = SequenceNumber(report_.slots);
     for (const auto& [id, story] : stories_) {
@@ -345,14 +349,14 @@ class Examination {
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
-      report_.doubts.emplace_back("these stores have no slot in common");
+      report_.doubts.emplace_back("these stores have no slot in common after a common checkpoint");
     }
     if (has_too_many_liars_) {
       report_.doubts.emplace_back("more replicas are proven liars than the group can tolerate");
     }
-    if (!report_.state_digests_equal) report_.doubts.emplace_back("the stores hold different states of one checkpoint");
+    if (report_.states_differ_at) report_.doubts.emplace_back("the stores hold different states of one checkpoint");
     const bool states_violate =
-        group_.signatures ? !report_.checkpoints_in_conflict.empty() : !report_.state_digests_equal;
+        group_.signatures ? !report_.checkpoints_in_conflict.empty() : report_.states_differ_at.has_value();
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || report_.signatures.requests_forged != 0 ||
         states_violate) {
       report_.verdict = Verdict::violated;
@@ -379,7 +383,8 @@ class Examination {
   std::map<SequenceNumber, Decision> decided_;
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
-  std::map<SequenceNumber, Digest> recomputed_;  // the state after each checkpoint, from any store's slots
+  std::map<SequenceNumber, Digest> states_;  // the first that was seen of each checkpoint
+  std::set<SequenceNumber> recomputed_;      // the checkpoints that the replay of any store reached
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };

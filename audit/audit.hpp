@@ -77,13 +77,12 @@ struct Report {
   std::set<ReplicaId> accused;                      // convicted under their current key
   std::set<Signatory> accused_before;               // convicted under a key that has been replaced
   std::optional<SequenceNumber> common_checkpoint;  // the highest that all compared stores hold
-  bool state_digests_equal = true;
-  std::optional<SequenceNumber> states_differ_at;  // the first checkpoint at which they are not equal
-  std::vector<Damage> damage;                      // in the stores that are here
-  std::set<ReplicaId> missing;                     // members without a store here
-  std::vector<std::string> former_damage;          // in the members' earlier stores, one line each
-  std::size_t given_up = 0;                        // stores of histories that the group gave up
-  std::uint64_t transcripts = 0;                   // kept new-views that were read; only when there is a conflict
+  std::optional<SequenceNumber> states_differ_at;   // the first checkpoint of which stores hold different states
+  std::vector<Damage> damage;                       // in the stores that are here
+  std::set<ReplicaId> missing;                      // members without a store here
+  std::vector<std::string> former_damage;           // in the members' earlier stores, one line each
+  std::size_t given_up = 0;                         // stores of histories that the group gave up
+  std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
   std::string indeterminate_because;  // a line; empty unless indeterminate
 

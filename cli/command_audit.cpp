@@ -113,7 +113,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"accused", ids_json(report.accused)},
       {"accused_under_replaced_keys", std::move(replaced)},
       {"accountability", accountability_json(report)},
-      {"state_digests_equal", report.state_digests_equal},
+      {"state_digests_equal", !report.states_differ_at},
       {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
       {"damage", std::move(damage)},
       {"missing_stores", ids_json(report.missing)},
@@ -124,7 +124,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
 // Prints the grounds for the verdict.
 void print_grounds(const audit::Report& report, const Harbor& harbor) {
   const audit::Signatures::Counts& counts = report.signatures;
-  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || !report.state_digests_equal) {
+  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
   } else if (!report.sales_are_known) {
     std::cout << "  no store here has all slots from slot 1 on, so the sales are not recomputed\n";

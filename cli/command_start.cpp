@@ -102,9 +102,10 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   if (arguments.detach) return falls.empty() ? kDone : kUserError;
   while (!was_interrupted() && std::cout) {  // if the reader of "ready" is gone, nobody else would stop the replicas
     for (const ReplicaId id : started.fallen()) std::cerr << "breakwater: " << started.describe_fall(id) << "\n";
-    if (started.count() == 0) break;
+    if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
+  started.adopt_restarted();
   started.stop();
   return std::cout ? kDone : kUnknown;
 }

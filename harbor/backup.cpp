@@ -33,19 +33,28 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const ClusterC
   return audit::refusal_of(file, config.cluster, config.engine, audit_group(config, roster, checker));
 }
 
-// Throws UserError if a readmission takes effect at a later checkpoint. A group restored from this file would never
-// reach that checkpoint. Also throws if a restore would give a replica an incarnation that the file has passed.
-void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor, bool is_import) {
+std::vector<Readmission> readmissions_in(const CheckpointFile& file, const Harbor& harbor) {
   Membership members(harbor.config.roster().apart(), harbor.config.group_rules());
   for (const auto& [key, value] : file.leaves) {
     if (Membership::owns(key)) members.load_leaf(key, value);
   }
-  for (const Readmission& r : members.readmissions()) {
+  return members.readmissions();
+}
+
+// Throws UserError if a restore would give a replica an incarnation that the file has passed.
+void expect_known_keys(const CheckpointFile& file, const Harbor& harbor) {
+  for (const Readmission& r : readmissions_in(file, harbor)) {
     const auto known = harbor.config.replicas.find(r.replica);
-    if (is_import && (known == harbor.config.replicas.end() || r.era.incarnation > known->second.incarnation.next())) {
-      throw UserError(harbor.cluster_file().string() + " lacks keys of replica " + std::to_string(r.replica.value) +
-                      " that the checkpoint knows; if it is an old copy, take the latest one from another host");
-    }
+    if (known != harbor.config.replicas.end() && r.era.incarnation <= known->second.incarnation.next()) continue;
+    throw UserError(harbor.cluster_file().string() + " lacks keys of replica " + std::to_string(r.replica.value) +
+                    " that the checkpoint knows; if it is an old copy, take the latest one from another host");
+  }
+}
+
+// Throws UserError if a readmission takes effect at a later checkpoint. A group restored from this file would never
+// reach that checkpoint.
+void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor) {
+  for (const Readmission& r : readmissions_in(file, harbor)) {
     if (r.era.effective <= file.sequence) continue;
     throw UserError("a group cannot be restored from checkpoint " + std::to_string(file.sequence.value) +
                     ": the new keys of replica " + std::to_string(r.replica.value) + " count from checkpoint " +
@@ -207,7 +216,7 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
     throw UserError(store->store().where() + ": its checkpoint is not valid: " + *refusal +
                     "; export another replica's");
   }
-  expect_whole_membership(*file, harbor, false);
+  expect_whole_membership(*file, harbor);
   if (auto written = write_new_file(path, audit::encode(*file), harbor.dir); !written) throw UserError(written.error());
   return *file;
 }
@@ -221,7 +230,8 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   Harbor harbor = open_harbor(dir);
   const ReplicaId id = stopped_replica(harbor, replica);
   CheckpointFile file = read_verified_checkpoint(path, harbor);
-  expect_whole_membership(file, harbor, true);
+  expect_known_keys(file, harbor);
+  expect_whole_membership(file, harbor);
   if (whole_group) expect_all_stopped(harbor);
   const Harbor before = harbor;
   const bool are_keys_newer = count_keys_from(file.sequence, harbor, whole_group);

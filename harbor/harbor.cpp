@@ -24,7 +24,6 @@ Harbor open_harbor(const std::filesystem::path& dir) {
   if (!std::filesystem::is_regular_file(dir / "cluster.toml")) {  // reading a pipe could block forever
     throw UserError((dir / "cluster.toml").string() + " is not a file; put the harbor's cluster.toml there");
   }
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   auto config = load_cluster_config(dir / "cluster.toml");
   if (!config) throw UserError(config.error().message);
   return {dir, std::move(*config)};
@@ -56,6 +55,7 @@ HarborClient::HarborClient(const Harbor& harbor, const std::string& name, const 
     config.servers[id] = {tcp_endpoint(r.host, r.client_port), r.curve_key};
   }
   config.limits = harbor.config.limits;
+  config.liars = harbor.quorums().weak - 1;
   auto transport = ClientTransport::open(std::move(config));
   if (!transport) throw UserError(transport.error().message);
   transport_ = std::move(*transport);

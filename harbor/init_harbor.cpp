@@ -135,7 +135,6 @@ ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) 
   if (kind == nullptr) throw UserError("--engine " + a.engine + ": it must be " + engine_names());
   if (!a.replicas) a.replicas = kind->default_replicas;
   check(a, *kind);
-  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
   expect_cluster_file_of(wanted);
   if (std::filesystem::exists(wanted) && !std::filesystem::is_empty(wanted)) {
     throw UserError(wanted.string() + " exists and is not empty; name another --dir, or remove it");

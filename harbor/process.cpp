@@ -45,7 +45,7 @@ namespace {
 // Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
-  if (fd < 0) return true;
+  if (fd < 0) return errno == ESRCH;
   pollfd item{fd, POLLIN, 0};
   const bool ended = ::poll(&item, 1, static_cast<int>(std::max<std::int64_t>(0, patience.count()))) > 0;
   ::close(fd);

@@ -1,5 +1,6 @@
 #include "harbor/start.hpp"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -64,7 +65,9 @@ void StartedReplicas::restart_exited() {
 std::vector<ReplicaId> StartedReplicas::fallen() {
   std::vector<ReplicaId> out;
   for (auto it = pids_.begin(); it != pids_.end();) {
-    if (has_ended(it->second)) {
+    int status = 0;
+    if (::waitpid(it->second, &status, WNOHANG) != 0) {
+      has_failure_ |= status != 0;
       out.push_back(it->first);
       it = pids_.erase(it);
     } else {
@@ -79,6 +82,13 @@ void StartedReplicas::stop() {
   all.reserve(pids_.size());
   for (const auto& [id, pid] : pids_) all.push_back(pid);
   stop_processes(all, std::chrono::seconds(10));
+}
+
+void StartedReplicas::adopt_restarted() {
+  for (const ReplicaId id : local_) {
+    if (pids_.contains(id) || ran_.contains(id)) continue;
+    if (const std::optional<pid_t> pid = running_replica(harbor_.dir, id.value)) pids_[id] = *pid;
+  }
 }
 
 std::string StartedReplicas::describe_fall(ReplicaId id) const {

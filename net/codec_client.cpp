@@ -104,7 +104,7 @@ bool texts_fit(const wire::client::StatusReport& in) {
          in.byzantine()->size() <= kMaxLongTextBytes && in.waiting_for()->size() <= kMaxLongTextBytes;
 }
 
-std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport& in) {
+std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport& in, std::size_t frame_bytes) {
   if (!texts_fit(in) || wire::size_of(in.suspects()) > kMaxSigners || wire::size_of(in.cut_off()) > kMaxSigners ||
       wire::size_of(in.unheard()) > kMaxSigners || wire::size_of(in.counters()) > kMaxCounters ||
       wire::size_of(in.readmitted()) > kMaxReadmissions) {
@@ -134,9 +134,12 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
     report.readmitted.insert({ReplicaId(r.replica()), era, PublicKey{wire::from_wire(r.key()).bytes},
                               CurvePublicKey{wire::from_wire(r.channel_key()).bytes}});
   }
+  std::size_t total = 0;
   for (std::size_t i = 0; i < wire::size_of(in.counters()); ++i) {
     const auto* counter = in.counters()->Get(static_cast<flatbuffers::uoffset_t>(i));
     if (counter->name()->size() > kMaxCounterNameBytes) return std::unexpected(RejectReason::oversized);
+    total += counter->name()->size() + sizeof(std::uint64_t);  // offsets may share a target, as in a reply
+    if (total > frame_bytes) return std::unexpected(RejectReason::malformed);
     report.counters.emplace_back(counter->name()->str(), counter->value());
   }
   return report;
@@ -246,7 +249,7 @@ std::expected<ReplicaAnswer, RejectReason> decode_answer_frame(ByteView frame) {
   const auto in = open(aligned);
   if (!in) return std::unexpected(in.error());
   if (const auto* reply = (*in)->message_as_Reply()) return read(*reply, frame.size());
-  if (const auto* report = (*in)->message_as_StatusReport()) return read(*report);
+  if (const auto* report = (*in)->message_as_StatusReport()) return read(*report, frame.size());
   return std::unexpected(RejectReason::unexpected_message);
 }
 

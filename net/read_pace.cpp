@@ -8,6 +8,10 @@
 
 namespace breakwater {
 
+namespace {
+constexpr std::uint64_t kMostWasted = 2 * kWastedAhead;  // bounds how long a client has to wait
+}  // namespace
+
 std::size_t ReadPace::arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now) {
   for (const auto& [client, sent] : bytes) buckets_[client].bytes += sent;
   empty(std::chrono::duration<double>(now - std::exchange(last_, now)).count());
@@ -26,7 +30,7 @@ std::size_t ReadPace::arrived(const std::map<std::uint32_t, std::uint64_t>& byte
 
 void ReadPace::wasted(std::uint32_t client, std::uint64_t frames) {
   std::uint64_t& wasted = buckets_[client].wasted;
-  wasted = std::min(wasted + frames, 2 * kWastedAhead);
+  wasted = std::min(wasted + frames, kMostWasted);
 }
 
 // Clients get equal shares of the total rate. The unused part of a share goes to the clients that need more.
@@ -51,7 +55,7 @@ void ReadPace::empty(double seconds) {
 
 bool ReadPace::has_wasted_most(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
-  return bucket != buckets_.end() && bucket->second.wasted == 2 * kWastedAhead;
+  return bucket != buckets_.end() && bucket->second.wasted == kMostWasted;
 }
 
 bool ReadPace::has_to_wait(std::uint32_t client) const {

@@ -81,6 +81,11 @@ void TcpConnection::keep_waiting(bool waits) const {
   });
 }
 
+void discard_at_close(int descriptor) {
+  const linger none{1, 0};
+  ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+}
+
 std::string address_of(std::string_view host) {
   const std::string text(host.substr(0, host.find('%')));  // an interface name follows %
   in6_addr address{};

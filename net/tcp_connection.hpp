@@ -25,6 +25,10 @@ class TcpConnection {
   std::uint64_t cookie_;
 };
 
+// Makes the kernel drop unsent bytes when this socket closes. Otherwise a peer that reads slowly could keep the buffers
+// of any number of closed connections alive. A listener passes the setting on to its connections.
+void discard_at_close(int descriptor);
+
 // Returns the bytes that identify an unknown peer: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address (a
 // host has millions of IPv6 addresses). The result is empty if `host` is neither.
 std::string address_of(std::string_view host);

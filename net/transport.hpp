@@ -134,6 +134,7 @@ struct ClientTransportConfig {
   };
   std::map<ReplicaId, Server> servers;
   TransportLimits limits;
+  std::size_t liars = 0;  // how many of the servers may lie
 };
 
 // A client's connections to every replica's client port. One thread. Sends never block. Frames for a replica that is

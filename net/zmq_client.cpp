@@ -6,6 +6,7 @@
 #include <array>
 #include <deque>
 
+#include "net/answer_pace.hpp"
 #include "net/frame_pack.hpp"
 #include "net/zmq_link.hpp"
 #include "replication/assert.hpp"
@@ -43,6 +44,7 @@ class ClientIo {
 
   zmq::context_t context{1};
   Resolver resolver;
+  std::size_t clients = 0;
 
  private:
   int epoll_fd_;
@@ -58,7 +60,7 @@ using FrameHandler = std::function<void(ReplicaId, ByteView frame)>;
 constexpr int kPacksPerReplica = 512;
 // Limits per replica and poll, so that a flooding replica cannot hide the answers of the others.
 constexpr std::size_t kFramesPerPoll = 256;
-constexpr std::size_t kClientPiecesPerPoll = 256;
+constexpr std::uint64_t kBytesPerPoll = std::uint64_t{2} << 20;
 
 struct Server {
   ReplicaId id;
@@ -70,8 +72,13 @@ struct Server {
 class ZmqClientTransport final : public ClientTransport {
  public:
   explicit ZmqClientTransport(ClientTransportConfig config)
-      : config_(std::move(config)), io_(config_.io != nullptr ? config_.io : make_client_io()) {}
+      : config_(std::move(config)),
+        io_(config_.io != nullptr ? config_.io : make_client_io()),
+        pace_(config_.servers.size(), config_.liars) {
+    ++io_->clients;
+  }
   ~ZmqClientTransport() override {
+    --io_->clients;
     for (Server& server : servers_) io_->remove(server.link->socket());
   }
 
@@ -81,19 +88,23 @@ class ZmqClientTransport final : public ClientTransport {
   // Advances the handshakes, and sends the queued packs.
   void tend(Clock::time_point now);
   bool may_have_input() const {
-    return std::ranges::any_of(servers_, [](const Server& server) {
-      return server.link->socket().may_have_input() || server.link->may_have_messages();
+    return std::ranges::any_of(servers_, [&](const Server& server) {
+      const bool may_have = server.link->socket().may_have_input() || server.link->may_have_messages();
+      return may_have && (!server.link->is_open() || room_of(server) > 0);
     });
   }
   ClientIo& io() { return *io_; }
 
  private:
+  std::size_t place_of(const Server& server) const { return static_cast<std::size_t>(&server - servers_.data()); }
+  std::uint64_t room_of(const Server& server) const { return pace_.room(place_of(server), io_->clients); }
   void send_pack(Server& server) const;
   std::size_t hand_over(Server& server, const FrameHandler& on_frame);
 
   ClientTransportConfig config_;
   std::shared_ptr<ClientIo> io_;  // outlives every socket below
   std::vector<Server> servers_;
+  AnswerPace pace_;
   Bytes room_;  // the buffer for the current message
 };
 
@@ -128,6 +139,7 @@ void ZmqClientTransport::send_pack(Server& server) const {
 }
 
 void ZmqClientTransport::tend(Clock::time_point now) {
+  pace_.advance(now);
   for (Server& server : servers_) {
     server.link->tend(now);
     for (; !server.unsent.empty() && server.link->is_open(); server.unsent.pop_front()) {
@@ -138,15 +150,18 @@ void ZmqClientTransport::tend(Clock::time_point now) {
 }
 
 std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on_frame) {
-  std::size_t handed_over = 0, pieces = kClientPiecesPerPoll;
-  for (std::size_t packs = 0; packs < kFramesPerPoll && handed_over < kFramesPerPoll; ++packs) {
-    const std::optional<ByteView> pack = server.link->receive(room_, pieces);
+  const std::uint64_t allowed = std::min(room_of(server), kBytesPerPoll);
+  std::size_t handed_over = 0;
+  std::uint64_t cost = 0;
+  while (cost < allowed && handed_over < kFramesPerPoll) {
+    const std::optional<ByteView> pack = server.link->receive(room_, cost, allowed);
     if (!pack) break;
-    const auto frames = unpack_frames(*pack);
-    if (!frames) continue;  // ignore a malformed pack
-    handed_over += frames->size();
-    for (const ByteView frame : *frames) on_frame(server.id, frame);
+    const auto frames = unpack_frames(*pack).value_or(std::vector<ByteView>{});  // ignore a malformed pack
+    cost += kAnswerFrameBytes * std::max<std::size_t>(frames.size(), 1);
+    handed_over += frames.size();
+    for (const ByteView frame : frames) on_frame(server.id, frame);
   }
+  pace_.read(place_of(server), cost);
   return handed_over;
 }
 

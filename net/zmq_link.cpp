@@ -39,7 +39,7 @@ void Link::tend(Clock::time_point now) {
     next_look_ = now + (is_open() || connect_at_ ? kBetweenLooks : kBetweenLooksAtFirst);
     if (socket_.has_ended() || talks_back()) hang_up();
   }
-  for (int i = 0; i < kPiecesPerTend && !is_open() && read_piece(); ++i) {
+  for (int i = 0; i < kPiecesPerTend && !is_open() && read_piece() > 0; ++i) {
   }
   if (looks && !is_open() && now >= handshake_until_) hang_up();
   if (!connect_at_ || now < *connect_at_) return;
@@ -67,19 +67,21 @@ void Link::hang_up() {
   connect_at_ = Clock::now() + milliseconds(pause_ms);
 }
 
-// Returns false if there is no piece to read.
-bool Link::read_piece() {
+// Returns the cost of the read in bytes, or 0 if there is no piece to read.
+std::size_t Link::read_piece() {
   const std::optional<StreamSocket::Piece> piece = socket_.receive();
-  if (!piece) return false;
-  if (connect_at_) return true;
+  if (!piece) return 0;
+  const std::size_t cost = std::max(piece->bytes.size(), kLeastReadBytes);
+  if (connect_at_) return cost;
   if (!channel_ && piece->bytes.empty() && piece->route != route_) {
     route_ = piece->route;
+    if (peer_.most_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
     handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
     channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes);
     if (!socket_.send(route_, channel_->opening())) hang_up();
-    return true;
+    return cost;
   }
-  if (!channel_ || piece->route != route_) return true;  // the rest of an earlier connection
+  if (!channel_ || piece->route != route_) return cost;  // the rest of an earlier connection
   channel_->arrived(piece->bytes);
   has_unread_ = true;
   while (channel_->has_step()) {
@@ -87,20 +89,21 @@ bool Link::read_piece() {
   }
   if (piece->bytes.empty() || channel_->is_broken()) hang_up();
   if (is_open()) failures_ = 0;
-  return true;
+  return cost;
 }
 
 bool Link::send(ByteView message, std::shared_ptr<Receiver> receiver) {
   return is_open() && socket_.send(route_, channel_->seal(message), std::move(receiver));
 }
 
-std::optional<ByteView> Link::receive(Bytes& room, std::size_t& pieces) {
+std::optional<ByteView> Link::receive(Bytes& room, std::uint64_t& cost, std::uint64_t most) {
   while (is_open()) {
     if (const std::optional<ByteView> message = channel_->next_message(room)) return message;
     has_unread_ = false;
     if (channel_->is_broken()) hang_up();
-    if (pieces == 0 || !read_piece()) break;
-    --pieces;
+    const std::size_t read = cost < most ? read_piece() : 0;
+    if (read == 0) break;
+    cost += read;
   }
   return std::nullopt;
 }

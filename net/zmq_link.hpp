@@ -26,13 +26,13 @@ class Link {
 
   // Returns false if the link is not open or is at its high-water mark.
   bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
-  // Returns the next message, in `room`. It reads at most `pieces` pieces, and subtracts the number that it read.
-  std::optional<ByteView> receive(Bytes& room, std::size_t& pieces);
+  // Returns the next message, in `room`. Adds the cost of each read to `cost`, in bytes, and stops at `most`.
+  std::optional<ByteView> receive(Bytes& room, std::uint64_t& cost, std::uint64_t most);
   bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
   StreamSocket& socket() { return socket_; }
 
  private:
-  bool read_piece();
+  std::size_t read_piece();
   bool talks_back();
   void hang_up();
 

@@ -99,6 +99,7 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
   socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kLeastMark));
   socket_.set(zmq::sockopt::rcvhwm, options.pieces_ahead);
+  socket_.set(zmq::sockopt::sndbuf, options.send_buffer);
   socket_.set(zmq::sockopt::tcp_keepalive, 1);
   socket_.set(zmq::sockopt::tcp_keepalive_idle, 10);
   socket_.set(zmq::sockopt::tcp_keepalive_intvl, 5);
@@ -131,6 +132,7 @@ std::optional<TransportError> StreamSocket::listen(const std::string& endpoint) 
     zmq::message_t event;  // its kind u16, then the descriptor; bind() has sent it
     BW_ASSERT(receive_part(events_, event) && event.size() == 2 + sizeof listener_);
     std::memcpy(&listener_, event.data<std::uint8_t>() + 2, sizeof listener_);
+    discard_at_close(listener_);
     const std::string bound = socket_.get(zmq::sockopt::last_endpoint);
     port_ = bound.substr(bound.rfind(':') + 1);
   } catch (const zmq::error_t& error) {
@@ -167,7 +169,7 @@ std::string_view StreamSocket::host_of_last_piece() {
 }
 
 TcpConnection StreamSocket::connection_of_last_piece() {
-  return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), host_of_last_piece(), port_};
+  return {descriptor_of_last_piece(), host_of_last_piece(), port_};
 }
 
 // If ZeroMQ accepts the route, it also accepts the next part, because it checks for room first.

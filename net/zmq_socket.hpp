@@ -22,6 +22,7 @@ class StreamSocket {
   struct Options {
     int pieces_ahead;         // per connection; beyond this ZeroMQ stops reading, and nothing is lost
     std::uint64_t io_thread;  // as a mask; 0: any
+    int send_buffer = -1;     // of the kernel, per connection; -1: it grows as needed
   };
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();
@@ -41,6 +42,7 @@ class StreamSocket {
     ByteView bytes;
   };
   std::optional<Piece> receive();
+  int descriptor_of_last_piece() { return zmq_msg_get(piece_.handle(), ZMQ_SRCFD); }
   // Only for a listening socket.
   std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();

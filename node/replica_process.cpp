@@ -250,7 +250,6 @@ std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   StopSignals signals;         // before any thread starts
   prefer_throughput();         // also before any thread starts
   ::signal(SIGPIPE, SIG_IGN);  // keep running if the reader of the log exits
-  if (const auto failure = crypto_start()) return fault("this machine's cryptography does not work: " + *failure);
   const auto in = read_inputs(options);
   if (!in) return std::unexpected(in.error());
   const std::shared_ptr<spdlog::logger> log = make_log(options.id);

@@ -8,7 +8,6 @@ namespace breakwater::pbft {
 
 namespace {
 
-bool stops_voting_when_it_asks() { return !mutant(Mutant::votes_after_asking); }
 bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header.statement.kind == kind; }
 
 bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
@@ -64,7 +63,7 @@ std::optional<RejectReason> PbftEngine::current_view_only(ViewNumber view) const
 }
 
 std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const {
-  if (!stops_voting_when_it_asks() && view_changing_ && view.next() == view_) return std::nullopt;
+  if (view_changing_ && !has_stopped_voting() && view.next() == view_) return std::nullopt;
   return current_view_only(view);
 }
 

@@ -181,6 +181,7 @@ class PbftEngine final : public Engine {
   bool still_asks(const SignedStatement& view_change) const;
   bool undermines_own_vote(const NewView& m) const;
   void renew_view_change();
+  void sign_missing_checkpoints();
   void speak_up();
   void adopt_late_proposals();
   bool is_stable_certificate_outdated() const;

@@ -26,6 +26,19 @@ bool PbftEngine::speaks_on(SequenceNumber n) const {
   return !is_silent() && own >= config_.remembered && own <= signer_.identity().incarnation;
 }
 
+// A vote is missing if this replica was silent, or signed a fetched state before it knew of its own new key. The second
+// vote has the same root as the first, so they contradict nothing.
+void PbftEngine::sign_missing_checkpoints() {
+  for (auto& [n, vote] : own_checkpoints_) {
+    const bool counts = !vote.signature.is_zero() && config_.votes_on(vote.statement.signer, n);
+    if (counts || !speaks_on(n) || quarantined_) continue;
+    vote = sign(StatementKind::checkpoint, ViewNumber(0), n, vote.statement.digest);
+    journal_own_checkpoint(vote);
+    send_after_persist(std::make_shared<Checkpoint>(vote));
+    if (n > stable_ && in_window(n)) checkpoint_votes_[n][config_.self] = vote;
+  }
+}
+
 // Votes on what this replica received while it was silent.
 void PbftEngine::speak_up() {
   if (is_silent()) {
@@ -33,13 +46,7 @@ void PbftEngine::speak_up() {
     return;
   }
   if (!std::exchange(was_silent_, false) || quarantined_) return;
-  for (auto& [n, vote] : own_checkpoints_) {
-    if (!vote.signature.is_zero() || !speaks_on(n)) continue;
-    vote = sign(StatementKind::checkpoint, ViewNumber(0), n, vote.statement.digest);
-    journal_own_checkpoint(vote);
-    send_after_persist(std::make_shared<Checkpoint>(vote));
-    if (n > stable_ && in_window(n)) checkpoint_votes_[n][config_.self] = vote;
-  }
+  sign_missing_checkpoints();
   if (view_changing_) return renew_view_change();  // the new view brings the rest
   // The silent replica could not judge the primary, so waiting requests get a full timeout. Otherwise a replica that
   // has just rejoined would doubt the primary.

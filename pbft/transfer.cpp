@@ -113,6 +113,7 @@ void PbftEngine::installed(bool ok) {
     if (!view_changing_) resume_slots();
   }
   if (own_vote) count_own_vote(own_checkpoints_[n] = *own_vote);
+  sign_missing_checkpoints();
   adopt_late_proposals();
   deliver();
   send_status(std::nullopt);

@@ -6,8 +6,8 @@
 // check each proposal (pbft/normal_case.cpp, time_is_acceptable). A Raft leader is trusted, so it checks itself.
 //
 // - Every answer to a leader or a candidate carries its sender's clock reading. The receiver keeps the difference from
-//   its own clock until the next answer. It ignores the reading in a late answer: answers queue up at a busy leader,
-//   and their clocks would seem to be behind.
+//   its own clock until the next answer. A follower read its clock at some moment between the question and the
+//   answer. The leader assumes the moment that fits best, so a delay never looks like a wrong clock.
 // - When this replica's own clock jumps, the check runs in the same tick, before any proposal uses the new time. A
 //   leader with a wrong clock steps down at once, and wins no election until its clock is fixed. Its pre-votes disturb
 //   nobody.
@@ -25,6 +25,8 @@
 namespace breakwater::raft {
 
 namespace {
+constexpr std::size_t kRoundsRemembered = 1024;  // ten seconds at the default tick, and more when the leader is idle
+
 std::int64_t ahead(AgreedTime a, AgreedTime b) { return static_cast<std::int64_t>(a.value - b.value); }
 }  // namespace
 
@@ -33,18 +35,25 @@ void RaftEngine::note_clock(ReplicaId whose, AgreedTime reading) {
   if (reading.value != 0) clocks_ahead_.insert_or_assign(whose, ahead(reading, wall_clock_));
 }
 
+void RaftEngine::note_round() {
+  if (!rounds_begun_.empty() && rounds_begun_.rbegin()->second == wall_clock_) return;
+  rounds_begun_.emplace_hint(rounds_begun_.end(), round_, wall_clock_);
+  if (rounds_begun_.size() > kRoundsRemembered) rounds_begun_.erase(rounds_begun_.begin());
+}
+
+void RaftEngine::note_answer(const AppendEntriesResult& m) {
+  const auto later = rounds_begun_.upper_bound(m.round);
+  if (later == rounds_begun_.begin() || m.clock.value == 0) return;
+  const std::int64_t at_question = ahead(m.clock, std::prev(later)->second), at_answer = ahead(m.clock, wall_clock_);
+  const auto [least, most] = std::minmax(at_question, at_answer);
+  clocks_ahead_.insert_or_assign(m.sender(), std::clamp<std::int64_t>(0, least, most));
+}
+
 void RaftEngine::read_own_clock(AgreedTime reading) {
   const std::int64_t passed = ahead(reading, std::exchange(wall_clock_, reading));
-  // Rounds may follow each other quickly, so an answer is late by its age: after an eighth of the allowed skew or a
-  // little more.
-  const std::int64_t period = static_cast<std::int64_t>(config_.max_clock_skew_us / 8);
-  if (const std::int64_t age = std::abs(ahead(reading, marked_at_)); age >= period) {
-    fresh_round_ = age <= 2 * period ? marked_round_ : round_ + 1;
-    marked_round_ = round_ + 1;
-    marked_at_ = reading;
-  }
   if (!is_astray(passed)) return;  // this time passed for the others too
   for (auto& [other, its] : clocks_ahead_) its -= passed;
+  for (auto& [round, begun] : rounds_begun_) begun.value += static_cast<std::uint64_t>(passed);
 }
 
 bool RaftEngine::is_astray(std::int64_t us) const {

@@ -94,6 +94,8 @@ class RaftEngine final : public Engine {
 
   // --- clocks.cpp
   void note_clock(ReplicaId whose, AgreedTime reading);
+  void note_round();
+  void note_answer(const AppendEntriesResult& m);
   bool agrees_with(ReplicaId other) const;
   void read_own_clock(AgreedTime reading);
   bool is_astray(std::int64_t us) const;
@@ -204,9 +206,8 @@ class RaftEngine final : public Engine {
   std::vector<RequestPtr> new_reads_;
   std::multiset<ClientId> readers_;  // the clients in reads_ and new_reads_
   std::uint64_t round_ = 0;
-  // Answers to `fresh_round_` or later are young enough for their clock readings to count (clocks.cpp).
-  std::uint64_t fresh_round_ = 0, marked_round_ = 0;
-  AgreedTime marked_at_;
+  // The first round of each recent tick, and this replica's clock at that time (clocks.cpp).
+  std::map<std::uint64_t, AgreedTime> rounds_begun_;
 
   // Follower state.
   bool catch_up_answer_is_due_ = false;

@@ -5,8 +5,11 @@
 
 namespace breakwater::raft {
 
+// A new leader's state is up to date only after it has executed an entry of its own term. Until then the caller cannot
+// tell whether a lease in that state has ended, so the read goes through the log.
 bool RaftEngine::read(const Verified<RequestPtr>& request) {
-  if (role_ != Role::leader || reads_.size() + new_reads_.size() >= kMaxWaitingReads) return false;
+  if (role_ != Role::leader || executed_ < term_begins_) return false;
+  if (reads_.size() + new_reads_.size() >= kMaxWaitingReads) return false;
   if (readers_.count((*request)->client) >= kMaxReadsOfClient) return false;
   readers_.insert((*request)->client);
   new_reads_.push_back(*request);
@@ -14,9 +17,9 @@ bool RaftEngine::read(const Verified<RequestPtr>& request) {
 }
 
 // A read must see everything that is committed now, provided that this replica still leads. The answers to a new round
-// of heartbeats confirm that it does. A leader knows what is committed only after it commits an entry of its own term.
+// of heartbeats confirm that it does.
 void RaftEngine::begin_reads() {
-  if (new_reads_.empty() || commit_ < term_begins_) return;
+  if (new_reads_.empty()) return;
   send_heartbeats();
   for (RequestPtr& request : new_reads_) reads_.push_back({std::move(request), commit_, round_});
   new_reads_.clear();

@@ -173,6 +173,7 @@ void RaftEngine::send_append(ReplicaId to, const Progress& progress, std::vector
 // Sends each follower a heartbeat. It shows that there is a leader, carries the commit index, and reveals lost appends.
 void RaftEngine::send_heartbeats() {
   ++round_;
+  note_round();
   next_heartbeat_tick_ = ticks_ + config_.heartbeat_ticks;
   told_commit_ = commit_;
   for (auto& [peer, progress] : progress_) {
@@ -204,8 +205,7 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
   progress.heard_tick = ticks_;
   if (m.round > progress.round && m.round <= round_) {
     progress.round = m.round;
-    const bool is_fresh = m.round + 1 >= round_ || m.round >= fresh_round_;
-    if (is_fresh || !clocks_ahead_.contains(m.sender())) note_clock(m.sender(), m.clock);
+    note_answer(m);
     confirm_reads();
   }
   progress.committed = m.committed;  // a restart may have set it back

@@ -89,6 +89,8 @@ inline constexpr std::size_t kMaxRepeatedRequests = 1024;
 // Bytes that wait in this process for all clients together: an answer has up to 4 MiB, and one client may have many
 // under way.
 inline constexpr std::size_t kMaxUnreadByClients = std::size_t{128} << 20;
+// The kernel's buffer for each connection of a client; Linux doubles this. All connections of one key then hold 32 MiB.
+inline constexpr int kSendBufferOfClient = 256 * 1024;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
 
@@ -126,6 +128,14 @@ inline constexpr std::uint64_t kReadAhead = std::uint64_t{128} << 20;
 // a full window of requests a few times per second. There is no total limit, so a client never pays for the waste of
 // others.
 inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
+
+// --- what a client reads (net/answer_pace.hpp)
+
+// How many bytes one replica may send ahead of the others, to all clients of a process together and at least to each.
+// A liar then gets a few megabytes a second, and a few hundredths of a processor.
+inline constexpr std::uint64_t kAnswersAhead = std::uint64_t{8} << 20, kLeastAnswersAhead = std::uint64_t{128} << 10;
+// A frame counts as this many bytes more, because even an empty one must be decoded.
+inline constexpr std::size_t kAnswerFrameBytes = 256;
 
 // --- connections to a port (replication/connections.hpp)
 

@@ -110,6 +110,7 @@ class Cluster {
   // What `breakwater rejoin` does, step by step as time passes: the operator's readmission, a start under the new key
   // (with an empty store when the replica is down), and commands that carry the group to where it counts.
   void readmit(std::uint32_t replica) { apply({now_ms_, FaultKind::readmit, replica, 0, 0}); }
+  void interrupt_rejoin(bool is_interrupted) { is_rejoin_interrupted_ = is_interrupted; }
   bool is_rejoining() const { return rejoin_.has_value(); }
   // Tests only: restarts a replica that lost its store with its old key, as if nothing had happened.
   void restart_forgetful(std::uint32_t replica);
@@ -301,6 +302,7 @@ class Cluster {
     std::vector<std::size_t> advances;  // outstanding
   };
   std::optional<Rejoin> rejoin_;  // one at a time
+  bool is_rejoin_interrupted_ = false;
   std::unique_ptr<CostlyLiar> costly_liar_;
 };
 

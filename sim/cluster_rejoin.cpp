@@ -48,7 +48,7 @@ void Cluster::start_readmitted(const Era& era) {
 }
 
 void Cluster::drive_rejoin() {
-  if (!rejoin_) return;
+  if (!rejoin_ || is_rejoin_interrupted_) return;
   if (!rejoin_->era) {
     const Call& asked = call(rejoin_->call);
     if (!asked.result_bytes) return;

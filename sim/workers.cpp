@@ -85,7 +85,7 @@ class Seeds {
   }
 
  private:
-  bool exhausted() const { return left_ == 0 || (stop_at_first_ && !totals_.failures.empty()); }
+  bool exhausted() const { return left_ == 0 || exhausted_by_failure(); }
 
   void start_next() {
     const std::uint64_t seeds = std::min(left_, kChunk);

@@ -103,6 +103,45 @@ BOOST_DATA_TEST_CASE(a_checkpoint_vote_and_a_crash, boost::unit_test::data::make
   expect_progress(stage);
 }
 
+// Here the replaced key is replica 3's own. The liar hands it the last state of a full window before it knows that.
+BOOST_AUTO_TEST_CASE(an_own_vote_on_a_fetched_state) {
+  auto options = group_of(4);
+  options.recollection_ticks = 120;
+  Stage stage(options);
+  stage.open(200);
+  stage.run_for(100);
+  stage.cut_off(3);
+  stage.readmit(3);
+  stage.interrupt_rejoin(true);
+  BOOST_REQUIRE(stage.answered());
+  stage.run_for(100);
+  const std::uint64_t stable = stage.config(1).incarnations->eras_of(ReplicaId(3)).back().effective.value;
+  const std::uint64_t last = stable + options.log_window;
+  stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
+    if (from.value == 3 || to.value == 3) return from.value + to.value == 3 && m.name().starts_with("state");
+    const auto* vote = dynamic_cast<const Checkpoint*>(&m);
+    return from.value != 0 || (vote != nullptr ? vote->sequence().value <= stable : m.name() != "stable-checkpoint");
+  });
+  for (std::uint32_t i = 0; stage.status(1).executed.value < last; ++i) {
+    stage.reserve(1 + i % 8, 1000 + i);
+    BOOST_REQUIRE(stage.answered());
+    stage.run_for(10);
+  }
+  stage.run_for(100);
+  for (const std::uint32_t id : {0, 1, 2})
+    stage.inject(ReplicaId(0), ReplicaId(3), sent_by<Checkpoint>(stage, id, 0, stable));
+  stage.run_for(5);
+  for (const std::uint32_t id : {1, 2})
+    stage.inject(ReplicaId(0), ReplicaId(3), sent_by<Checkpoint>(stage, id, 0, last));
+  BOOST_REQUIRE(stage.run_until([&] { return sent_by<Checkpoint>(stage, 3, 0, last) != nullptr; }, 60'000));
+  BOOST_REQUIRE(sent_by<Checkpoint>(stage, 3, 0, last)->header.statement.signer.incarnation == Incarnation(0));
+  stage.crash(0);
+  stage.interrupt_rejoin(false);
+  stage.run_for(20);
+  stage.reunite();
+  expect_progress(stage);
+}
+
 // The liar leads view 1, whose new-view repeats the first slot of its new key.
 BOOST_AUTO_TEST_CASE(a_new_view) {
   Stage stage(group_of(4));

@@ -176,6 +176,28 @@ BOOST_AUTO_TEST_CASE(who_ends_start_stops_all) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(start_stops_a_replica_that_rejoin_restarted) {
+  const HarborRig rig;
+  Process foreground = rig.begin({"start"});
+  BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
+  rig.ask({"rejoin", "--id", "1"});
+  foreground.send_signal(SIGINT);
+  BOOST_TEST(foreground.finish().exit_code == 0);
+  BOOST_TEST(rig.processes().empty());
+}
+
+BOOST_AUTO_TEST_CASE(start_fails_when_its_replicas_are_killed) {
+  const HarborRig rig;
+  for (const int signal : {SIGTERM, SIGKILL}) {
+    Process foreground = rig.begin({"start"});
+    BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
+    for (const pid_t pid : rig.processes()) {
+      if (pid != foreground.pid()) ::kill(pid, signal);
+    }
+    BOOST_TEST(foreground.finish().exit_code == (signal == SIGTERM ? 0 : 2));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(nohup_keeps_start_alive) {
   const HarborRig rig;
   Process start({"nohup", BREAKWATER_PROGRAM, "start", "--dir", rig.dir().string()});

@@ -5,6 +5,8 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "harbor/harbor.hpp"
+#include "net/codec.hpp"
 #include "tests/integration/harbor_rig.hpp"
 
 namespace contrast_test {
@@ -170,6 +172,20 @@ BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
   BOOST_TEST(wait_until([&] { return rig.status()["spare"] == 0; }));
   rig.ask({"partition", "--heal"});
   BOOST_TEST(wait_until([&] { return rig.status()["spare"] == 1; }));
+}
+
+// Only replica 0 is told of the cut, so its peers keep sending to it.
+BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
+  const HarborRig rig({"--fault-injection"});
+  rig.start();
+  BOOST_REQUIRE(!breakwater::crypto_start());
+  breakwater::HarborClient client(breakwater::open_harbor(rig.dir().string()), "operator");
+  const breakwater::PartitionOrder order{{breakwater::ReplicaId(1)}};
+  BOOST_TEST(wait_until([&] {
+    client.transport().send(breakwater::ReplicaId(0), breakwater::encode_frame(order));
+    client.transport().poll(std::chrono::milliseconds(50), [](auto, auto) {});
+    return rig.status()["replicas"][0]["counters"].contains("rejected_partitioned");
+  }));
 }
 
 BOOST_AUTO_TEST_CASE(sides_that_make_no_sense_get_a_line) {

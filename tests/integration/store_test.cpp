@@ -318,6 +318,7 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   using breakwater::ReplicaId;
   const breakwater::Sides sides = {{ReplicaId(0), ReplicaId(1), ReplicaId(2)},
                                    {ReplicaId(0), ReplicaId(1), ReplicaId(3)}};
+  BOOST_REQUIRE(!breakwater::crypto_start());
   const breakwater::Harbor harbor = breakwater::open_harbor(rig.dir().string());
   BOOST_REQUIRE(breakwater::split_network(harbor, sides, kPatience).empty());
   bool is_violated = false;

@@ -15,6 +15,13 @@ Report examine(const Harbor& present, const std::vector<FormerStore>& former) {
 
 FormerStore put_aside(const Harbor& before, std::uint32_t id) { return {ReplicaId(id), &before.ledgers[id]->store}; }
 
+void expire(Ledger& ledger, std::uint64_t last) {
+  for (std::uint64_t n = 1; n <= last; ++n) {
+    const Record expired{Table::archive, sequence_key(SequenceNumber(n)), std::nullopt};
+    BOOST_REQUIRE(ledger.store.commit({&expired, 1}).has_value());
+  }
+}
+
 BOOST_AUTO_TEST_SUITE(audit_of_former_stores)
 
 // All stores were put aside, and the group was created again. Only two of the former stores show the conflict.
@@ -114,14 +121,13 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
 BOOST_AUTO_TEST_CASE(the_verdict_begins_after_the_last_state_that_no_replay_confirms) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 7; ++n) harbor.decide(n, nullptr);
-  const Record first_slot{Table::archive, sequence_key(SequenceNumber(1)), std::nullopt};
-  for (std::uint32_t id = 0; id < kReplicas; ++id) BOOST_REQUIRE(harbor[id].store.commit({&first_slot, 1}).has_value());
+  for (std::uint32_t id = 0; id < kReplicas; ++id) expire(harbor[id], 1);
   const auto installs = [&](std::uint32_t id, std::uint64_t n) {
     const Record installed = installed_states_record({{SequenceNumber(n), Digest{{9}}}});
     BOOST_REQUIRE(harbor[id].store.commit({&installed, 1}).has_value());
     return harbor.examine();
   };
-  BOOST_TEST(installs(2, 9).from.value == 2u);  // no slot ran on it
+  BOOST_TEST(installs(2, 9).from.value == 3u);  // no slot ran on it
   BOOST_TEST(installs(2, 3).from.value == 4u);
   BOOST_TEST(installs(3, 5).from.value == 6u);
   BOOST_TEST(installs(3, UINT64_MAX).from.value == 4u);
@@ -137,8 +143,7 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_ran_on_an_unknown_state
   for (const std::uint64_t last : {5, 7}) {
     Harbor harbor;
     for (std::uint64_t n = 2; n <= 7; ++n) harbor.decide(n, nullptr);
-    const Record expired{Table::archive, sequence_key(SequenceNumber(1)), std::nullopt};
-    BOOST_REQUIRE(harbor[3].store.commit({&expired, 1}).has_value());
+    expire(harbor[3], 1);
     const Bytes slot = **harbor[3].store.get(Table::archive, sequence_key(SequenceNumber(last)));
     harbor[3].put(Table::transcripts, past_slot_key(SequenceNumber(last), slot), slot);
     const Report report = harbor.examine();
@@ -158,16 +163,36 @@ BOOST_AUTO_TEST_CASE(roots_are_compared_between_any_two_stores) {
   BOOST_TEST((report.states_differ_at == SequenceNumber(40)));
 }
 
+// Slot 2 was decided twice, and has expired everywhere except at replica 3. That replica has no roots any more.
+BOOST_AUTO_TEST_CASE(a_replay_is_compared_with_the_roots_of_other_stores) {
+  Harbor harbor;
+  for (std::uint32_t id = 0; id < kReplicas; ++id) harbor[id].decide(2, harbor.reservation(kDesk, id == 3 ? 11 : 12));
+  for (std::uint64_t n = 3; n <= 5; ++n) harbor.decide(n, nullptr);
+  for (std::uint32_t id = 0; id < 3; ++id) expire(harbor[id], 2);
+  harbor[3].forget_roots();
+  const Report report = harbor.examine();
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
+  BOOST_TEST((report.states_differ_at == SequenceNumber(2)));
+}
+
+// Slot 3 may have been decided twice. Only the next checkpoint shows whether later slots ran on one state.
+BOOST_AUTO_TEST_CASE(a_verdict_begins_after_a_checkpoint) {
+  Harbor harbor;
+  for (std::uint64_t n = 2; n <= 4; ++n) harbor.decide(n, nullptr);
+  expire(harbor[3], 3);
+  BOOST_TEST(harbor.examine().verdict == Verdict::indeterminate);
+  harbor.decide(5, nullptr);
+  const Report report = harbor.examine();
+  BOOST_TEST((report.verdict == Verdict::safe && report.from == SequenceNumber(5)));
+}
+
 // Replica 3 once went back to an earlier state. Its archive has expired since, but the abandoned slot is still there.
 BOOST_AUTO_TEST_CASE(an_abandoned_slot_does_not_extend_the_verdict) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 7; ++n) harbor.decide(n, nullptr);
   const Bytes slot = **harbor[3].store.get(Table::archive, sequence_key(SequenceNumber(2)));
   harbor[3].put(Table::transcripts, past_slot_key(SequenceNumber(2), slot), slot);
-  for (std::uint64_t n = 1; n <= 4; ++n) {
-    const Record expired{Table::archive, sequence_key(SequenceNumber(n)), std::nullopt};
-    BOOST_REQUIRE(harbor[3].store.commit({&expired, 1}).has_value());
-  }
+  expire(harbor[3], 4);
   BOOST_TEST(harbor.examine().from.value == 5u);
 }
 

@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(two_orders_of_one_slot_sell_a_suite_twice_and_nobody_can_be
   BOOST_TEST(report.conflicts[0].sequence.value == 2u);
   BOOST_TEST(report.conflicts[0].replicas.size() == 2u);
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 8841 8849;");
-  BOOST_TEST(!report.state_digests_equal);
+  BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.accused.empty());
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_root_that_does_not_follow_from_the_log_is_told) {
   group.ledgers[1]->keep_root(2, Digest{{9}});
   const Report report = group.examine();
   BOOST_TEST(report.violated());
-  BOOST_TEST(!report.state_digests_equal);
+  BOOST_TEST(report.states_differ_at.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_record_of_the_other_engine_is_damage) {

@@ -40,7 +40,7 @@ BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
   BOOST_TEST(report.evidence.empty());
   BOOST_TEST(report.signatures.evidence_rejected == 0u);
   BOOST_TEST(report.damage.empty());
-  BOOST_TEST(report.state_digests_equal);
+  BOOST_TEST(!report.states_differ_at);
   BOOST_TEST((report.common_checkpoint == SequenceNumber(4)));
 }
 
@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(a_batch_against_a_null_request_is_a_conflict_without_a_sale
   BOOST_TEST(report.violated());
   BOOST_TEST(report.conflicts.size() == 1u);
   BOOST_TEST(sales(report.double_sold) == "");
-  BOOST_TEST(report.state_digests_equal);
+  BOOST_TEST(!report.states_differ_at);
   BOOST_TEST(names(report.accused) == "0 1 ");
 }
 
@@ -303,7 +303,7 @@ BOOST_AUTO_TEST_CASE(the_private_story_of_an_accused_replica_violates_nothing) {
   const Report report = harbor.examine();
   BOOST_TEST(names(report.accused) == "3 ");
   BOOST_TEST(report.signatures.certificates_invalid == 1u);  // it is still reported
-  BOOST_TEST(report.state_digests_equal);
+  BOOST_TEST(!report.states_differ_at);
   BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
   BOOST_TEST(report.verdict == Verdict::safe);
   // An invalid certificate in another replica's store is not excused.
@@ -347,12 +347,12 @@ BOOST_AUTO_TEST_CASE(different_roots_at_the_common_checkpoint_are_seen) {
     BOOST_REQUIRE(ledger->store.commit({&erased, 1}).has_value());
     ledger->keep_root(2, root);
   }
-  BOOST_TEST(harbor.examine().state_digests_equal);
-  BOOST_TEST(harbor.examine().from.value == 2u);
+  BOOST_TEST(!harbor.examine().states_differ_at);
+  BOOST_TEST(harbor.examine().from.value == 3u);
   BOOST_TEST(!harbor.examine().sales_are_known);
   harbor[2].keep_root(2, Digest{{1}});
   const Report report = harbor.examine();
-  BOOST_TEST(!report.state_digests_equal);
+  BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.verdict == Verdict::indeterminate);  // anybody may have written that root
   BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
 }
@@ -363,7 +363,7 @@ BOOST_AUTO_TEST_CASE(roots_are_compared_with_the_state_that_the_slots_give) {
   harbor.decide(2, harbor.reservation(kDesk, 11));
   for (const auto& ledger : harbor.ledgers) ledger->keep_root(2, Digest{{1}});
   Report report = harbor.examine();
-  BOOST_TEST(!report.state_digests_equal);
+  BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   // The verdict changes if a quorum signed that state.
   const Statement checkpoint = harbor.keys.statement(StatementKind::checkpoint, 2, Digest{{1}});

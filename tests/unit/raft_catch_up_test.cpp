@@ -145,25 +145,45 @@ BOOST_AUTO_TEST_CASE(a_late_answer_is_no_clock_astray) {
   BOOST_TEST(leader.engine->status().role != "leader");
 }
 
-// Each answer takes several heartbeats to arrive, and the leader's clock runs twice as fast as the follower's.
-BOOST_AUTO_TEST_CASE(a_clock_astray_is_seen_over_a_slow_network) {
+// Returns for how many ticks, at most `ticks`, a replica leads while each answer takes `delay` ticks. After the first
+// `drifting` ticks, in which its clock runs at double speed, that clock keeps its lead.
+static std::uint64_t ticks_led(std::uint64_t ticks, std::uint64_t drifting, std::uint64_t delay) {
   Leader leader;
   std::deque<std::pair<std::uint64_t, std::shared_ptr<const AppendEntriesResult>>> on_their_way;
-  const std::uint64_t ticks = 2 * config_of(0).max_clock_skew_us / 10'000;
   std::uint64_t tick = 0;
   for (; tick < ticks && leader.engine->status().role == "leader"; ++tick) {
-    leader.now_us += 20'000;
+    leader.now_us += tick < drifting ? 20'000 : 10'000;
     leader.tick();
     for (const auto& append : leader.take_appends_to(1)) {
       auto answer = std::make_shared<AppendEntriesResult>(*leader.answer_to(*append, 1));
-      answer->clock = AgreedTime(kNow + tick * 10'000);
-      on_their_way.emplace_back(tick + 3 * config_of(0).heartbeat_ticks, answer);
+      answer->clock = AgreedTime(kNow + (tick + 1) * 10'000);
+      on_their_way.emplace_back(tick + delay, answer);
     }
     for (; !on_their_way.empty() && on_their_way.front().first <= tick; on_their_way.pop_front()) {
       leader.hear(on_their_way.front().second);
     }
   }
-  BOOST_TEST((tick > ticks / 4 && tick < ticks), "it led for " << tick << " ticks");
+  return tick;
+}
+
+BOOST_AUTO_TEST_CASE(a_clock_astray_is_seen_over_a_slow_network) {
+  const std::uint64_t skew = config_of(0).max_clock_skew_us / 10'000, timeout = config_of(0).election_timeout_ticks;
+  for (const std::uint64_t delay : {std::uint64_t{1}, timeout / 4, 2 * timeout / 3}) {
+    const std::uint64_t led = ticks_led(4 * skew, 4 * skew, delay);
+    BOOST_TEST((led > skew && led < 2 * skew), "with a delay of " << delay << " it led for " << led << " ticks");
+    BOOST_TEST(ticks_led(4 * skew, skew - 1, delay) == 4 * skew);  // just within the allowed skew
+  }
+}
+
+// The entries of earlier terms may hold a lease that has ended by now.
+BOOST_AUTO_TEST_CASE(a_new_leader_reads_through_the_log) {
+  Leader leader;
+  const Request request = make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes(1)}), {});
+  const auto read = *kChannel.authenticate(std::make_shared<const Request>(request));
+  BOOST_TEST(!leader.engine->read(read));
+  leader.tick();
+  leader.let_answer(1);
+  BOOST_TEST(leader.engine->read(read));
 }
 
 // Large entries would take hundreds of megabytes. A follower that was down gets them from the archive.

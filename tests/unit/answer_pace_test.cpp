@@ -1,0 +1,107 @@
+// How much a client reads from each replica, and what the kernel keeps for a client that does not read.
+#include "net/answer_pace.hpp"
+
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+#include <sstream>
+
+#include "replication/shares.hpp"
+#include "tests/support/transport_rig.hpp"
+
+namespace breakwater::answer_pace_test {
+
+using namespace testing;
+
+// Each replica offers so many bytes in each tenth of a second. Returns how many the client has read after a minute.
+std::vector<std::uint64_t> read_of(const std::vector<std::uint64_t>& offered, std::size_t liars, std::size_t clients) {
+  AnswerPace pace(offered.size(), liars);
+  std::vector<std::uint64_t> read(offered.size());
+  for (std::uint64_t tenth = 1; tenth <= 600; ++tenth) {
+    pace.advance(AnswerPace::Clock::time_point(tenth * 100ms));
+    for (int poll = 0; poll < 50; ++poll) {
+      for (std::size_t id = 0; id < offered.size(); ++id) {
+        const std::uint64_t bytes = std::min(tenth * offered[id] - read[id], pace.room(id, clients));
+        pace.read(id, bytes);
+        read[id] += bytes;
+      }
+    }
+  }
+  return read;
+}
+
+// The bytes that the kernel has not yet delivered on connections of that port, whether they are open or closed.
+std::size_t unsent_from(int port) {
+  std::ifstream table("/proc/net/tcp");
+  std::size_t all = 0;
+  std::string line, place, own, other, state, queues;
+  for (std::getline(table, line); std::getline(table, line);) {
+    std::istringstream(line) >> place >> own >> other >> state >> queues;
+    if (std::stoi(own.substr(own.find(':') + 1), nullptr, 16) == port) all += std::stoul(queues, nullptr, 16);
+  }
+  return all;
+}
+
+constexpr std::uint64_t kFlood = 100'000'000;
+
+BOOST_AUTO_TEST_SUITE(answer_pace)
+
+BOOST_AUTO_TEST_CASE(liars_get_little_more_than_a_correct_replica) {
+  const auto read = read_of({kFlood, kFlood, 1000, 1000, 1000, 0, 0}, 2, 100);
+  BOOST_TEST(read[0] <= 2 * read[2] + 60 * kLeastAnswersAhead);
+  BOOST_TEST(read[2] == 600 * 1000u);
+}
+
+BOOST_AUTO_TEST_CASE(what_a_weak_quorum_sends_is_read_at_once) {
+  BOOST_TEST(read_of({0, kFlood, kFlood / 2, 0}, 1, 100)[1] == 600 * kFlood);
+  BOOST_TEST(read_of({kFlood, 0, 0}, 0, 100)[0] == 600 * kFlood);  // a Raft leader answers alone
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_that_floods_has_to_wait_and_loses_nothing) {
+  Group group;
+  ClientTransportConfig config{nullptr, group.client_keys[0], {}, {}, 1};
+  for (const Node& node : group.nodes) {
+    config.servers[node.config.self] = {endpoint(node.client_port), node.config.keys.public_key};
+  }
+  const auto client = ClientTransport::open(config).value();
+  std::size_t read[2] = {}, sent[2] = {};
+  const auto poll = [&] {
+    client->poll(1ms, [&](ReplicaId from, ByteView frame) { read[from.value] += frame.size(); });
+  };
+  for (const std::uint32_t id : {0, 1}) client->send(ReplicaId(id), as_bytes("hello"));
+  BOOST_REQUIRE(
+      group.until([&] { return group.nodes[0].heard_client("hello") && group.nodes[1].heard_client("hello"); }, poll));
+  const Bytes answer(1 << 20, 7);
+  const auto flood = [&](std::uint32_t id) {
+    for (; sent[id] < 5 * kAnswersAhead; sent[id] += answer.size()) {
+      group.nodes[id].transport->reply(group.nodes[id].from_clients.front().route, answer);
+    }
+  };
+  flood(0);
+  const Clock::time_point begun = Clock::now();
+  BOOST_REQUIRE(group.until([&] { return read[0] >= 2 * kAnswersAhead; }, poll));
+  BOOST_TEST((Clock::now() - begun >= 1s));  // a slow machine only adds to this
+  flood(1);
+  BOOST_TEST(group.until([&] { return read[0] == sent[0] && read[1] == sent[1]; }, poll));
+}
+
+BOOST_AUTO_TEST_CASE(the_kernel_keeps_little_for_a_client_and_nothing_after_the_close) {
+  Group group;
+  Node& zero = group.nodes[0];
+  RawDealer greedy;
+  greedy.use_curve(group.client_keys[0], zero.config.keys.public_key);
+  greedy.never_read();
+  greedy.connect(zero.client_port);
+  BOOST_REQUIRE(group.until([&] { return zero.heard_client("all"); }, [&] { greedy.send_frame("all"); }));
+  for (int i = 0; i < 50; ++i) {
+    zero.transport->reply(zero.from_clients.front().route, Bytes(1 << 20, 7));
+    zero.poll(0ms);
+  }
+  BOOST_REQUIRE(group.until([&] { return unsent_from(zero.client_port) > 0; }));
+  BOOST_TEST(unsent_from(zero.client_port) < 3u * kSendBufferOfClient);
+  zero.transport.reset();
+  BOOST_TEST(unsent_from(zero.client_port) == 0u);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::answer_pace_test
