@@ -56,6 +56,7 @@ class Examination {
     SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
     std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
     std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
+    InstalledStates installed_before;         // when the audit began to read it
   };
 
   struct Source {
@@ -87,6 +88,7 @@ class Examination {
 
   void read_slots(const Source& source, const Roster& known) {
     const auto& [id, store, story, is_former] = source;
+    story->installed_before = installed_states(*store).value_or(InstalledStates{});
     Occupancy occupancy;
     const auto visit = [&](const HistorySlot& history) {
       const DecidedSlot& slot = history.slot;
@@ -199,6 +201,7 @@ class Examination {
       if (!stable) source.story->findings.add(stable.error().message);
       if (!stable || !*stable || !certifies_checkpoint(judges, **stable)) continue;
       certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
+      note_state((*stable)->statement.sequence, (*stable)->statement.digest);
     }
     for (auto& [sequence, states] : certified) {
       for (const Source& source : sources_) {
@@ -232,19 +235,19 @@ class Examination {
   void compare_roots() {
     std::map<SequenceNumber, std::size_t> holders;
     std::size_t compared = 0;
-    for (const auto& [id, exhibit] : stores_) {
-      if (exhibit.store == nullptr || report_.accused.contains(id)) continue;
-      ++compared;
-      Story& story = stories_[id];
-      read_records(*exhibit.store, Table::roots, story.findings, [&](ByteView key, ByteView value) {
+    for (const Source& source : sources_) {
+      if (report_.accused.contains(source.replica)) continue;
+      compared += source.is_former ? 0 : 1;
+      Story& story = *source.story;
+      read_records(*source.store, Table::roots, story.findings, [&](ByteView key, ByteView value) {
         const std::optional<SequenceNumber> sequence = sequence_of_key(key);
         const std::optional<Digest> root = Digest::from(value);
         if (!sequence || !root) return true;
-        ++holders[*sequence];
+        if (!source.is_former) ++holders[*sequence];
         note_state(*sequence, *root);
         const auto recomputed = story.states.find(*sequence);
         if (recomputed == story.states.end() || recomputed->second == *root) return true;
-        story.findings.add(exhibit.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
+        story.findings.add(source.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
                            " is not the one that its slots lead to");
         return true;
       });
@@ -254,11 +257,16 @@ class Examination {
     }
   }
 
+  // Comes after the roots were read: an installation erases them, and changes what the slots before it mean.
   void compare_installed_states() {
     for (const Source& source : sources_) {
       if (report_.accused.contains(source.replica)) continue;
       const auto installed = installed_states(*source.store);
       if (!installed) source.story->findings.add(installed.error().message);
+      if (installed && *installed != source.story->installed_before) {
+        report_.doubts.push_back("replica " + std::to_string(source.replica.value) +
+                                 " fetched a state during the audit; audit again");
+      }
       source.story->installed = taken_over(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
         note_state(n, root);
@@ -267,7 +275,7 @@ class Examination {
     }
   }
 
-  // Takes every state that the audit learns of: replayed, kept as a root, or installed.
+  // Takes every state that the audit learns of: replayed, certified, kept as a root, or installed.
   void note_state(SequenceNumber checkpoint, const Digest& root) {
     if (states_.try_emplace(checkpoint, root).first->second == root) return;
     report_.states_differ_at = std::min(report_.states_differ_at.value_or(checkpoint), checkpoint);
@@ -349,7 +357,10 @@ class Examination {
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
-      report_.doubts.emplace_back("these stores have no slot in common after a common checkpoint");
+      report_.doubts.push_back(
+          "these stores have no slot in common that can be compared; audit again when every replica has executed "
+          "slot " +
+          std::to_string(report_.from.value));
     }
     if (has_too_many_liars_) {
       report_.doubts.emplace_back("more replicas are proven liars than the group can tolerate");

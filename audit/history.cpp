@@ -14,6 +14,10 @@ namespace breakwater::audit {
 
 namespace {
 
+bool applies_only_certified_slots() { return !mutant(Mutant::audit_uncertified); }
+
+bool reads_on_after_a_gap() { return !mutant(Mutant::audit_skips_gap); }
+
 class Walk {
  public:
   Walk(const Store& store, const Group& group, const Roster& known, Signatures& signatures, Findings& findings,
@@ -128,7 +132,7 @@ class Walk {
     HistorySlot visited{*slot, Standing::decided, is_past, {}, {}, {}};
     if (keys_.signatures() != nullptr) visited.standing = signatures_.judge(*keys_.signatures(), *slot);
     if (visited.standing == Standing::unproven) is_whole_ = false;
-    if (visited.standing != Standing::decided && !mutant(Mutant::audit_uncertified)) can_apply_ = false;
+    if (visited.standing != Standing::decided && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
     if (can_apply_) apply(visited);
     is_over_ = !visit_(visited);
@@ -145,7 +149,7 @@ class Walk {
   // Replicas archive each slot once and in order, so a missing slot must have been lost.
   void note_gap(SequenceNumber n) {
     is_whole_ = can_apply_ = false;
-    if (mutant(Mutant::audit_skips_gap)) {
+    if (!reads_on_after_a_gap()) {
       is_over_ = true;
       return;
     }

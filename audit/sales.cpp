@@ -7,8 +7,9 @@
 namespace breakwater::audit {
 
 namespace {
+bool compares_earlier_owners() { return !mutant(Mutant::audit_last_owner); }
 constexpr SequenceNumber kStillStands(UINT64_MAX);
-}
+}  // namespace
 
 std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy,
                                    const std::function<void()>& before_command) {
@@ -55,7 +56,7 @@ std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b)
     for (auto one = sales.begin(), other = found->second.begin(); one != sales.end() && other != found->second.end();) {
       const SalesBook::Place until = std::min(one->until, other->until);
       const bool both_stood = std::max(one->from, other->from) < std::min(until, end);
-      const bool is_seen = !mutant(Mutant::audit_last_owner) || until >= end;
+      const bool is_seen = compares_earlier_owners() || until >= end;
       if (both_stood && is_seen && one->booking != other->booking) bookings.insert({one->booking, other->booking});
       if (one->until <= other->until) ++one;
       else ++other;

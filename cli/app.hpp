@@ -13,7 +13,7 @@ namespace breakwater::cli {
 enum ExitCode : int { kDone = 0, kRefused = 1, kUserError = 2, kUnknown = 3 };
 
 struct GlobalOptions {
-  std::string dir;  // as given; empty: $BREAKWATER_DIR, then ./harbor
+  std::string dir;  // as given; empty: see node/harbor_dir.hpp
   bool json = false;
   std::optional<double> timeout_s;
 

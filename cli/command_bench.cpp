@@ -7,17 +7,13 @@
 #include <set>
 
 #include "bench/live/attacker.hpp"
-#include "bench/live/run_attack.hpp"
-#include "bench/live/run_rung.hpp"
+#include "bench/live/run_plan.hpp"
 #include "bench/report.hpp"
 #include "bench/workload.hpp"
 #include "cli/bench_attack_output.hpp"
 #include "cli/bench_output.hpp"
 #include "cli/commands.hpp"
 #include "harbor/interrupts.hpp"
-#include "harbor/live_group.hpp"
-#include "harbor/temporary_directory.hpp"
-#include "node/scheduling.hpp"
 #include "node/version.hpp"
 
 namespace breakwater::cli {
@@ -30,20 +26,6 @@ struct BenchArguments {
   std::uint32_t windows = 5, window_ms = 1000, warm_up_ms = 1000;
   double open_loop = 0;
   bool attack = false;
-};
-
-// What to measure.
-struct Plan {
-  std::vector<bench::Rung> rungs;
-  std::vector<bench::Attack> attacks;
-  bench::Rung attacked;  // the group that every attack runs against
-
-  bool has_attacks() const { return !attacks.empty(); }
-  std::vector<std::uint32_t> group_sizes() const;
-};
-struct Findings {
-  std::vector<bench::Measurement> rungs;
-  std::optional<bench::AttackReport> attacks;
 };
 
 void check(const bench::Rung& rung) {
@@ -77,14 +59,6 @@ std::vector<bench::Rung> chosen_rungs(const BenchArguments& a) {
   return rungs;
 }
 
-std::vector<std::uint32_t> Plan::group_sizes() const {
-  std::vector<std::uint32_t> sizes;
-  sizes.reserve(rungs.size() + 1);
-  for (const bench::Rung& rung : rungs) sizes.push_back(rung.kind.replicas);
-  if (has_attacks()) sizes.push_back(attacked.kind.replicas);
-  return sizes;
-}
-
 // Returns the product's rung, changed by the options that the user gave. Each option may have only one value.
 bench::Rung attacked_group(const BenchArguments& a) {
   const bench::Choice& choice = a.choice;
@@ -106,8 +80,8 @@ bench::Rung attacked_group(const BenchArguments& a) {
   return rung;
 }
 
-Plan planned(const BenchArguments& a) {
-  Plan plan;
+BenchPlan planned(const BenchArguments& a) {
+  BenchPlan plan;
   if (a.attack) {
     if (a.choice.full) throw UserError("--full includes the attacks; leave out --attack, or --full");
     plan.attacked = attacked_group(a);
@@ -148,56 +122,6 @@ void write_report(std::ofstream& out, const std::string& file, const std::string
   if (!out) throw UserError("--report " + file + ": cannot be written; free space on this disk");
 }
 
-// Runs before the first rung and after the last. A floor is the best that the machine can do, so this avoids the
-// replicas' scheduling class, in which a finished commit waits for other busy processes.
-bench::Calibration calibrated(const TemporaryDirectory& place, const Plan& plan, int time) {
-  show_progress("calibrating, " + std::to_string(time) + " of 2 ...");
-  prefer_response();
-  auto calibration = bench::calibrate(place.path(), plan.group_sizes());
-  prefer_throughput();
-  if (!calibration) throw UserError(calibration.error());
-  return std::move(*calibration);
-}
-
-// The next two functions stop on an interrupt and keep the results so far.
-void measure_rungs(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
-  for (std::size_t i = 0; i < plan.rungs.size() && !was_interrupted(); ++i) {
-    show_progress(std::to_string(i + 1) + " of " + std::to_string(plan.rungs.size()) + ": " +
-                  plan.rungs[i].name(timing.open_loop_per_s.value_or(0)) + " ...");
-    findings.rungs.push_back(measure_rung(plan.rungs[i], timing, place.path() / std::to_string(i)));
-  }
-}
-
-void measure_attacks(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
-  if (!plan.has_attacks() || was_interrupted()) return;
-  findings.attacks = bench::AttackReport{plan.attacked, timing.open_loop_per_s.value_or(0), {}};
-  std::map<std::uint32_t, bench::FaultFree> fault_free;  // by the honest clients' commands in flight
-  for (std::size_t i = 0; i < plan.attacks.size() && !was_interrupted(); ++i) {
-    const bench::Attack& attack = plan.attacks[i];
-    const bench::Rung group = bench::group_under(attack, plan.attacked);
-    if (!fault_free.contains(group.outstanding)) {
-      show_progress("attacks: the group without a fault ...");
-      fault_free[group.outstanding] = measure_fault_free(group, timing, place.path() / "no-fault");
-    }
-    const std::string name(attack.name);
-    show_progress("attack " + std::to_string(i + 1) + " of " + std::to_string(plan.attacks.size()) + ": " + name +
-                  " ...");
-    findings.attacks->results.push_back(
-        measure_attack(attack, group, timing, fault_free.at(group.outstanding), place.path() / name));
-  }
-}
-
-// Returns one line that says why measuring ended early, or an empty string if it finished.
-std::string measure(const Plan& plan, const BenchTiming& timing, const TemporaryDirectory& place, Findings& findings) {
-  try {
-    measure_rungs(plan, timing, place, findings);
-    measure_attacks(plan, timing, place, findings);
-  } catch (const ExperimentFailed& failed) {
-    if (!was_interrupted()) return failed.what();
-  }
-  return was_interrupted() ? "interrupted" : "";
-}
-
 BenchTiming timing_of(const BenchArguments& a) {
   BenchTiming timing;
   timing.windows = a.windows;
@@ -229,40 +153,32 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
     play_attacker(open_harbor(options.harbor()), a.attacker);
     return kDone;
   }
-  const Plan plan = planned(a);
+  const BenchPlan plan = planned(a);
   std::ofstream report = open_report(a.report);
   catch_interrupts();
 
-  const TemporaryDirectory place(make_temporary_directory("bench"));  // holds the harbors, one at a time
-  bench::Calibration calibration = calibrated(place, plan, 1);
-  Findings findings;
-  const std::string ended = measure(plan, timing_of(a), place, findings);
-  // Attacks have no floors, so they do not need a second calibration.
-  if (ended.empty() && !plan.rungs.empty()) calibration.improve(calibrated(place, plan, 2));
-  std::vector<bench::RungResult> results;
-  results.reserve(findings.rungs.size());
-  for (bench::Measurement& m : findings.rungs) results.push_back(summarize(std::move(m), calibration));
+  const auto [calibration, results, attacks, ended] = measure_plan(plan, timing_of(a), show_progress);
   show_progress("");
-  const bool is_empty = results.empty() && (!findings.attacks || findings.attacks->results.empty());
+  const bool is_empty = results.empty() && (!attacks || attacks->results.empty());
   if (!a.report.empty() && !is_empty) {
     const std::string made =
         "breakwater " + std::string(kVersion) + " bench, " + today() + (ended.empty() ? "" : "; ended early: " + ended);
-    write_report(report, a.report, bench::report_page(calibration, results, findings.attacks, made));
+    write_report(report, a.report, bench::report_page(calibration, results, attacks, made));
   }
   if (options.json) {
     Json json = bench_json(calibration, results);
-    json["attacks"] = findings.attacks ? attacks_json(*findings.attacks) : Json::array();
+    json["attacks"] = attacks ? attacks_json(*attacks) : Json::array();
     print_json(json);
   } else {
-    print_findings(calibration, results, findings.attacks);
+    print_findings(calibration, results, attacks);
   }
   if (!ended.empty()) {
     std::cerr << "breakwater: bench: " << ended << " after " << results.size() << " of " << plan.rungs.size()
-              << " rungs and " << (findings.attacks ? findings.attacks->results.size() : 0) << " of "
-              << plan.attacks.size() << " attacks; nothing is left running\n";
+              << " rungs and " << (attacks ? attacks->results.size() : 0) << " of " << plan.attacks.size()
+              << " attacks; nothing is left running\n";
     return kUnknown;
   }
-  return exit_code_of(results, findings.attacks);
+  return exit_code_of(results, attacks);
 }
 
 }  // namespace

@@ -12,6 +12,8 @@
 #include <cerrno>
 #include <fstream>
 
+#include "node/process_table.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -45,7 +47,14 @@ namespace {
 // Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
-  if (fd < 0) return errno == ESRCH;
+  if (fd < 0) {  // it is gone, or a sandbox forbids that call
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    while (!is_ending(pid)) {
+      if (std::chrono::steady_clock::now() >= deadline) return false;
+      ::poll(nullptr, 0, 10);
+    }
+    return true;
+  }
   pollfd item{fd, POLLIN, 0};
   const bool ended = ::poll(&item, 1, static_cast<int>(std::max<std::int64_t>(0, patience.count()))) > 0;
   ::close(fd);

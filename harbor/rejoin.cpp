@@ -212,6 +212,9 @@ void Rejoin::enter_missing(const std::vector<Readmitted>& known) {
 // A store may lie on a disk of its own.
 void Rejoin::expect_movable_store() const {
   const fs::path store = home() / "store";
+  if (fs::is_symlink(store) && !fs::exists(store)) {
+    throw UserError(store.string() + " is a link to nothing; remove it or mount its disk, and run this again");
+  }
   struct stat above{};
   struct stat here{};
   if (!fs::exists(store / "data.mdb") || ::stat(home().c_str(), &above) != 0) return;

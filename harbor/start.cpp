@@ -66,8 +66,9 @@ std::vector<ReplicaId> StartedReplicas::fallen() {
   std::vector<ReplicaId> out;
   for (auto it = pids_.begin(); it != pids_.end();) {
     int status = 0;
-    if (::waitpid(it->second, &status, WNOHANG) != 0) {
-      has_failure_ |= status != 0;
+    const pid_t reaped = ::waitpid(it->second, &status, WNOHANG);  // fails for an adopted replica
+    if (reaped > 0 || (reaped < 0 && has_ended(it->second))) {
+      if (status != 0) failed_.insert(it->first);
       out.push_back(it->first);
       it = pids_.erase(it);
     } else {
@@ -87,7 +88,10 @@ void StartedReplicas::stop() {
 void StartedReplicas::adopt_restarted() {
   for (const ReplicaId id : local_) {
     if (pids_.contains(id) || ran_.contains(id)) continue;
-    if (const std::optional<pid_t> pid = running_replica(harbor_.dir, id.value)) pids_[id] = *pid;
+    const std::optional<pid_t> pid = running_replica(harbor_.dir, id.value);
+    if (!pid) continue;
+    pids_[id] = *pid;
+    failed_.erase(id);
   }
 }
 

@@ -15,8 +15,8 @@ class StartedReplicas {
   void restart_exited();
   // The replicas that ended since the last call.
   std::vector<ReplicaId> fallen();
-  bool has_failure() const { return has_failure_; }  // one of them was killed, or ended with an error
-  // Makes stop() include the replicas that another command, such as `rejoin`, has restarted since they fell.
+  bool has_failure() const { return !failed_.empty(); }  // one of them was killed, or ended with an error
+  // Takes over the replicas that another command, such as `rejoin`, has restarted since they fell.
   void adopt_restarted();
   void stop();
   std::string describe_fall(ReplicaId id) const;
@@ -31,9 +31,8 @@ class StartedReplicas {
   static bool is_absent(ReplicaProcess process);
 
   const Harbor& harbor_;
-  std::set<ReplicaId> local_, ran_;
+  std::set<ReplicaId> local_, ran_, failed_;
   std::map<ReplicaId, pid_t> pids_;
-  bool has_failure_ = false;
   std::optional<ReplicaId> hidden_;  // an unknown process listens on this replica's port
 };
 

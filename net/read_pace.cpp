@@ -9,6 +9,7 @@
 namespace breakwater {
 
 namespace {
+bool keeps_the_pace() { return !mutant(Mutant::pace_not_kept); }
 constexpr std::uint64_t kMostWasted = 2 * kWastedAhead;  // bounds how long a client has to wait
 }  // namespace
 
@@ -21,7 +22,7 @@ std::size_t ReadPace::arrived(const std::map<std::uint32_t, std::uint64_t>& byte
   for (auto& [client, bucket] : buckets_) {
     const std::uint64_t factor = bucket.waits ? 2 : 1;
     const bool has_room = may_wait(kReadAhead, 0, factor * bucket.bytes, all);
-    const bool waits = (!has_room || factor * bucket.wasted > kWastedAhead) && !mutant(Mutant::pace_not_kept);
+    const bool waits = (!has_room || factor * bucket.wasted > kWastedAhead) && keeps_the_pace();
     if (waits && !bucket.waits) ++slowed;
     bucket.waits = waits;
   }

@@ -25,6 +25,7 @@ Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys
 
 std::optional<TransportError> Link::start() {
   const Clock::time_point now = Clock::now();
+  started_ = now;
   handshake_until_ = now + milliseconds(kConnectTimeoutMs);
   next_look_ = now + kBetweenLooksAtFirst;
   address_ = resolver_.resolve(peer_.endpoint, now).value_or("");
@@ -62,6 +63,8 @@ void Link::hang_up() {
   while (zmq_disconnect(socket_.handle().handle(), address_.c_str()) != 0 && zmq_errno() == EINTR) {
   }
   socket_.wake();
+  // A peer that hangs up after each handshake gets long pauses too.
+  if (Clock::now() - started_ >= milliseconds(kLongestPauseMs)) failures_ = 0;
   const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kLongestPauseMs));
   failures_ = std::min(failures_ + 1, 8);
   connect_at_ = Clock::now() + milliseconds(pause_ms);
@@ -88,7 +91,6 @@ std::size_t Link::read_piece() {
     if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
   }
   if (piece->bytes.empty() || channel_->is_broken()) hang_up();
-  if (is_open()) failures_ = 0;
   return cost;
 }
 

@@ -45,9 +45,9 @@ class Link {
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
   bool has_unread_ = false;  // the channel may hold unread messages
-  Clock::time_point handshake_until_, next_look_;
+  Clock::time_point started_, handshake_until_, next_look_;
   std::optional<Clock::time_point> connect_at_;  // set after a hang-up, and while no address is known
-  int failures_ = 0;                             // since it was last open
+  int failures_ = 0;                             // short attempts in a row
 };
 
 }  // namespace breakwater

@@ -7,6 +7,10 @@
 
 namespace breakwater {
 
+namespace {
+bool begins_only_with_joined_peers() { return !mutant(Mutant::begins_among_strangers); }
+}  // namespace
+
 HistoryProbe::HistoryProbe(ReplicaId self, Quorums quorums, std::optional<std::uint64_t> grace_ticks,
                            std::uint64_t interval_ticks)
     : self_(self), quorums_(quorums), grace_ticks_(grace_ticks), interval_ticks_(interval_ticks) {
@@ -36,7 +40,7 @@ std::size_t HistoryProbe::count(bool Known::* what) const {
 HistoryProbe::Verdict HistoryProbe::verdict() const {
   const bool all_heard = peers_heard() == quorums_.n - 1;
   if (has_joined_) {
-    const std::size_t others = mutant(Mutant::begins_among_strangers) ? peers_heard() : peers_joined();
+    const std::size_t others = begins_only_with_joined_peers() ? peers_joined() : peers_heard();
     const bool may_wait = grace_ticks_ && !all_heard && ticks_ < *grace_ticks_;
     return others + 1 >= quorums_.quorum && !may_wait ? Verdict::may_begin : Verdict::undecided;
   }

@@ -72,6 +72,20 @@ bool runs(const fs::path& process, const fs::path& harbor, std::uint32_t id) {
   return harbor_of(process, words) == harbor;
 }
 
+std::vector<pid_t> processes_of(const fs::path& harbor, std::uint32_t id) {
+  std::error_code unreadable;
+  const fs::path place = fs::weakly_canonical(harbor, unreadable);
+  std::vector<pid_t> found;
+  fs::directory_iterator entry("/proc", unreadable);
+  for (; !unreadable && entry != fs::directory_iterator(); entry.increment(unreadable)) {
+    const std::optional<pid_t> pid = decimal<pid_t>(entry->path().filename().string());
+    if (pid && *pid != ::getpid() && runs(entry->path(), place, id)) found.push_back(*pid);
+  }
+  return found;
+}
+
+}  // namespace
+
 // A killed process stays listed until the kernel has cleaned it up, and longer if nobody reaps it.
 bool is_ending(pid_t pid) {
   std::ifstream stat_file("/proc/" + std::to_string(pid) + "/stat");
@@ -94,20 +108,6 @@ bool is_ending(pid_t pid) {
   }
   return false;
 }
-
-std::vector<pid_t> processes_of(const fs::path& harbor, std::uint32_t id) {
-  std::error_code unreadable;
-  const fs::path place = fs::weakly_canonical(harbor, unreadable);
-  std::vector<pid_t> found;
-  fs::directory_iterator entry("/proc", unreadable);
-  for (; !unreadable && entry != fs::directory_iterator(); entry.increment(unreadable)) {
-    const std::optional<pid_t> pid = decimal<pid_t>(entry->path().filename().string());
-    if (pid && *pid != ::getpid() && runs(entry->path(), place, id)) found.push_back(*pid);
-  }
-  return found;
-}
-
-}  // namespace
 
 std::optional<pid_t> running_replica(const fs::path& harbor, std::uint32_t id) {
   for (const pid_t pid : processes_of(harbor, id)) {

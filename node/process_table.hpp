@@ -20,6 +20,9 @@ std::optional<pid_t> running_replica(const std::filesystem::path& harbor, std::u
 // Whether the process has this exact file open, not a different file of the same name. True if that is unknown.
 bool has_open(pid_t pid, const std::filesystem::path& file);
 
+// Whether the process is gone, or was killed and is being cleaned up.
+bool is_ending(pid_t pid);
+
 // Whether a signal or a debugger has stopped the process.
 bool is_suspended(pid_t pid);
 

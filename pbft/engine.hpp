@@ -320,8 +320,8 @@ class PbftEngine final : public Engine {
 
   // Retransmission.
   struct Peer {
-    SequenceNumber decided;  // as its last status said
-    SequenceNumber stable;
+    SequenceNumber decided;                      // as its last status said
+    std::optional<std::uint64_t> fetches_since;  // its first fetch since it last reached our stable checkpoint
     std::optional<ViewNumber> doubted;
     std::uint64_t heard = 0;            // when its last status came
     std::optional<ViewNumber> entered;  // the view that it works in; absent during its view change

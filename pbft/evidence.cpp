@@ -158,9 +158,11 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
   return has_bad_certificates(NewView(header, std::move(*body), evidence.body), checker, config);
 }
 
+bool only_members_convict() { return !mutant(Mutant::anybody_convicts); }
+
 // Returns nothing if `signer` is a member of the group, in an incarnation that is known here.
 std::optional<std::string> why_no_member(const Signatory& signer, const Config& config) {
-  if (mutant(Mutant::anybody_convicts) || config.knows(signer)) return std::nullopt;
+  if (!only_members_convict() || config.knows(signer)) return std::nullopt;
   const std::string id = std::to_string(signer.id);
   if (signer.role != SignerRole::replica) return "client " + id + " signed it, which says nothing about replica " + id;
   if (signer.id >= config.quorums.n) return "this roster has no replica " + id;

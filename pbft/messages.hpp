@@ -177,7 +177,7 @@ class Status final : public ChannelMessage {
   using ChannelMessage::ChannelMessage;
   ViewNumber view;
   bool view_changing = false;
-  bool fetching = false;  // the sender is fetching a checkpoint's state and cannot use decided slots
+  bool fetching = false;  // the sender is fetching a checkpoint's state
   bool joining = false;   // the sender's store is not claimed, so it may have to start again
   bool doubts = false;    // the sender wants the primary of `view` replaced
   SequenceNumber stable_checkpoint;

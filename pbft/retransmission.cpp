@@ -12,6 +12,7 @@ namespace breakwater::pbft {
 namespace {
 std::size_t bytes_in(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
 constexpr std::size_t kSlotVotesBytes = 4 * 1024;  // the cost of sending a slot's votes, in batch bytes
+constexpr std::uint64_t kFetchAloneTicks = 1000;
 bool resends_what_peers_lack() { return !mutant(Mutant::no_retransmission); }
 bool passes_on_words_of_others() { return !mutant(Mutant::words_kept); }
 
@@ -91,7 +92,11 @@ void PbftEngine::on_status(const Status& m) {
   // made no progress since its last status.
   const bool stuck = peer.decided == m.decided;
   peer.decided = m.decided;
-  if (!m.fetching && m.decided < executed_ && (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
+  // Slots would slow a fetch. But a liar can make a fetch last for hours, so after a while the peer gets both.
+  if (m.fetching && !peer.fetches_since) peer.fetches_since = ticks_;
+  if (m.decided >= stable_) peer.fetches_since.reset();
+  const bool is_left_to_fetch = m.fetching && peer.fetches_since && ticks_ - *peer.fetches_since < kFetchAloneTicks;
+  if (!is_left_to_fetch && m.decided < executed_ && (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
     const std::uint64_t last = std::min(executed_.value, m.decided.value + kMaxServedSlots);
     outbox_.ready().serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
   }

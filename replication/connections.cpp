@@ -5,6 +5,10 @@
 
 namespace breakwater {
 
+namespace {
+bool bounds_connections_of_a_key() { return !mutant(Mutant::connections_unbounded); }
+}  // namespace
+
 std::optional<Connections::Id> Connections::came(Id id, const std::string& address) {
   left(id);
   add(id, address);
@@ -17,7 +21,7 @@ std::optional<Connections::Id> Connections::belongs_to(Id id, std::uint32_t owne
   left(id);
   add(id, owner);
   const auto held = held_.find(owner);
-  if (held->second.size() <= room_.of_one || mutant(Mutant::connections_unbounded)) return std::nullopt;
+  if (held->second.size() <= room_.of_one || !bounds_connections_of_a_key()) return std::nullopt;
   return drop_oldest_of(held);
 }
 

@@ -197,7 +197,7 @@ class Engine {
   // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Call
   // it before admit().
   virtual MessagePtr worth_checking(MessagePtr message) const { return message; }
-  // Asked after step(). True if the sender cannot have more messages like this one admitted than the protocol needs.
+  // Asked after step(). True if the sender cannot repeat such messages without limit.
   // Otherwise the message counts as waste (replication/waste.hpp).
   virtual bool has_used_up(const Message&) const { return true; }
 

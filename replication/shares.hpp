@@ -132,10 +132,10 @@ inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
 // --- what a client reads (net/answer_pace.hpp)
 
 // How many bytes one replica may send ahead of the others, to all clients of a process together and at least to each.
-// A liar then gets a few megabytes a second, and a few hundredths of a processor.
-inline constexpr std::uint64_t kAnswersAhead = std::uint64_t{8} << 20, kLeastAnswersAhead = std::uint64_t{128} << 10;
-// A frame counts as this many bytes more, because even an empty one must be decoded.
-inline constexpr std::size_t kAnswerFrameBytes = 256;
+// A liar then gets six megabytes a second, and at most 10 ns of decoding for each byte.
+inline constexpr std::uint64_t kAnswersAhead = std::uint64_t{8} << 20, kLeastAnswersAhead = std::uint64_t{32} << 10;
+// A frame counts as this many bytes more: a short one with hundreds of ids or results takes 25 µs to decode.
+inline constexpr std::size_t kAnswerFrameBytes = 2048;
 
 // --- connections to a port (replication/connections.hpp)
 

@@ -9,6 +9,8 @@ namespace breakwater {
 
 namespace {
 
+bool excuses_a_failed_write() { return !mutant(Mutant::failed_write_condemns); }
+
 using namespace lmdb;
 
 constexpr std::uint16_t kFreeListFlags = 0x08;  // MDB_INTEGERKEY
@@ -203,7 +205,7 @@ std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
     return "the meta pages belong to transactions " + std::to_string(newest.transaction) + " and " +
            std::to_string(older.transaction) + ", which do not follow each other";
   }
-  if (after_failed_write && !mutant(Mutant::failed_write_condemns)) return std::nullopt;
+  if (after_failed_write && excuses_a_failed_write()) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return "the state before the last transaction: " + before.error();
   if (!content.head) return *before ? std::optional<Fault>("the last transaction left no head") : std::nullopt;

@@ -22,6 +22,8 @@ namespace breakwater {
 
 namespace {
 
+bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
+
 // The file keeps at least this much space after LMDB's last page. A commit that overwrites costs the file system half
 // as much as one that extends the file.
 constexpr std::size_t kRoomAhead = std::size_t{4} << 20;
@@ -267,7 +269,7 @@ int LmdbDisk::Environment::write_nothing() {
 // Clears and counts the readers that died in a transaction. Until then, LMDB keeps the pages that they were reading.
 int LmdbDisk::Environment::reap_readers() const {
   int dead = 0;
-  if (!mutant(Mutant::dead_readers_stay)) mdb_reader_check(env, &dead);
+  if (reaps_dead_readers()) mdb_reader_check(env, &dead);
   return dead;
 }
 

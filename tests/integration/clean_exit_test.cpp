@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(start_stops_a_replica_that_rejoin_restarted) {
   const HarborRig rig;
   Process foreground = rig.begin({"start"});
   BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
-  rig.ask({"rejoin", "--id", "1"});
+  for (const char* id : {"0", "1", "2", "3"}) rig.ask({"rejoin", "--id", id});
   foreground.send_signal(SIGINT);
   BOOST_TEST(foreground.finish().exit_code == 0);
   BOOST_TEST(rig.processes().empty());

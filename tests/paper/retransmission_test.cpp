@@ -108,6 +108,26 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1, 3}));
 }
 
+// Its only donor may be a liar that sends one leaf a second. A new fetch does not restart the time.
+BOOST_AUTO_TEST_CASE(a_peer_that_fetches_for_long_gets_slots_too) {
+  EngineRig rig(1);
+  for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
+  for (const std::uint32_t voter : {2u, 3u}) rig.step(rig.checkpoint(voter, 8, rig.root_of(SequenceNumber(8))));
+  const auto gets_slots = [&](bool fetches) {
+    const auto behind = status_of(0);
+    behind->fetching = fetches;
+    rig.clear();
+    rig.step(behind);
+    return !rig.served.empty();
+  };
+  BOOST_TEST(!gets_slots(true));
+  rig.tick(600);
+  BOOST_TEST(gets_slots(false));
+  BOOST_TEST(!gets_slots(true));
+  rig.tick(600);
+  BOOST_TEST(gets_slots(true));
+}
+
 // The answer is limited in bytes. replica/peer_service.hpp limits what a peer gets for many statuses.
 BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
   EngineRig rig(1);

@@ -8,6 +8,7 @@ PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|jso
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 COMMAND = re.compile(r"(?:\bbreakwater|\$B)[ \t]+([a-z][a-z-]*)\b")
 CODE_SPAN = re.compile(r"`([^`\n]+)`|^(?: {4}|```)(.*)$", re.MULTILINE)
+TEST_NAME = re.compile(r"`([a-z0-9]+(?:_[a-z0-9]+){3,})`")  # other names have fewer words, or are in the code too
 DOCUMENT_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b")
 
 
@@ -32,6 +33,10 @@ def missing(root):
     root = pathlib.Path(root)
     found = []
     known = subcommands(root)
+    sources = [file for folder in re.findall(r"[a-z]+", TOP[3:-1])
+               for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
+    code_files = [*sources, *root.glob("scripts/check")]
+    words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):
         text = document.read_text(encoding="utf-8")
         name = document.relative_to(root)
@@ -45,9 +50,9 @@ def missing(root):
         for command in COMMAND.findall(code):
             if command not in known:
                 found.append(f"{name} names the command 'breakwater {command}', which is not there")
-    for folder in re.findall(r"[a-z]+", TOP[3:-1]):
-        for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")]):
-            for path in DOCUMENT_IN_CODE.findall(file.read_text(encoding="utf-8")):
-                if not exists(root, path):
-                    found.append(f"{file.relative_to(root)} names {path}, which is not there")
+        found += [f"{name} names {test}, which is not there" for test in TEST_NAME.findall(text) if test not in words]
+    for file in sources:
+        for path in DOCUMENT_IN_CODE.findall(file.read_text(encoding="utf-8")):
+            if not exists(root, path):
+                found.append(f"{file.relative_to(root)} names {path}, which is not there")
     return found

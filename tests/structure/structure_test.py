@@ -63,7 +63,8 @@ class Documents(unittest.TestCase):
         self.assertEqual([name for name in names if f"`{name}" not in page], [])
 
     def test_it_objects(self):
-        for text in ["`pbft/nothing.cpp`", "[x](docs/nothing.md)", "`breakwater fly`", "    scripts/nothing --now\n"]:
+        for text in ["`pbft/nothing.cpp`", "[x](docs/nothing.md)", "`breakwater fly`", "`a_test_that_was_renamed`",
+                     "    scripts/nothing --now\n"]:
             with self.subTest(text=text), tree({"README.md": text}) as root:
                 self.assertEqual(len(documents.missing(root)), 1)
         with tree({"pbft/a.hpp": "// docs/nothing.md says why\n"}) as root:

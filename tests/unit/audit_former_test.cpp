@@ -175,6 +175,29 @@ BOOST_AUTO_TEST_CASE(a_replay_is_compared_with_the_roots_of_other_stores) {
   BOOST_TEST((report.states_differ_at == SequenceNumber(2)));
 }
 
+BOOST_AUTO_TEST_CASE(the_roots_of_a_former_store_are_compared_too) {
+  Harbor before, present;
+  for (Harbor* harbor : {&before, &present}) harbor->decide(2, nullptr);
+  expire(before[3], 2);
+  BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::safe);
+  before[3].keep_root(2, Digest{{9}});
+  BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::indeterminate);
+}
+
+// The installation erases the root that differs, after the audit has read that store's slots.
+BOOST_AUTO_TEST_CASE(a_state_transfer_during_the_audit_raises_a_doubt) {
+  Harbor harbor;
+  for (std::uint64_t n = 2; n <= 4; ++n) harbor.decide(n, nullptr);
+  harbor[0].keep_root(2, Digest{{9}});
+  const auto install = [&](ReplicaId reading, SequenceNumber) {
+    if (reading != ReplicaId(3)) return;
+    const Record installed = installed_states_record({{SequenceNumber(4), harbor[1].application.root()}});
+    harbor[0].forget_roots();
+    BOOST_REQUIRE(harbor[0].store.commit({&installed, 1}).has_value());
+  };
+  BOOST_TEST(harbor.examine_all(harbor.exhibits(), install, {}).verdict == Verdict::indeterminate);
+}
+
 // Slot 3 may have been decided twice. Only the next checkpoint shows whether later slots ran on one state.
 BOOST_AUTO_TEST_CASE(a_verdict_begins_after_a_checkpoint) {
   Harbor harbor;

@@ -29,8 +29,8 @@ struct StandIn : Group {
     socket.bind(endpoint(nodes[1].replica_port));
   }
   void vote() { nodes[0].transport->send(ReplicaId(1), as_bytes("vote")); }
-  // Answers whatever comes, until replica 0 has connected three times.
-  bool is_called_again_after(std::string_view answer) {
+  // Answers whatever comes, until replica 0 has connected that many times.
+  bool is_called_again_after(std::string_view answer, std::size_t times = 3) {
     std::set<std::string> routes;
     const auto serve = [&] {
       vote();
@@ -42,7 +42,7 @@ struct StandIn : Group {
         zmq_send(socket.handle(), answer.data(), answer.size(), ZMQ_DONTWAIT);
       }
     };
-    return until([&] { return routes.size() >= 3; }, serve);
+    return until([&] { return routes.size() >= times; }, serve);
   }
 
   zmq::context_t context;
@@ -58,6 +58,14 @@ BOOST_AUTO_TEST_CASE(libzmq_understands_a_link_and_must_not_talk_back) {
   StandIn group(zmq::socket_type::router);
   BOOST_TEST(group.is_called_again_after("back talk"));
   BOOST_TEST(group.heard.contains("vote"));
+}
+
+// Each handshake succeeds. A slow machine only adds to the time.
+BOOST_AUTO_TEST_CASE(a_peer_that_hangs_up_is_called_less_and_less_often) {
+  StandIn group(zmq::socket_type::router);
+  const Clock::time_point begun = Clock::now();
+  BOOST_TEST(group.is_called_again_after("back talk", 10));
+  BOOST_TEST((Clock::now() - begun >= 3s));
 }
 
 BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer) {

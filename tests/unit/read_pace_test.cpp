@@ -240,6 +240,32 @@ BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
   BOOST_TEST(counters.slowed_clients == 1u);
 }
 
+BOOST_AUTO_TEST_CASE(unfinished_messages_are_bounded_in_total) {
+  zmq::context_t context;
+  const CurveKeyPair keys = new_curve_key_pair(), peer = new_curve_key_pair();
+  const std::string message(kMaxUnfinished + (8 << 20), 'x');
+  TransportCounters counters;
+  Door door(context, keys, {}, {{{peer.public_key, kGreedy}}, kRoomForReplicas, message.size(), false, {128, 0}},
+            counters);
+  const int port = free_ports(1).front();
+  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  RawDealer greedy;
+  greedy.use_curve(peer, keys.public_key);
+  greedy.connect(port);
+  greedy.send({message});
+  const Clock::time_point deadline = Clock::now() + kPatience;
+  Clock::duration skipped{};  // makes the door look after every few pieces
+  for (std::size_t pieces = 8; counters.displaced_connections == 0; door.socket().wake()) {
+    if (Clock::now() > deadline || door.receive(pieces)) BOOST_FAIL("the connection was not closed in time");
+    if (pieces == 0) {
+      skipped += kBetweenLooks;
+      pieces = 8;
+    }
+    door.tend(Clock::now() + skipped);
+  }
+  BOOST_TEST(counters.malformed_frames == 0u);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace breakwater::read_pace_test

@@ -1,0 +1,90 @@
+#include "bench/live/run_plan.hpp"
+
+#include "harbor/interrupts.hpp"
+#include "harbor/live_group.hpp"
+#include "harbor/temporary_directory.hpp"
+#include "node/scheduling.hpp"
+
+namespace breakwater {
+
+namespace {
+
+class PlanRun {
+ public:
+  PlanRun(const BenchPlan& plan, const BenchTiming& timing, const std::function<void(const std::string&)>& progress)
+      : plan_(plan), timing_(timing), progress_(progress) {}
+
+  BenchFindings run() {
+    findings_.calibration = calibrated(1);
+    try {
+      measure_rungs();
+      measure_attacks();
+    } catch (const ExperimentFailed& failed) {
+      findings_.ended_early = failed.what();
+    }
+    if (was_interrupted()) findings_.ended_early = "interrupted";
+    // Attacks have no floors, so they do not need a second calibration.
+    if (findings_.ended_early.empty() && !plan_.rungs.empty()) findings_.calibration.improve(calibrated(2));
+    for (bench::Measurement& m : measured_) findings_.rungs.push_back(summarize(std::move(m), findings_.calibration));
+    return std::move(findings_);
+  }
+
+ private:
+  // A floor is the best that the machine can do. So this avoids the replicas' scheduling class, in which a finished
+  // commit waits for other busy processes.
+  bench::Calibration calibrated(int time) const {
+    progress_("calibrating, " + std::to_string(time) + " of 2 ...");
+    std::vector<std::uint32_t> sizes;
+    sizes.reserve(plan_.rungs.size() + 1);
+    for (const bench::Rung& rung : plan_.rungs) sizes.push_back(rung.kind.replicas);
+    if (!plan_.attacks.empty()) sizes.push_back(plan_.attacked.kind.replicas);
+    prefer_response();
+    auto calibration = bench::calibrate(place_.path(), sizes);
+    prefer_throughput();
+    if (!calibration) throw UserError(calibration.error());
+    return std::move(*calibration);
+  }
+
+  void measure_rungs() {
+    for (std::size_t i = 0; i < plan_.rungs.size() && !was_interrupted(); ++i) {
+      progress_(std::to_string(i + 1) + " of " + std::to_string(plan_.rungs.size()) + ": " +
+                plan_.rungs[i].name(timing_.open_loop_per_s.value_or(0)) + " ...");
+      measured_.push_back(measure_rung(plan_.rungs[i], timing_, place_.path() / std::to_string(i)));
+    }
+  }
+
+  void measure_attacks() {
+    if (plan_.attacks.empty() || was_interrupted()) return;
+    findings_.attacks = bench::AttackReport{plan_.attacked, timing_.open_loop_per_s.value_or(0), {}};
+    std::map<std::uint32_t, bench::FaultFree> fault_free;  // by the honest clients' commands in flight
+    for (std::size_t i = 0; i < plan_.attacks.size() && !was_interrupted(); ++i) {
+      const bench::Attack& attack = plan_.attacks[i];
+      const bench::Rung group = bench::group_under(attack, plan_.attacked);
+      if (!fault_free.contains(group.outstanding)) {
+        progress_("attacks: the group without a fault ...");
+        fault_free[group.outstanding] = measure_fault_free(group, timing_, place_.path() / "no-fault");
+      }
+      const std::string name(attack.name);
+      progress_("attack " + std::to_string(i + 1) + " of " + std::to_string(plan_.attacks.size()) + ": " + name +
+                " ...");
+      findings_.attacks->results.push_back(
+          measure_attack(attack, group, timing_, fault_free.at(group.outstanding), place_.path() / name));
+    }
+  }
+
+  const BenchPlan& plan_;
+  const BenchTiming& timing_;
+  const std::function<void(const std::string&)>& progress_;
+  const TemporaryDirectory place_{make_temporary_directory("bench")};  // holds the harbors, one at a time
+  std::vector<bench::Measurement> measured_;
+  BenchFindings findings_;
+};
+
+}  // namespace
+
+BenchFindings measure_plan(const BenchPlan& plan, const BenchTiming& timing,
+                           const std::function<void(const std::string&)>& progress) {
+  return PlanRun(plan, timing, progress).run();
+}
+
+}  // namespace breakwater

@@ -1,0 +1,28 @@
+// Measures a whole plan: first its rungs, then its attacks, one live group at a time.
+#pragma once
+
+#include <functional>
+
+#include "bench/live/run_attack.hpp"
+#include "bench/live/run_rung.hpp"
+
+namespace breakwater {
+
+struct BenchPlan {
+  std::vector<bench::Rung> rungs;
+  std::vector<bench::Attack> attacks;
+  bench::Rung attacked;  // the group that every attack runs against
+};
+
+struct BenchFindings {
+  bench::Calibration calibration;
+  std::vector<bench::RungResult> rungs;
+  std::optional<bench::AttackReport> attacks;
+  std::string ended_early;  // why, in one line; empty if the plan was finished
+};
+
+// Tells `progress` of each step. Stops on an interrupt or a failure, and keeps the results so far. Throws UserError.
+BenchFindings measure_plan(const BenchPlan& plan, const BenchTiming& timing,
+                           const std::function<void(const std::string&)>& progress);
+
+}  // namespace breakwater
