@@ -230,13 +230,18 @@ class Examination {
     }
   }
 
+  bool is_of_a_liar(const Source& source) const {
+    const Signatory owner{SignerRole::replica, source.replica.value, source.store->identity().incarnation};
+    return report_.accused.contains(source.replica) || (source.is_former && report_.accused_before.contains(owner));
+  }
+
   // Compares each store's roots with its own slots, and with every other state of the same checkpoint. Roots are not
   // signed. So in a group that signs, a root that differs is only a finding about that store.
   void compare_roots() {
     std::map<SequenceNumber, std::size_t> holders;
     std::size_t compared = 0;
     for (const Source& source : sources_) {
-      if (report_.accused.contains(source.replica)) continue;
+      if (is_of_a_liar(source)) continue;
       compared += source.is_former ? 0 : 1;
       Story& story = *source.story;
       read_records(*source.store, Table::roots, story.findings, [&](ByteView key, ByteView value) {
@@ -244,9 +249,10 @@ class Examination {
         const std::optional<Digest> root = Digest::from(value);
         if (!sequence || !root) return true;
         if (!source.is_former) ++holders[*sequence];
-        note_state(*sequence, *root);
         const auto recomputed = story.states.find(*sequence);
-        if (recomputed == story.states.end() || recomputed->second == *root) return true;
+        const bool is_refuted = recomputed != story.states.end() && recomputed->second != *root;
+        if (!is_refuted || !source.is_former) note_state(*sequence, *root);  // damage may be why it was put aside
+        if (!is_refuted) return true;
         story.findings.add(source.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
                            " is not the one that its slots lead to");
         return true;
@@ -260,7 +266,7 @@ class Examination {
   // Comes after the roots were read: an installation erases them, and changes what the slots before it mean.
   void compare_installed_states() {
     for (const Source& source : sources_) {
-      if (report_.accused.contains(source.replica)) continue;
+      if (is_of_a_liar(source)) continue;
       const auto installed = installed_states(*source.store);
       if (!installed) source.story->findings.add(installed.error().message);
       if (installed && *installed != source.story->installed_before) {

@@ -103,8 +103,8 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   // If the reader of "ready" is gone, nobody else would stop the replicas.
   for (std::uint64_t look = 0; !was_interrupted() && std::cout; ++look) {
     for (const ReplicaId id : started.fallen()) std::cerr << "breakwater: " << started.describe_fall(id) << "\n";
-    if (started.count() == 0 || look % 10 == 0) started.adopt_restarted();  // this reads all of /proc
     if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
+    if (look % 10 == 0) started.adopt_restarted();  // this reads all of /proc
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   started.adopt_restarted();

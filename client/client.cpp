@@ -132,7 +132,7 @@ void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
 
 // Returns true if the request is finished and its outcome was reported.
 bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
-  if (!pending.outcome && !is_agreed(pending, last, now)) return false;
+  if (pending.outcome ? !agree(last, pending.agreed) : !is_agreed(pending, last, now)) return false;
   if (receipts_wanted_ && pending.outcome->status == ReplyStatus::executed) {
     look_for_receipt(pending);
     if (!pending.outcome->receipt) return false;

@@ -218,9 +218,9 @@ void Rejoin::expect_movable_store() const {
   struct stat above{};
   struct stat here{};
   if (!fs::exists(store / "data.mdb") || ::stat(home().c_str(), &above) != 0) return;
-  if (::stat(store.c_str(), &here) != 0 || above.st_dev == here.st_dev) return;
+  if (!fs::is_symlink(store) && (::stat(store.c_str(), &here) != 0 || above.st_dev == here.st_dev)) return;
   throw UserError(store.string() +
-                  " is a mount point and cannot be put aside; move data.mdb out of it, and run this again");
+                  " is a link or a mount point and cannot be put aside; move data.mdb out of it, and run this again");
 }
 
 // A replica that has just started listens for a moment before it takes part.
@@ -345,7 +345,8 @@ bool Rejoin::carry(Clock::time_point deadline) {
   GroupWatch watch(harbor_);
   Clock::time_point next_look{};
   SequenceNumber reached, told;
-  outcome_.waits_for = "checkpoint " + text_of(entry().effective) + ", from where its new incarnation counts";
+  const std::string checkpoint = "checkpoint " + text_of(entry().effective) + ", from where its new incarnation counts";
+  outcome_.waits_for = checkpoint;
   while (Clock::now() < deadline && !was_interrupted()) {
     if (Clock::now() >= next_look) {
       const Clock::time_point asked = Clock::now();
@@ -356,7 +357,7 @@ bool Rejoin::carry(Clock::time_point deadline) {
         const bool has_a_view = report.role == "primary" || report.role == "backup";
         const bool counts = report.stable_checkpoint >= entry().effective && reached > entry().effective;
         if (has_a_view && counts) return true;
-        if (!report.waiting_for.empty()) outcome_.waits_for = report.waiting_for;
+        outcome_.waits_for = report.waiting_for.empty() ? checkpoint : report.waiting_for;
       } else {
         // Between fork and exec, a process cannot be found by its command line.
         if (started_ ? has_ended(*started_) : !running_replica(harbor_.dir, id_.value)) {

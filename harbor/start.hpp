@@ -15,7 +15,7 @@ class StartedReplicas {
   void restart_exited();
   // The replicas that ended since the last call.
   std::vector<ReplicaId> fallen();
-  bool has_failure() const { return !failed_.empty(); }  // one of them was killed, or ended with an error
+  bool has_failure() const { return !failed_.empty(); }  // a child was killed or ended with an error, and is not back
   // Takes over the replicas that another command, such as `rejoin`, has restarted since they fell.
   void adopt_restarted();
   void stop();

@@ -67,6 +67,9 @@ struct Server {
   std::unique_ptr<Link> link;
   FramePack waiting;
   std::deque<Bytes> unsent = {};  // packs, until the link is open
+  std::deque<Bytes> unread = {};  // the frames of a pack that were beyond this replica's share
+
+  bool may_have_frames() const { return !unread.empty() || link->may_have_messages(); }
 };
 
 class ZmqClientTransport final : public ClientTransport {
@@ -89,8 +92,8 @@ class ZmqClientTransport final : public ClientTransport {
   void tend(Clock::time_point now);
   bool may_have_input() const {
     return std::ranges::any_of(servers_, [&](const Server& server) {
-      const bool may_have = server.link->socket().may_have_input() || server.link->may_have_messages();
-      return may_have && (!server.link->is_open() || room_of(server) > 0);
+      if (!server.link->is_open() && server.link->socket().may_have_input()) return true;
+      return server.may_have_frames() && room_of(server) > 0;
     });
   }
   ClientIo& io() { return *io_; }
@@ -115,7 +118,7 @@ std::optional<TransportError> ZmqClientTransport::start() {
   for (const auto& [id, server] : config_.servers) {
     const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
     auto link = std::make_unique<Link>(io_->context, io_->resolver, config_.keys, peer, limits,
-                                       StreamSocket::Options{kPiecesAheadOfPeer, 0});
+                                       StreamSocket::Options{kPiecesAheadOfClient, 0});
     if (auto error = link->start()) return error;
     io_->add(link->socket());
     servers_.push_back({id, std::move(link), FramePack(limits.client_message_bytes)});
@@ -141,6 +144,7 @@ void ZmqClientTransport::send_pack(Server& server) const {
 void ZmqClientTransport::tend(Clock::time_point now) {
   pace_.advance(now);
   for (Server& server : servers_) {
+    server.link->set_links_to_peer(io_->clients);
     server.link->tend(now);
     for (; !server.unsent.empty() && server.link->is_open(); server.unsent.pop_front()) {
       server.link->send(server.unsent.front());
@@ -153,13 +157,21 @@ std::size_t ZmqClientTransport::hand_over(Server& server, const FrameHandler& on
   const std::uint64_t allowed = std::min(room_of(server), kBytesPerPoll);
   std::size_t handed_over = 0;
   std::uint64_t cost = 0;
+  const auto take = [&](ByteView frame) {
+    cost += kAnswerFrameBytes;
+    ++handed_over;
+    on_frame(server.id, frame);
+  };
+  for (; !server.unread.empty() && cost < allowed; server.unread.pop_front()) take(server.unread.front());
   while (cost < allowed && handed_over < kFramesPerPoll) {
     const std::optional<ByteView> pack = server.link->receive(room_, cost, allowed);
     if (!pack) break;
-    const auto frames = unpack_frames(*pack).value_or(std::vector<ByteView>{});  // ignore a malformed pack
-    cost += kAnswerFrameBytes * std::max<std::size_t>(frames.size(), 1);
-    handed_over += frames.size();
-    for (const ByteView frame : frames) on_frame(server.id, frame);
+    const auto frames = unpack_frames(*pack).value_or(std::vector<ByteView>{});
+    if (frames.empty()) cost += kAnswerFrameBytes;  // ignore a malformed pack
+    for (const ByteView frame : frames) {
+      if (cost < allowed || frames.size() == 1) take(frame);
+      else server.unread.emplace_back(frame.begin(), frame.end());
+    }
   }
   pace_.read(place_of(server), cost);
   return handed_over;
@@ -175,7 +187,7 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
     tend(now);
     std::size_t handed_over = 0;
     for (Server& server : servers_) {
-      if (server.link->may_have_messages()) handed_over += hand_over(server, on_frame);
+      if (server.may_have_frames()) handed_over += hand_over(server, on_frame);
     }
     if (handed_over > 0 || now >= deadline) return handed_over;
     io_->wait(std::chrono::ceil<std::chrono::milliseconds>(may_have_input() ? Clock::duration() : deadline - now));

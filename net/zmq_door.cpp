@@ -73,9 +73,9 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
       wasted(*connection.owner);
     backlog_.piece_of_owner();
     reading_ = id;
-  } else if (connection.channel.has_step()) {
+  } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
     handshakes_.add(connection.lane(), id);
-  } else if (connection.channel.is_broken()) {
+  } else if (connection.handshake_reads > kMostReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);
   }

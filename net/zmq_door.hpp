@@ -59,6 +59,7 @@ class Door {
     std::optional<std::uint32_t> owner = {};
     bool waits = false;           // reading from it is paused
     std::size_t short_reads = 0;  // since its last message
+    int handshake_reads = 0;
 
     HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
   };

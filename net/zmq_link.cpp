@@ -64,8 +64,9 @@ void Link::hang_up() {
   }
   socket_.wake();
   // A peer that hangs up after each handshake gets long pauses too.
-  if (Clock::now() - started_ >= milliseconds(kLongestPauseMs)) failures_ = 0;
-  const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kLongestPauseMs));
+  const int longest_ms = std::max(kLongestPauseMs, links_to_peer_ * 1000 / kReconnectsPerS);
+  if (Clock::now() - started_ >= milliseconds(longest_ms)) failures_ = 0;
+  const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, longest_ms));
   failures_ = std::min(failures_ + 1, 8);
   connect_at_ = Clock::now() + milliseconds(pause_ms);
 }
@@ -78,6 +79,7 @@ std::size_t Link::read_piece() {
   if (connect_at_) return cost;
   if (!channel_ && piece->bytes.empty() && piece->route != route_) {
     route_ = piece->route;
+    handshake_reads_ = 0;
     if (peer_.most_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
     handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
     channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes);
@@ -90,7 +92,8 @@ std::size_t Link::read_piece() {
   while (channel_->has_step()) {
     if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
   }
-  if (piece->bytes.empty() || channel_->is_broken()) hang_up();
+  const bool drips = !is_open() && ++handshake_reads_ > kMostReadsOfHandshake;
+  if (piece->bytes.empty() || channel_->is_broken() || drips) hang_up();
   return cost;
 }
 

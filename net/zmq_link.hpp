@@ -22,6 +22,8 @@ class Link {
   std::optional<TransportError> start();
   // Advances the handshake, and reconnects. Call it when socket() may have input, and at least every kBetweenLooks.
   void tend(Clock::time_point now);
+  // Makes the pauses between connections longer if many links of this process lead to the same peer.
+  void set_links_to_peer(std::size_t links) { links_to_peer_ = static_cast<int>(links); }
   bool is_open() const { return channel_ && channel_->is_open(); }
 
   // Returns false if the link is not open or is at its high-water mark.
@@ -48,6 +50,8 @@ class Link {
   Clock::time_point started_, handshake_until_, next_look_;
   std::optional<Clock::time_point> connect_at_;  // set after a hang-up, and while no address is known
   int failures_ = 0;                             // short attempts in a row
+  int handshake_reads_ = 0;
+  int links_to_peer_ = 1;
 };
 
 }  // namespace breakwater

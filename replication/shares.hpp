@@ -106,8 +106,8 @@ constexpr bool may_wait(std::size_t room, std::size_t bytes, std::size_t waiting
 
 // The total for one port. The key that holds most loses a connection first. A peer's message has up to 16 MiB.
 inline constexpr std::size_t kMaxUnfinished = std::size_t{96} << 20;
-// How many pieces of 8 KiB ZeroMQ reads ahead on one connection. Between replicas, and at a client, that is a whole
-// batch. A replica has thousands of client connections, so each of those gets less.
+// How many pieces of 8 KiB ZeroMQ reads ahead on one connection. Between replicas, that is a whole batch. A process may
+// have thousands of client connections, so each of those gets less.
 inline constexpr int kPiecesAheadOfPeer = 128, kPiecesAheadOfClient = 8;
 
 // --- what clients send (net/zmq_door.hpp)
@@ -151,6 +151,10 @@ inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
 // Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps. Each takes up to 0.1 ms,
 // so strangers get at most a fifth of a processor.
 inline constexpr int kHandshakeStepsPerS = 2000;
+// A handshake arrives in about six reads. One that is sent byte by byte would cost a thousand.
+inline constexpr int kMostReadsOfHandshake = 16;
+// All clients of one process together make about this many connections a second to a replica that keeps hanging up.
+inline constexpr int kReconnectsPerS = 100;
 // File descriptors that clients never get. They are reserved for the peers (both directions), the store and the log.
 inline constexpr std::size_t kDescriptorsKept = 512;
 

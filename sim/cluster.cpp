@@ -12,6 +12,7 @@
 namespace breakwater::sim {
 
 namespace {
+std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
 constexpr std::uint32_t kLyingClients = 2;
 constexpr std::size_t kHeldInputs = 4096;  // how many inputs the sockets of a paused process buffer
 constexpr std::size_t kOldMessages = 256;
@@ -528,7 +529,7 @@ void Cluster::on_reply(const Reply& reply) {
   for (const auto& [replica, other] : call.replies) {
     agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
   }
-  const std::size_t needed = protocol_->quorums().weak - (mutant(Mutant::f_replies) ? 1 : 0);
+  const std::size_t needed = replies_needed(protocol_->quorums());
   if (agreeing < needed) return;
   if (reply.status == ReplyStatus::number_reused) return ask_under_next_number(call);
   if (reply.results.size() != 1) return;

@@ -60,6 +60,15 @@ int make_file(const std::filesystem::path& directory) {
   return status;
 }
 
+// LMDB takes the last transaction's number from its lock file, and renews that file only if nobody has it open. So a
+// reader can keep the number of a data file that was replaced. A writer would then overwrite the last transaction.
+bool has_stale_lock_file(MDB_env* env) {
+  const Transaction next(env, 0);
+  MDB_envinfo info;
+  mdb_env_info(env, &info);
+  return next.status() == 0 && mdb_txn_id(next.get()) != info.me_last_txnid + 1;
+}
+
 }  // namespace
 
 struct LmdbDisk::Environment {
@@ -362,6 +371,10 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   if (!writes && !may_write_lock_file(directory)) status = EACCES;
   if (status == 0) status = take_room_for_lock_file(directory / "lock.mdb");
   if (status == 0) status = open_environment(writes, flags);
+  if (status == 0 && writes && has_stale_lock_file(env)) {
+    status = ::unlink((directory / "lock.mdb").c_str()) == 0 ? take_room_for_lock_file(directory / "lock.mdb") : errno;
+    if (status == 0) status = open_environment(writes, flags);
+  }
   // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
   // writers out instead.
   if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {

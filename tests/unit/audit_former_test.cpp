@@ -178,9 +178,9 @@ BOOST_AUTO_TEST_CASE(a_replay_is_compared_with_the_roots_of_other_stores) {
 BOOST_AUTO_TEST_CASE(the_roots_of_a_former_store_are_compared_too) {
   Harbor before, present;
   for (Harbor* harbor : {&before, &present}) harbor->decide(2, nullptr);
-  expire(before[3], 2);
-  BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::safe);
   before[3].keep_root(2, Digest{{9}});
+  BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::safe);  // its own slots refute that root
+  expire(before[3], 2);
   BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::indeterminate);
 }
 

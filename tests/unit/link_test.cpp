@@ -78,6 +78,20 @@ BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer) {
   }
 }
 
+// Each byte is valid so far, and the time for a handshake is long.
+BOOST_AUTO_TEST_CASE(a_handshake_that_drips_is_ended) {
+  Group group(600'000);
+  const Bytes opening = Channel::of_client(group.client_keys[0], group.nodes[0].config.keys.public_key, 0).opening();
+  TcpSocket stranger;
+  stranger.connect(group.nodes[0].client_port);
+  std::size_t sent = 0;
+  const auto drip = [&] {
+    if (sent + 1 < opening.size()) stranger.send({&opening[sent++], 1});
+    for (const auto until = Clock::now() + 20ms; Clock::now() < until;) group.nodes[0].poll(5ms);
+  };
+  BOOST_TEST(group.until([&] { return stranger.has_ended(); }, drip));
+}
+
 BOOST_AUTO_TEST_CASE(a_name_that_gets_no_answer_holds_up_no_other) {
   std::promise<void> end;
   const auto lookups = std::make_shared<std::atomic<int>>(0);
