@@ -230,9 +230,9 @@ class Examination {
     }
   }
 
+  // A former store does not say which keys used it, so its owner may have been correct.
   bool is_of_a_liar(const Source& source) const {
-    const Signatory owner{SignerRole::replica, source.replica.value, source.store->identity().incarnation};
-    return report_.accused.contains(source.replica) || (source.is_former && report_.accused_before.contains(owner));
+    return !source.is_former && report_.accused.contains(source.replica);
   }
 
   // Compares each store's roots with its own slots, and with every other state of the same checkpoint. Roots are not
@@ -358,7 +358,7 @@ class Examination {
       }
     }
     for (const Source& source : sources_) {
-      if (!report_.accused.contains(source.replica)) leave_out_unconfirmed(source);
+      if (!is_of_a_liar(source)) leave_out_unconfirmed(source);
     }
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;

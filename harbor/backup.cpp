@@ -19,6 +19,7 @@
 #include "node/first_start.hpp"
 #include "node/former_stores.hpp"
 #include "node/lowest_request.hpp"
+#include "node/store_guard.hpp"
 #include "replica/membership.hpp"
 
 namespace breakwater {
@@ -237,15 +238,13 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const bool are_keys_newer = count_keys_from(file.sequence, harbor, whole_group);
   if (!whole_group) expect_same_way(id, file.sequence, harbor);
   const std::filesystem::path directory = harbor.replica_dir(id) / "store";
-  auto disk = LmdbDisk::open(directory, OpenMode::read_write);
-  if (!disk) throw UserError(disk.error().message);
-  auto store = Store::open(**disk, store_identity(harbor.config, id));
+  const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
+                                place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
+  const auto opened = open_checked(directory, put_aside, [] { return false; });
+  if (!opened) throw UserError(opened.error().message);
+  auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
   if (!store) throw UserError(store.error().message);
-  if (!store->was_empty()) {
-    const std::string aside = place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
-    throw UserError(directory.string() + " holds a store already; to restore the whole group, put it aside: mv " +
-                    directory.string() + " " + aside);
-  }
+  if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
   const bool is_renewed = harbor.config.kind().readmits && whole_group;
   if (is_renewed) {
     keep_former_config(before, id, file.sequence);
@@ -260,7 +259,7 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
       throw UserError(saved.error().message);
     }
     static_cast<void>(give_to_owner_of(harbor.dir, harbor.cluster_file()));
-    store = Store::open(**disk, store_identity(harbor.config, id));
+    store = Store::open(*opened->disk, store_identity(harbor.config, id));
     if (!store) throw UserError(store.error().message);
   }
   forget_store(directory);

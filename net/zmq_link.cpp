@@ -64,11 +64,11 @@ void Link::hang_up() {
   }
   socket_.wake();
   // A peer that hangs up after each handshake gets long pauses too.
-  const int longest_ms = std::max(kLongestPauseMs, links_to_peer_ * 1000 / kReconnectsPerS);
-  if (Clock::now() - started_ >= milliseconds(longest_ms)) failures_ = 0;
-  const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, longest_ms));
+  if (Clock::now() - started_ >= milliseconds(kLongestPauseMs)) failures_ = 0;
+  const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kLongestPauseMs));
   failures_ = std::min(failures_ + 1, 8);
-  connect_at_ = Clock::now() + milliseconds(pause_ms);
+  const milliseconds between_attempts(links_to_peer_ * 1000 / kReconnectsPerS);
+  connect_at_ = std::max(Clock::now() + milliseconds(pause_ms), started_ + between_attempts);
 }
 
 // Returns the cost of the read in bytes, or 0 if there is no piece to read.

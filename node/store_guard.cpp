@@ -247,21 +247,29 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
                                     "; stop its replica, then 'breakwater store check' lists the damage"});
 }
 
-std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
-                                                     const StoreIdentity& identity, std::optional<Incarnation> earliest,
-                                                     const std::function<bool()>& give_up) {
+std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
+                                                    const std::function<bool()>& give_up) {
   FileCheck found;
   auto disk = LmdbDisk::open(directory, OpenMode::read_write, {}, [&]() -> std::expected<void, StoreError> {
     auto checked = run_apart(check_locked, directory, give_up);
     if (!checked) return std::unexpected(std::move(checked.error()));
     found = std::move(checked->check);
-    if (found.fault) return std::unexpected(StoreError{damage_report(directory, found) + kMayNotVote});
+    if (found.fault) return std::unexpected(StoreError{damage_report(directory, found) + advice});
     return {};
   });
   if (!disk) return std::unexpected(std::move(disk.error()));
-  auto store = Store::open(**disk, identity, earliest);
+  return CheckedDisk{std::move(*disk), std::move(found)};
+}
+
+std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
+                                                     const StoreIdentity& identity, std::optional<Incarnation> earliest,
+                                                     const std::function<bool()>& give_up) {
+  auto opened = open_checked(directory, kMayNotVote, give_up);
+  if (!opened) return std::unexpected(std::move(opened.error()));
+  auto& [disk, found] = *opened;
+  auto store = Store::open(*disk, identity, earliest);
   if (!store) return std::unexpected(std::move(store.error()));
-  TrustedStore trusted{std::move(*disk), *store, {}};
+  TrustedStore trusted{std::move(disk), *store, {}};
   if (const auto& salvaged = trusted.disk->salvaged()) {
     trusted.mended.push_back(
         "an earlier write or sync of the store failed: copied what the disk holds to a fresh file (" +

@@ -161,6 +161,21 @@ void write_at(const fs::path& file, std::size_t offset, breakwater::ByteView byt
   BOOST_REQUIRE(out.flush());
 }
 
+// After a failed write, opening the file for writing would overwrite the damaged meta page.
+BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
+  const HarborRig rig;
+  work_and_stop(rig, 64);
+  const std::string exported = rig.beside("checkpoint.bwc").string();
+  BOOST_REQUIRE(rig.run({"store", "export", exported, "--replica", "2"}).exit_code == 0);
+  const std::uint64_t transaction = breakwater::check_file(content_of_file(data_file(rig, 1))).transaction;
+  const std::uint64_t earlier = transaction % 2;
+  write_at(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8, breakwater::Writer().u64(earlier).bytes());
+  std::ofstream(data_file(rig, 1).parent_path().string() + ".doubtful").close();
+  const Finished refused = rig.run({"store", "import", exported, "--replica", "1"});
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "put it aside")), refused);
+  BOOST_TEST(check(rig, 1).exit_code == 1);
+}
+
 // Replaces the archive's last page with its first one, so that a reader who follows the pages never ends.
 void close_a_circle(const fs::path& data) {
   const breakwater::Bytes file = content_of_file(data);

@@ -182,6 +182,11 @@ BOOST_AUTO_TEST_CASE(the_roots_of_a_former_store_are_compared_too) {
   BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::safe);  // its own slots refute that root
   expire(before[3], 2);
   BOOST_TEST(examine(present, {put_aside(before, 3)}).verdict == Verdict::indeterminate);
+
+  // The present key of replica 3 is convicted. That says nothing about its earlier store.
+  present[0].keep_evidence(contradiction_of(present.keys, 3));
+  const Report report = examine(present, {put_aside(before, 3)});
+  BOOST_TEST((names(report.accused) == "3 " && report.verdict == Verdict::indeterminate));
 }
 
 // The installation erases the root that differs, after the audit has read that store's slots.
