@@ -108,7 +108,7 @@ class Examination {
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
       if (history.state) recomputed_.insert(slot.sequence);
-      if (history.state) note_state(slot.sequence, *history.state);
+      if (history.state) note_state(slot.sequence, *history.state, source);
       if (history.state && !history.is_past) story->states[slot.sequence] = *history.state;
       return true;
     };
@@ -201,7 +201,7 @@ class Examination {
       if (!stable) source.story->findings.add(stable.error().message);
       if (!stable || !*stable || !certifies_checkpoint(judges, **stable)) continue;
       certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
-      note_state((*stable)->statement.sequence, (*stable)->statement.digest);
+      note_state((*stable)->statement.sequence, (*stable)->statement.digest, source);
     }
     for (auto& [sequence, states] : certified) {
       for (const Source& source : sources_) {
@@ -251,7 +251,8 @@ class Examination {
         if (!source.is_former) ++holders[*sequence];
         const auto recomputed = story.states.find(*sequence);
         const bool is_refuted = recomputed != story.states.end() && recomputed->second != *root;
-        if (!is_refuted || !source.is_former) note_state(*sequence, *root);  // damage may be why it was put aside
+        // A former store may have been put aside because of such damage.
+        if (!is_refuted || !source.is_former) note_state(*sequence, *root, source);
         if (!is_refuted) return true;
         story.findings.add(source.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
                            " is not the one that its slots lead to");
@@ -275,16 +276,18 @@ class Examination {
       }
       source.story->installed = taken_over(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
-        note_state(n, root);
+        note_state(n, root, source);
         source.story->installed.insert(n);
       }
     }
   }
 
   // Takes every state that the audit learns of: replayed, certified, kept as a root, or installed.
-  void note_state(SequenceNumber checkpoint, const Digest& root) {
-    if (states_.try_emplace(checkpoint, root).first->second == root) return;
-    report_.states_differ_at = std::min(report_.states_differ_at.value_or(checkpoint), checkpoint);
+  void note_state(SequenceNumber checkpoint, const Digest& root, const Source& source) {
+    const auto& [first_root, first_store] = states_.try_emplace(checkpoint, root, source.store).first->second;
+    if (first_root == root || (report_.states_differ_at && *report_.states_differ_at <= checkpoint)) return;
+    report_.states_differ_at = checkpoint;
+    differing_stores_ = first_store->where() + " and " + source.store->where();
   }
 
   // Equal batches give equal results only on equal states, and states can be compared only at checkpoints. So a store
@@ -371,7 +374,9 @@ class Examination {
     if (has_too_many_liars_) {
       report_.doubts.emplace_back("more replicas are proven liars than the group can tolerate");
     }
-    if (report_.states_differ_at) report_.doubts.emplace_back("the stores hold different states of one checkpoint");
+    if (report_.states_differ_at) {
+      report_.doubts.push_back("the stores hold different states of one checkpoint: see " + differing_stores_);
+    }
     const bool states_violate =
         group_.signatures ? !report_.checkpoints_in_conflict.empty() : report_.states_differ_at.has_value();
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || report_.signatures.requests_forged != 0 ||
@@ -400,8 +405,9 @@ class Examination {
   std::map<SequenceNumber, Decision> decided_;
   std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
-  std::map<SequenceNumber, Digest> states_;  // the first that was seen of each checkpoint
-  std::set<SequenceNumber> recomputed_;      // the checkpoints that the replay of any store reached
+  std::string differing_stores_;
+  std::map<SequenceNumber, std::pair<Digest, const Store*>> states_;  // the first that was seen of each checkpoint
+  std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };

@@ -241,6 +241,7 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
                                 place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
   const auto opened = open_checked(directory, put_aside, [] { return false; });
+  static_cast<void>(give_to_owner_of(harbor.dir, directory));  // opening makes files, even if the import is refused
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
   if (!store) throw UserError(store.error().message);

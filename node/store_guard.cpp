@@ -83,8 +83,7 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   if (::fstat(file.get(), &status) != 0) return cannot("read");
   const Mapped bytes(file.get(), static_cast<std::size_t>(status.st_size));
   if (!bytes.good()) return cannot("read");
-  std::error_code no_mark;
-  verdict.check = check_file(bytes.view(), std::filesystem::exists(doubt_mark(directory), no_mark));
+  verdict.check = check_file(bytes.view(), last_good_transaction(directory));
   return verdict;
 }
 

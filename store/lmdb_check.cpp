@@ -197,7 +197,8 @@ std::expected<std::optional<StoreHead>, Fault> head_of(const PageFile& file, con
 }
 
 // LMDB always continues from the meta page with the higher transaction number.
-std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content, bool after_failed_write) {
+std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
+                              std::optional<std::uint64_t> last_good) {
   const Meta& newest = file.newest();
   const Meta& older = file.older();
   if (newest.transaction == 0 && older.transaction == 0) return std::nullopt;  // a new, empty LMDB file
@@ -205,7 +206,8 @@ std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
     return "the meta pages belong to transactions " + std::to_string(newest.transaction) + " and " +
            std::to_string(older.transaction) + ", which do not follow each other";
   }
-  if (after_failed_write && excuses_a_failed_write()) return std::nullopt;
+  const bool lost_nothing = last_good && (newest.transaction == *last_good || older.transaction == *last_good);
+  if (lost_nothing && excuses_a_failed_write()) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return "the state before the last transaction: " + before.error();
   if (!content.head) return *before ? std::optional<Fault>("the last transaction left no head") : std::nullopt;
@@ -220,7 +222,7 @@ std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
 
 }  // namespace
 
-FileCheck check_file(ByteView bytes, bool after_failed_write) {
+FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good) {
   FileCheck check;
   const auto file = PageFile::open(bytes);
   if (!file) {
@@ -238,7 +240,7 @@ FileCheck check_file(ByteView bytes, bool after_failed_write) {
   check.fault = walk.run();
   check.content = walk.content();
   // After a fault, the unread records do not count as missing. Only the fault is reported.
-  if (!check.fault) check.fault = disputed(*file, check.content, after_failed_write);
+  if (!check.fault) check.fault = disputed(*file, check.content, last_good);
   return check;
 }
 

@@ -60,13 +60,17 @@ int make_file(const std::filesystem::path& directory) {
   return status;
 }
 
+std::uint64_t last_transaction(MDB_env* env) {
+  MDB_envinfo info;
+  mdb_env_info(env, &info);
+  return info.me_last_txnid;
+}
+
 // LMDB takes the last transaction's number from its lock file, and renews that file only if nobody has it open. So a
 // reader can keep the number of a data file that was replaced. A writer would then overwrite the last transaction.
 bool has_stale_lock_file(MDB_env* env) {
   const Transaction next(env, 0);
-  MDB_envinfo info;
-  mdb_env_info(env, &info);
-  return next.status() == 0 && mdb_txn_id(next.get()) != info.me_last_txnid + 1;
+  return next.status() == 0 && mdb_txn_id(next.get()) != last_transaction(env) + 1;
 }
 
 }  // namespace
@@ -407,9 +411,10 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) 
       return std::unexpected(error("cannot open table " + name, status));
     }
   }
+  const std::uint64_t last_good = last_transaction(env);
   const int status = txn.commit();
   if (status == 0) return {};
-  if (writes && status != MDB_MAP_FULL) (void)mark_doubtful(directory);
+  if (writes && status != MDB_MAP_FULL) (void)mark_doubtful(directory, last_good);
   return std::unexpected(error("cannot open its tables", status));
 }
 
@@ -417,6 +422,7 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   Environment& e = *environment_;
   if (e.failed) return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
   if (!may_have_room()) return std::unexpected(e.no_room());
+  const std::uint64_t last_good = last_transaction(e.env);
   e.wanted = std::max(kRoomAhead, e.most_bytes_of(records));
   int status = e.make_room(e.wanted);
   if (status == 0) status = e.write(records);
@@ -438,7 +444,7 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   if (e.starved) return std::unexpected(e.no_room());
   e.failed = true;
   StoreError failure = e.error("a transaction failed", status);
-  if (e.lock_fd >= 0 && !mark_doubtful(e.directory)) {  // a reader's commit was refused, and wrote nothing
+  if (e.lock_fd >= 0 && !mark_doubtful(e.directory, last_good)) {  // a reader's commit was refused, and wrote nothing
     failure.message +=
         "; " + doubt_mark(e.directory).string() +
         " cannot be written: restart this machine before this replica, or it may trust what is not on disk";

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <tuple>
 
 namespace breakwater {
 
@@ -85,13 +86,22 @@ fs::path doubt_mark(const fs::path& directory) {
   return whole.string() + ".doubtful";
 }
 
-bool mark_doubtful(const fs::path& directory) {
+bool mark_doubtful(const fs::path& directory, std::optional<std::uint64_t> last_good) {
   const fs::path mark = doubt_mark(directory);
   const File file(mark, O_WRONLY | O_CREAT);
   if (!file.good()) return false;
+  // If this write fails, the mark names no transaction. That only makes the check stricter.
+  if (last_good) std::ignore = ::write(file.fd(), &*last_good, sizeof *last_good);
   (void)::fsync(file.fd());
   (void)sync_directory(mark.parent_path());
   return true;
+}
+
+std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
+  const File file(doubt_mark(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
+  std::uint64_t number = 0;
+  if (!file.good() || ::read(file.fd(), &number, sizeof number) != sizeof number) return std::nullopt;
+  return number;
 }
 
 std::expected<std::optional<Salvaged>, StoreError> salvage_if_doubtful(const fs::path& directory) {

@@ -12,8 +12,11 @@ namespace breakwater {
 // store with a file next to its directory. The next process that opens the store copies the real content of the disk
 // into a new, synced file, before any check runs.
 std::filesystem::path doubt_mark(const std::filesystem::path& directory);
-// Returns false if the mark cannot be written. Then the machine must be restarted before this store is used again.
-bool mark_doubtful(const std::filesystem::path& directory);
+// The mark names LMDB's last transaction before the failure, if that is known. Returns false if the mark cannot be
+// made. Then the machine must be restarted before this store is used again.
+bool mark_doubtful(const std::filesystem::path& directory, std::optional<std::uint64_t> last_good = std::nullopt);
+// Returns the transaction that the mark names, if there is a mark and it names one.
+std::optional<std::uint64_t> last_good_transaction(const std::filesystem::path& directory);
 // Removes the mark. The caller must have opened the copy and written to it. Until then, LMDB's older meta page may
 // still hold the remains of the failed write (store/lmdb_check.hpp).
 void end_doubt(const std::filesystem::path& directory);

@@ -109,12 +109,18 @@ BOOST_AUTO_TEST_CASE(failed_write_condemns) {
   Bytes bytes = content_of_file(file);
   const auto number = [&](std::size_t page) { return Reader(ByteView(bytes).subspan(page * kPage + kNumber)).u64(); };
   const std::size_t newest = number(0) > number(1) ? 0 : 1;
-  const Bytes old = Writer().u64(number(newest) - 2).take();
+  const std::uint64_t last = number(newest);
+  const Bytes old = Writer().u64(last - 2).take();
   std::ranges::copy(old, bytes.begin() + static_cast<std::ptrdiff_t>(newest * kPage + kNumber));
   write_to_file(file, bytes);
   // The cause could also be a flipped bit, and the transaction could hold a promise.
   BOOST_TEST(!open_trusted(store, kOurs, std::nullopt, never).has_value());
-  BOOST_REQUIRE(mark_doubtful(store));
+  // The same holds if an unknown write has failed, or a later one.
+  for (const std::optional<std::uint64_t> last_good : {std::optional<std::uint64_t>(), std::optional(last)}) {
+    BOOST_REQUIRE(mark_doubtful(store, last_good));
+    BOOST_TEST(!open_trusted(store, kOurs, std::nullopt, never).has_value());
+  }
+  BOOST_REQUIRE(mark_doubtful(store, last - 1));
   for (int starts = 0; starts < 2; ++starts) {
     const auto trusted = open_trusted(store, kOurs, std::nullopt, never);
     if (!trusted) BOOST_ERROR("violated: recovery: " << trusted.error().message);

@@ -188,6 +188,7 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
     const Bytes whole = testing::content_of_file(scratch.path() / "data.mdb");
     BOOST_REQUIRE(check_file(whole).sound());
     const StoreHead head = check_file(whole).content.head.value();
+    const std::uint64_t last = check_file(whole).transaction;
     Bytes swapped = whole;  // LMDB would read the older state then, which nobody checks
     std::swap_ranges(&swapped[16], &swapped[kRead], &swapped[kPage + 16]);
     BOOST_TEST(!check_file(swapped).sound());
@@ -199,7 +200,8 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
         // The check may pass only if it finds the same state.
         if (check.sound()) BOOST_TEST((check.content.head == head));
         const std::size_t byte = bit / 8;
-        if (byte >= kRead - 8) BOOST_TEST(!check.sound());  // the transaction's number
+        if (byte >= kRead - 8) BOOST_TEST(!check.sound());                      // the transaction's number
+        if (byte >= kRead - 8) BOOST_TEST(!check_file(flipped, last).sound());  // also after a failed write
       }
     }
   }
