@@ -206,8 +206,7 @@ std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
     return "the meta pages belong to transactions " + std::to_string(newest.transaction) + " and " +
            std::to_string(older.transaction) + ", which do not follow each other";
   }
-  const bool lost_nothing = last_good && (newest.transaction == *last_good || older.transaction == *last_good);
-  if (lost_nothing && excuses_a_failed_write()) return std::nullopt;
+  if (newest.transaction == last_good && excuses_a_failed_write()) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return "the state before the last transaction: " + before.error();
   if (!content.head) return *before ? std::optional<Fault>("the last transaction left no head") : std::nullopt;

@@ -28,7 +28,7 @@ struct FileCheck {
 //
 // `last_good` is the last transaction before a write that is known to have failed (store/salvage.hpp). If the write of
 // a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the newest
-// transaction is that one or the failed one, only the number of the other meta page is checked.
+// transaction is still that one, only the number of the other meta page is checked.
 FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt);
 
 void encode(Writer& out, const FileCheck& check);

@@ -346,9 +346,11 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   if (auto opened = e->open_files(writes); !opened) return std::unexpected(std::move(opened.error()));
   if (auto opened = e->open_tables(writes); !opened) return std::unexpected(std::move(opened.error()));
   if (e->salvaged) {
+    const std::uint64_t last_good = last_transaction(e->env);
     const int status = e->write_nothing();
     if (status == 0) end_doubt(directory);
-    else if (status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));  // the mark stays
+    else (void)mark_doubtful(directory, last_good);
+    if (status != 0 && status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));
   }
   return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
 }

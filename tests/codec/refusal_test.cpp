@@ -257,13 +257,14 @@ BOOST_AUTO_TEST_CASE(shared_results_do_not_multiply) {
 }
 
 BOOST_AUTO_TEST_CASE(texts_and_lists_of_a_report_are_bounded) {
-  const auto with = [](std::size_t role, std::size_t suspects, std::size_t counters) {
+  const auto with = [](std::size_t role, std::size_t suspects, std::size_t counters, bool are_shared = false) {
     flatbuffers::FlatBufferBuilder builder;
     const auto text = builder.CreateString("x");
     const auto role_at = builder.CreateString(std::string(role, 'r'));
     const auto suspects_at = builder.CreateVector(std::vector<std::uint32_t>(suspects, 1));
-    const auto counter = wire::client::CreateCounter(builder, text, 1);
-    const auto counters_at = builder.CreateVector(std::vector(counters, counter));
+    std::vector tables(counters, wire::client::CreateCounter(builder, text, 1));
+    for (auto& table : tables) table = are_shared ? table : wire::client::CreateCounter(builder, text, 1);
+    const auto counters_at = builder.CreateVector(tables);
     const auto state = wire::to_wire(Digest{});
     const auto report = wire::client::CreateStatusReport(builder, 1, text, role_at, 0, 0, 0, 0, &state, suspects_at,
                                                          text, text, 0, 0, counters_at);
@@ -271,6 +272,7 @@ BOOST_AUTO_TEST_CASE(texts_and_lists_of_a_report_are_bounded) {
         client_frame(builder, wire::kProtocol, wire::client::Message::StatusReport, report.Union())));
   };
   BOOST_TEST(with(64, kMaxSigners, 1000) == "decoded");
+  BOOST_TEST(with(1, 0, 1000, true) == "malformed");  // decoding it would take more memory than the frame
   BOOST_TEST(with(65, 0, 0) == "oversized");
   BOOST_TEST(with(1, kMaxSigners + 1, 0) == "oversized");
   BOOST_TEST(with(1, 0, 1030) == "oversized");

@@ -46,7 +46,7 @@ constexpr std::uint64_t kFlood = 100'000'000;
 BOOST_AUTO_TEST_SUITE(answer_pace)
 
 BOOST_AUTO_TEST_CASE(liars_get_little_more_than_a_correct_replica) {
-  const auto read = read_of({kFlood, kFlood, 1000, 1000, 1000, 0, 0}, 2, 100);
+  const auto read = read_of({kFlood, kFlood, 1000, 1000, 1000, 0, 0}, 2, 1000);
   BOOST_TEST(read[0] <= 2 * read[2] + 60 * kLeastAnswersAhead);
   BOOST_TEST(read[2] == 600 * 1000u);
 }
