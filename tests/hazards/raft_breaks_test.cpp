@@ -82,7 +82,26 @@ BOOST_AUTO_TEST_CASE(hazard_10_raft_two_votes_elect_two_leaders) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_11_raft_elects_who_lacks_committed_entries) {
-  BOOST_TEST(first_seed_that_violates("leader-completeness", {{0, "bad-view-change"}}, Profile::mixed) > 0u);
+  RaftStage stage({{0, "bad-view-change"}});
+  const auto asks_for_votes = [](const Message& m) { return dynamic_cast<const raft::RequestVote*>(&m) != nullptr; };
+  stage.world.filter(
+      [&](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || !asks_for_votes(m); });
+  stage.open();
+  const std::uint32_t leader = stage.world.status(1).role == "leader" ? 1 : 2;
+  const SequenceNumber opened = stage.world.status(leader).executed;
+  BOOST_REQUIRE(stage.world.run_until([&] { return stage.world.status(0).executed == opened; }, 30'000));
+  // The liar misses the booking. The other follower gets it, but does not learn that it is committed.
+  stage.world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
+    const auto* append = dynamic_cast<const raft::AppendEntries*>(&m);
+    return from.value != 0 && to.value != 0 && (append == nullptr || append->leader_commit <= opened);
+  });
+  stage.reserve(1, 101);
+  BOOST_REQUIRE(stage.answered());
+  stage.world.crash(leader);
+  stage.world.filter(
+      [&](ReplicaId from, ReplicaId, const Message& m) { return from.value == 0 || !asks_for_votes(m); });
+  const auto is_lost = [&] { return stage.oracles.violated_properties().contains("leader-completeness"); };
+  BOOST_TEST(stage.world.run_until(is_lost, 30'000));
 }
 
 BOOST_AUTO_TEST_CASE(hazard_12_raft_follows_every_claim_of_a_term) {
