@@ -35,6 +35,9 @@ Json statement_json(const SignedStatement& s) {
 int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
+  if (const std::string warning = config->bench.warning(); !warning.empty()) {
+    throw UserError("the roster's group is " + warning);
+  }
   const Roster roster = config->roster();
 
   std::expected<pbft::Conviction, std::string> judged;

@@ -21,6 +21,7 @@
 #include "node/lowest_request.hpp"
 #include "node/store_guard.hpp"
 #include "replica/membership.hpp"
+#include "store/salvage.hpp"
 
 namespace breakwater {
 
@@ -126,7 +127,9 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor, std::ost
   // The new store needs no earlier key, and no earlier store may be put back.
   const std::filesystem::path mark = harbor.replica_dir(id) / "began-empty";
   std::ostringstream marks;  // the earlier ones count again if this restore is called off
-  marks << replica.incarnation.next().value << "\n" << std::ifstream(mark).rdbuf();
+  marks << replica.incarnation.next().value << "\n";
+  std::ifstream earlier(mark);  // only numbers are copied: root may be reading through a link
+  for (std::uint32_t incarnation = 0; earlier >> incarnation;) marks << incarnation << "\n";
   std::filesystem::remove(mark);
   // An unfinished readmission ends here. The checkpoint may know its key already.
   for (const char* name : {"rejoin", "key.next"}) std::filesystem::remove(harbor.replica_dir(id) / name);
@@ -240,8 +243,11 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const std::filesystem::path directory = harbor.replica_dir(id) / "store";
   const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
                                 place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
+  // Opening would make a new copy of such a store, which would belong to the caller.
+  if (std::filesystem::exists(directory / "data.mdb") && std::filesystem::exists(doubt_mark(directory))) {
+    throw UserError(directory.string() + " holds a store already" + put_aside);
+  }
   const auto opened = open_checked(directory, put_aside, [] { return false; });
-  static_cast<void>(give_to_owner_of(harbor.dir, directory));  // opening makes files, even if the import is refused
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
   if (!store) throw UserError(store.error().message);

@@ -82,6 +82,12 @@ void RaftOracles::wrote(ReplicaId id, const Record& record) {
   }
   const auto entry = raft::decode_entry(*record.value);
   if (!entry) return violated("log-matching", text_of(id) + " wrote an entry that does not decode");
+  // Only a leader of this entry's term can have made it, and that leader must have known what was committed before.
+  const auto by = committed_by_.find(n);
+  if (by != committed_by_.end() && entry->term > by->second) {
+    violated("leader-completeness", text_of(id) + " took another entry for " + text_of(n) + " from the leader of " +
+                                        text_of(entry->term) + ", which lacks the committed one");
+  }
   check_entry(id, n, {entry->term, digest_of(*entry)});
 }
 

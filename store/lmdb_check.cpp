@@ -206,6 +206,9 @@ std::optional<Fault> disputed(const PageFile& file, const ContentCheck& content,
     return "the meta pages belong to transactions " + std::to_string(newest.transaction) + " and " +
            std::to_string(older.transaction) + ", which do not follow each other";
   }
+  if (last_good && newest.transaction < *last_good) {
+    return "it ends with transaction " + std::to_string(newest.transaction) + ", but had " + std::to_string(*last_good);
+  }
   if (newest.transaction == last_good && excuses_a_failed_write()) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return "the state before the last transaction: " + before.error();

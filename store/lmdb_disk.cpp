@@ -92,6 +92,7 @@ struct LmdbDisk::Environment {
   bool starved = false;    // the last commit found no room, and none was freed since
   bool failed = false;     // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
+  bool is_marked = false;    // nothing could be written since it was salvaged
   std::set<Frozen*> frozen;  // the live snapshots
 
   ~Environment() {
@@ -348,8 +349,9 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   if (e->salvaged) {
     const std::uint64_t last_good = last_transaction(e->env);
     const int status = e->write_nothing();
-    if (status == 0) end_doubt(directory);
-    else (void)mark_doubtful(directory, last_good);
+    e->is_marked = status != 0;
+    if (e->is_marked) (void)mark_doubtful(directory, last_good);
+    else end_doubt(directory);
     if (status != 0 && status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));
   }
   return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
@@ -440,6 +442,8 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   }
   e.starved = status == MDB_MAP_FULL;
   if (status == 0) {
+    // The mark excuses the loss of this transaction, so it must be gone before anybody relies on this one.
+    if (std::exchange(e.is_marked, false)) end_doubt(e.directory);
     if (++e.commits % kCommitsBetweenLooks == 0) e.look_around();
     return {};
   }

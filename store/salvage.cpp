@@ -88,7 +88,7 @@ fs::path doubt_mark(const fs::path& directory) {
 
 bool mark_doubtful(const fs::path& directory, std::optional<std::uint64_t> last_good) {
   const fs::path mark = doubt_mark(directory);
-  const File file(mark, O_WRONLY | O_CREAT);
+  const File file(mark, O_WRONLY | O_CREAT | O_NOFOLLOW);
   if (!file.good()) return false;
   // If this write fails, the mark names no transaction. That only makes the check stricter.
   if (last_good) std::ignore = ::write(file.fd(), &*last_good, sizeof *last_good);
