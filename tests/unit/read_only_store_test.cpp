@@ -50,16 +50,17 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
 BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
   for (const int transactions : {1, 2}) {
     const testing::Scratch home, elsewhere;
-    BOOST_REQUIRE(LmdbDisk::open(home.path(), OpenMode::read_write).has_value());
+    auto writer = LmdbDisk::open(home.path(), OpenMode::read_write).value();
+    const int reader = ::open((home.path() / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
+    const struct flock shared{F_RDLCK, SEEK_SET, 0, 1, 0};
+    BOOST_REQUIRE(::fcntl(reader, F_OFD_SETLK, &shared) == 0);
+    writer.reset();  // only now: newer LMDB destroys its locks if nobody else has the file open
     fs::copy_file(home.path() / "data.mdb", elsewhere.path() / "data.mdb");
     Record record{Table::meta, to_bytes("a"), {}};
     for (int i = 0; i < transactions; ++i) {
       record.value = to_bytes(std::to_string(i));
       BOOST_REQUIRE(LmdbDisk::open(elsewhere.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
     }
-    const int reader = ::open((home.path() / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
-    const struct flock shared{F_RDLCK, SEEK_SET, 0, 1, 0};
-    BOOST_REQUIRE(::fcntl(reader, F_OFD_SETLK, &shared) == 0);
     fs::rename(elsewhere.path() / "data.mdb", home.path() / "data.mdb");
     const auto disk = LmdbDisk::open(home.path(), OpenMode::read_write);
     ::close(reader);
