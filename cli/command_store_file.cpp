@@ -22,7 +22,7 @@ std::string described(const CheckpointFile& file) {
   std::string text = "checkpoint " + std::to_string(file.sequence.value) + " of cluster " +
                      to_hex(file.cluster.view()).substr(0, 16) + ", " + std::to_string(file.leaves.size()) +
                      " leaves, root " + to_hex(file.root.view()).substr(0, 16);
-  if (!file.certificate) return text + "; unsigned: this group's replicas sign nothing, nobody vouches for it";
+  if (!file.certificate) return text + "; unsigned: this group's replicas sign nothing, so nothing proves it";
   text += ", certified by";
   for (const Certificate::Entry& entry : file.certificate->entries) text += " " + std::to_string(entry.signer.value);
   return text;

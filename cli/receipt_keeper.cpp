@@ -8,7 +8,7 @@ namespace breakwater::cli {
 
 namespace {
 // How long to go on asking for signed replies once the outcome is known.
-constexpr auto kPatience = std::chrono::seconds(3);
+constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
 ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file)
@@ -25,7 +25,7 @@ ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file)
   if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
 }
 
-void ReceiptKeeper::ask(Client& client) const { client.want_receipts(roster_, checker_, kPatience); }
+void ReceiptKeeper::ask(Client& client) const { client.want_receipts(roster_, checker_, kWaitForReceipt); }
 
 void ReceiptKeeper::keep(const Outcome& outcome) {
   if (outcome.receipt) {

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "crypto/authenticator.hpp"
 #include "harbor/engine_tools.hpp"
@@ -21,7 +22,6 @@
 #include "node/lowest_request.hpp"
 #include "node/store_guard.hpp"
 #include "replica/membership.hpp"
-#include "store/salvage.hpp"
 
 namespace breakwater {
 
@@ -99,7 +99,6 @@ bool replace_lost_key(ReplicaId id, Harbor& harbor, std::ostream& advice) {
   const NewKeys keys = new_keys();
   std::filesystem::create_directories(harbor.replica_dir(id));
   if (const auto written = write_secret_keys(file, keys.secret); !written) throw UserError(written.error().message);
-  static_cast<void>(give_to_owner_of(harbor.dir, harbor.replica_dir(id)));
   ReplicaEntry& replica = harbor.config.replicas.at(id);
   replica.key = keys.key;
   replica.curve_key = keys.curve_key;
@@ -123,13 +122,10 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor, std::ost
   std::filesystem::remove(key);  // rename() does nothing if both names are links to one file
   const NewKeys keys = new_keys();
   if (const auto written = write_secret_keys(key, keys.secret); !written) throw UserError(written.error().message);
-  static_cast<void>(give_to_owner_of(harbor.dir, harbor.replica_dir(id)));
   // The new store needs no earlier key, and no earlier store may be put back.
   const std::filesystem::path mark = harbor.replica_dir(id) / "began-empty";
   std::ostringstream marks;  // the earlier ones count again if this restore is called off
-  marks << replica.incarnation.next().value << "\n";
-  std::ifstream earlier(mark);  // only numbers are copied: root may be reading through a link
-  for (std::uint32_t incarnation = 0; earlier >> incarnation;) marks << incarnation << "\n";
+  marks << replica.incarnation.next().value << "\n" << std::ifstream(mark).rdbuf();
   std::filesystem::remove(mark);
   // An unfinished readmission ends here. The checkpoint may know its key already.
   for (const char* name : {"rejoin", "key.next"}) std::filesystem::remove(harbor.replica_dir(id) / name);
@@ -181,13 +177,15 @@ void expect_all_stopped(const Harbor& harbor) {
   }
 }
 
-}  // namespace
+Bytes read_checkpoint_bytes(const std::string& path) {
+  auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
+  if (!bytes) throw UserError(path + ": " + bytes.error());
+  return std::move(*bytes);
+}
 
 // Throws UserError if this group cannot trust the file.
-CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor) {
-  const auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
-  if (!bytes) throw UserError(path + ": " + bytes.error());
-  auto file = audit::decode_checkpoint_file(*bytes);
+CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const Harbor& harbor) {
+  auto file = audit::decode_checkpoint_file(bytes);
   if (!file) throw UserError(path + ": " + file.error());
   const auto refusal = refusal_of(*file, harbor.config);
   if (!refusal) return std::move(*file);
@@ -199,6 +197,12 @@ CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& h
                   std::to_string(its_time->given_up_at.value) + "; to continue from this file instead, " +
                   "save the present cluster.toml, and put the former one back on every host: it is kept as " +
                   its_time->file.string());
+}
+
+}  // namespace
+
+CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor) {
+  return verified_checkpoint(path, read_checkpoint_bytes(path), harbor);
 }
 
 CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path) {
@@ -227,13 +231,18 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
 
 CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,
                                  bool whole_group, std::ostream& advice) {
+  Bytes bytes = read_checkpoint_bytes(path);  // perhaps only root may read it
+  if (const int error = become_owner_of(dir); error != 0) {
+    throw UserError("cannot act as the owner of " + dir.string() + ": " + std::strerror(error) +
+                    "; run this as that user, as with 'runuser -u'");
+  }
   FileLock lock(open_harbor(dir).dir / kKeysLock);
   if (!lock.take()) {
     throw UserError("another command is changing the keys of this harbor; run this again when it has ended");
   }
   Harbor harbor = open_harbor(dir);
   const ReplicaId id = stopped_replica(harbor, replica);
-  CheckpointFile file = read_verified_checkpoint(path, harbor);
+  CheckpointFile file = verified_checkpoint(path, std::exchange(bytes, {}), harbor);
   expect_known_keys(file, harbor);
   expect_whole_membership(file, harbor);
   if (whole_group) expect_all_stopped(harbor);
@@ -243,10 +252,6 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const std::filesystem::path directory = harbor.replica_dir(id) / "store";
   const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
                                 place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
-  // Opening would make a new copy of such a store, which would belong to the caller.
-  if (std::filesystem::exists(directory / "data.mdb") && std::filesystem::exists(doubt_mark(directory))) {
-    throw UserError(directory.string() + " holds a store already" + put_aside);
-  }
   const auto opened = open_checked(directory, put_aside, [] { return false; });
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
@@ -265,17 +270,12 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
         std::filesystem::remove(harbor.replica_dir(id) / "key");  // nobody knows this key; a retry makes another
       throw UserError(saved.error().message);
     }
-    static_cast<void>(give_to_owner_of(harbor.dir, harbor.cluster_file()));
     store = Store::open(*opened->disk, store_identity(harbor.config, id));
     if (!store) throw UserError(store.error().message);
   }
   forget_store(directory);
   if (auto filled = fill_imported(*store, audit::history_in(file), audit::records_of(file)); !filled) {
     throw UserError(filled.error().message);
-  }
-  if (const int error = give_to_owner_of(harbor.dir, directory); error != 0) {
-    throw UserError(directory.string() + " cannot be given to the owner of " + harbor.dir.string() + ": " +
-                    std::strerror(error) + "; do it with chown -R before you start the replica");
   }
   if (harbor.config.kind().readmits && !whole_group) {
     advice << "breakwater: replica " << id.value

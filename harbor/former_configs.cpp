@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "harbor/ownership.hpp"
 #include "node/former_stores.hpp"
 
 namespace breakwater {
@@ -43,7 +42,6 @@ void keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber check
   }
   const std::filesystem::path file = unused(place(harbor, checkpoint, 0));
   if (const auto saved = save_cluster_config(file, harbor.config); !saved) throw UserError(saved.error().message);
-  static_cast<void>(give_to_owner_of(harbor.dir, file));
 }
 
 }  // namespace breakwater

@@ -11,8 +11,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kLook = std::chrono::milliseconds(20);  // between two checks of a condition
-constexpr auto kPatience = std::chrono::seconds(30);   // for steps that a healthy group does at once
+constexpr auto kLook = std::chrono::milliseconds(20);    // between two checks of a condition
+constexpr auto kLongestStep = std::chrono::seconds(30);  // for steps that a healthy group does at once
 
 Harbor make_harbor(const std::filesystem::path& dir, const std::string& engine) {
   InitArguments init;
@@ -52,7 +52,7 @@ LiveGroup::LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string
     const GroupStatus now = status();
     return now.quorum_healthy && now.joined().size() == pids_.size();
   };
-  wait_for(works, kPatience, "a working group in " + harbor_.dir.string());
+  wait_for(works, kLongestStep, "a working group in " + harbor_.dir.string());
 }
 
 LiveGroup::LiveGroup(const std::filesystem::path& dir, const std::string& engine,
@@ -80,7 +80,7 @@ ReplicaId LiveGroup::leader() const {
     }
     return leader.has_value();
   };
-  wait_for(leads, kPatience, "a leader");
+  wait_for(leads, kLongestStep, "a leader");
   return *leader;
 }
 
@@ -97,13 +97,13 @@ void LiveGroup::wait_until_level(const std::set<ReplicaId>& but) const {
     const auto left_out = std::ranges::count_if(but, [&](ReplicaId id) { return pids_.contains(id); });
     return places.size() == 1 && counted + static_cast<std::size_t>(left_out) == pids_.size();
   };
-  wait_for(level, kPatience, "one state at all replicas");
+  wait_for(level, kLongestStep, "one state at all replicas");
 }
 
 void LiveGroup::kill(ReplicaId id) {
   const pid_t pid = pids_.at(id);
   ::kill(pid, SIGKILL);
-  wait_for([&] { return has_ended(pid); }, kPatience, "the end of a killed process");
+  wait_for([&] { return has_ended(pid); }, kLongestStep, "the end of a killed process");
   pids_.erase(id);
 }
 

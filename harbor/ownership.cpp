@@ -1,5 +1,7 @@
 #include "harbor/ownership.hpp"
 
+#include <grp.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +22,18 @@ int give_to_owner_of(const std::filesystem::path& model, const std::filesystem::
     if (error == 0) error = give(entry.path());
   }
   return error;
+}
+
+int become_owner_of(const std::filesystem::path& model) {
+  if (::geteuid() != 0) return 0;
+  struct stat owner{};
+  if (::stat(model.c_str(), &owner) != 0) return errno;
+  if (owner.st_uid == 0) return 0;
+  // The directory's group may be root's.
+  const passwd* const user = ::getpwuid(owner.st_uid);
+  const gid_t group = user != nullptr ? user->pw_gid : owner.st_gid;
+  const int grouped = user != nullptr ? ::initgroups(user->pw_name, group) : ::setgroups(0, nullptr);
+  return grouped == 0 && ::setgid(group) == 0 && ::setuid(owner.st_uid) == 0 ? 0 : errno;
 }
 
 }  // namespace breakwater

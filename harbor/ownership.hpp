@@ -9,4 +9,8 @@ namespace breakwater {
 // errno of the first failure.
 int give_to_owner_of(const std::filesystem::path& model, const std::filesystem::path& made);
 
+// Turns a process of root into one of the owner of `model`, for good. It can then follow no link to a place that this
+// owner could not change. Does nothing unless the caller is root. Returns 0 or an errno.
+int become_owner_of(const std::filesystem::path& model);
+
 }  // namespace breakwater

@@ -49,7 +49,7 @@ Door::Rules rules_for_clients(const ReplicaTransportConfig& config) {
           .room = room_for_clients(),
           .most_bytes = most_pack_bytes(config.limits.client_message_bytes),
           .has_pace = true,
-          .socket = {kPiecesAheadOfClient, kThreadOfClients, kSendBufferOfClient}};
+          .socket = {kPiecesAheadOfClient, kThreadOfClients, kKernelBufferOfClient}};
 }
 
 ClientRoute route_of(Door::Id connection) { return {Writer().u64(connection).take()}; }

@@ -99,7 +99,8 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
   socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kLeastMark));
   socket_.set(zmq::sockopt::rcvhwm, options.pieces_ahead);
-  socket_.set(zmq::sockopt::sndbuf, options.send_buffer);
+  socket_.set(zmq::sockopt::sndbuf, options.kernel_buffer);
+  socket_.set(zmq::sockopt::rcvbuf, options.kernel_buffer);
   socket_.set(zmq::sockopt::tcp_keepalive, 1);
   socket_.set(zmq::sockopt::tcp_keepalive_idle, 10);
   socket_.set(zmq::sockopt::tcp_keepalive_intvl, 5);

@@ -22,7 +22,7 @@ class StreamSocket {
   struct Options {
     int pieces_ahead;         // per connection; beyond this ZeroMQ stops reading, and nothing is lost
     std::uint64_t io_thread;  // as a mask; 0: any
-    int send_buffer = -1;     // of the kernel, per connection; -1: it grows as needed
+    int kernel_buffer = -1;   // per connection and direction; -1: it grows as needed
   };
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();

@@ -231,7 +231,7 @@ std::optional<ConfigError> Node::judge_memory() const {
   const EngineStatus status = parts_.replica.status();
   if (!status.old_copy) return std::nullopt;
   refuse_for_good(parts_.store.where());
-  return ConfigError{parts_.store.where() + " is an old copy (" + status.waiting_for +
+  return ConfigError{parts_.store.where() + " is an old copy (it needs " + status.waiting_for +
                      "): a replica that forgot what it promised must not vote again; " + mend_of_a_lost_store(parts_)};
 }
 

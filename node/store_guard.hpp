@@ -31,12 +31,12 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
 // Like check_apart(), but without a child, for a process that is already isolated.
 std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& directory);
 
-// Opens the file for writing, but only after a check like check_apart(): the first write could erase the sign of a lost
-// transaction. The error for a damaged file ends with `advice`.
 struct CheckedDisk {
   std::unique_ptr<LmdbDisk> disk;
   FileCheck check;  // it may still name damaged records
 };
+// Opens the file for writing, but only after a check like check_apart(): the first write could erase the sign of a lost
+// transaction. The error for a damaged file ends with `advice`.
 std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
                                                     const std::function<bool()>& give_up);
 

@@ -133,7 +133,7 @@ EngineStatus PbftEngine::status() const {
     if (speaks_now(accused)) status.suspects.emplace_back(accused.id);
   }
   if (quarantined_) {
-    status.waiting_for = quarantine_reason_;
+    status.waiting_for = "a repair, because " + quarantine_reason_;
   } else if (recollects_) {
     status.waiting_for = "the other replicas to confirm that this store is not an old copy";
   } else if (is_silent()) {

@@ -225,7 +225,7 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
   const SequenceNumber n = commits.statement.sequence;
   if (Slot* slot = in_window(n) ? &log_[n] : nullptr) {
     if (slot->decided && *slot->decided != commits.statement.digest) {
-      return quarantine("two certified decisions for slot " + std::to_string(n.value) + ": more than f replicas lie");
+      return quarantine("slot " + std::to_string(n.value) + " has two certified decisions: more than f replicas lie");
     }
     slot->decided = commits.statement.digest;
     slot->decided_in = commits.statement.view;

@@ -46,7 +46,7 @@ bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
 void PbftEngine::on_own_words(const StatementMessage& m) {
   old_copy_ = true;
   quarantine("a peer holds its " + std::string(m.name()) + " for view " + std::to_string(m.view().value) + ", slot " +
-             std::to_string(m.sequence().value) + ", which its store does not know: the store is an old copy");
+             std::to_string(m.sequence().value) + ", which its store lacks: the store is an old copy");
 }
 
 // Sends a peer those of its own statements that its status does not account for. This happens on every status, not only

@@ -76,8 +76,7 @@ class RequestQueue {
   // Whether a request's timer has run this long, and no lower number of its client was served in that time.
   bool is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
 
-  // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own line and do
-  // not hold up their client's other requests.
+  // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own line.
   static bool is_large(const RequestHead& request) { return request.work > kLeastRequestWork + kLargeRequest; }
 
   struct BatchLimits {

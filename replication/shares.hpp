@@ -89,8 +89,9 @@ inline constexpr std::size_t kMaxRepeatedRequests = 1024;
 // Bytes that wait in this process for all clients together: an answer has up to 4 MiB, and one client may have many
 // under way.
 inline constexpr std::size_t kMaxUnreadByClients = std::size_t{128} << 20;
-// The kernel's buffer for each connection of a client; Linux doubles this. All connections of one key then hold 32 MiB.
-inline constexpr int kSendBufferOfClient = 256 * 1024;
+// The kernel's buffer for each connection of a client, in each direction. Linux doubles this, so all connections of one
+// key hold up to 64 MiB.
+inline constexpr int kKernelBufferOfClient = 256 * 1024;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
 

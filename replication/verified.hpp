@@ -8,7 +8,7 @@ namespace breakwater {
 class Authenticator;
 
 // A value whose sender is known: every signature it carries was checked, or the authenticated channel vouches
-// for it. Authentic is not valid: protocol rules are checked where the value is used.
+// for it. It may still be invalid: protocol rules are checked where the value is used.
 // Only an Authenticator can make one.
 template <class T>
 class Verified {

@@ -31,8 +31,8 @@ void release(int file) {
     std::uintptr_t from = 0, to = 0;
     char mode[5] = "";
     std::uint64_t inode = 0;
-    const int read =
-        std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR " %4s %*x %*s %" SCNu64, &from, &to, mode, &inode);
+    // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel's numbers fit
+    const int read = sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR " %4s %*x %*s %" SCNu64, &from, &to, mode, &inode);
     // A private mapping would lose what was written to it.
     if (read == 4 && inode == held.st_ino && mode[3] == 's') {
       // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel reports the address as a number

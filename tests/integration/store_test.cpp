@@ -81,6 +81,17 @@ uid_t owner_of(const fs::path& file) {
   return status.st_uid;
 }
 
+// As on a host, where an administrator works beside the service's user. Returns the harbor's owner.
+uid_t give_to_a_service(const HarborRig& rig) {
+  const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
+  fs::permissions(rig.dir().parent_path(), fs::perms::others_exec, fs::perm_options::add);
+  BOOST_REQUIRE(::chown(rig.dir().c_str(), owner, static_cast<gid_t>(-1)) == 0);
+  for (const auto& entry : fs::recursive_directory_iterator(rig.dir())) {
+    BOOST_REQUIRE(::lchown(entry.path().c_str(), owner, static_cast<gid_t>(-1)) == 0);
+  }
+  return owner;
+}
+
 bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
 
 }  // namespace
@@ -172,8 +183,25 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
   write_at(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8, breakwater::Writer().u64(earlier).bytes());
   std::ofstream(data_file(rig, 1).parent_path().string() + ".doubtful").close();
   const Finished refused = rig.run({"store", "import", exported, "--replica", "1"});
-  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "put it aside")), refused);
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "is damaged")), refused);
   BOOST_TEST(check(rig, 1).exit_code == 1);
+}
+
+BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_harbors_owner_may_change) {
+  const HarborRig rig;
+  work_and_stop(rig, 64);
+  const fs::path file = rig.beside("checkpoint.bwc"), foreign = rig.beside("foreign");
+  BOOST_REQUIRE(rig.run({"store", "export", file.string(), "--replica", "2"}).exit_code == 0);
+  fs::create_directory(foreign);
+  fs::permissions(foreign, fs::perms::owner_read | fs::perms::owner_exec);
+  fs::remove_all(rig.replica_dir(1));
+  fs::create_directory_symlink(foreign, rig.replica_dir(1));
+  give_to_a_service(rig);
+  const Finished refused = rig.run({"store", "import", file.string(), "--replica", "1"});
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "Permission denied")), refused);
+  BOOST_TEST(fs::is_empty(foreign));
+  fs::remove_all(rig.replica_dir(0) / "store");  // the checkpoint's file still belongs to the caller alone
+  BOOST_TEST(rig.run({"store", "import", file.string(), "--replica", "0"}).exit_code == 0);
 }
 
 // Replaces the archive's last page with its first one, so that a reader who follows the pages never ends.
@@ -250,9 +278,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   const HarborRig rig;
   work_and_stop(rig, 66);
   const std::string file = rig.beside("checkpoint.bwc").string();
-  // As on a host, where an administrator works beside the service's user.
-  const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
-  BOOST_REQUIRE(::chown(rig.dir().c_str(), owner, static_cast<gid_t>(-1)) == 0);
+  const uid_t owner = give_to_a_service(rig);
   const Json exported = rig.ask({"store", "export", file, "--replica", "2"});
   BOOST_TEST(exported["certified"] == true);
   BOOST_TEST(owner_of(file) == owner);

@@ -241,10 +241,15 @@ class RawDealer {
     set(ZMQ_CURVE_SERVERKEY, server.view());
   }
   void claim_routing_id(std::string_view id) { set(ZMQ_ROUTING_ID, as_bytes(id)); }
-  // Makes the socket take in only one message unless receive() is called. Call this before connect().
-  void never_read() {
+  // Connects to replica 0 as its first client, and then takes in only one message. Returns the route for answers.
+  ClientRoute ask_and_never_read(Group& group) {
+    Node& zero = group.nodes[0];
     const int mark = 1;
     BOOST_REQUIRE(zmq_setsockopt(socket_, ZMQ_RCVHWM, &mark, sizeof(mark)) == 0);
+    use_curve(group.client_keys[0], zero.config.keys.public_key);
+    connect(zero.client_port);
+    BOOST_REQUIRE(group.until([&] { return zero.heard_client("all"); }, [&] { send_frame("all"); }));
+    return zero.from_clients.front().route;
   }
   void connect(int port) { BOOST_REQUIRE(zmq_connect(socket_, endpoint(port).c_str()) == 0); }
   // Sends one message of `times` equal parts, without copying them.

@@ -2,6 +2,7 @@
 #include "net/answer_pace.hpp"
 
 #include <boost/test/unit_test.hpp>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -88,18 +89,37 @@ BOOST_AUTO_TEST_CASE(the_kernel_keeps_little_for_a_client_and_nothing_after_the_
   Group group;
   Node& zero = group.nodes[0];
   RawDealer greedy;
-  greedy.use_curve(group.client_keys[0], zero.config.keys.public_key);
-  greedy.never_read();
-  greedy.connect(zero.client_port);
-  BOOST_REQUIRE(group.until([&] { return zero.heard_client("all"); }, [&] { greedy.send_frame("all"); }));
+  const ClientRoute route = greedy.ask_and_never_read(group);
   for (int i = 0; i < 50; ++i) {
-    zero.transport->reply(zero.from_clients.front().route, Bytes(1 << 20, 7));
+    zero.transport->reply(route, Bytes(1 << 20, 7));
     zero.poll(0ms);
   }
   BOOST_REQUIRE(group.until([&] { return unsent_from(zero.client_port) > 0; }));
-  BOOST_TEST(unsent_from(zero.client_port) < 3u * kSendBufferOfClient);
+  BOOST_TEST(unsent_from(zero.client_port) < 3u * kKernelBufferOfClient);
   zero.transport.reset();
   BOOST_TEST(unsent_from(zero.client_port) == 0u);
+}
+
+// Left to itself, the kernel lets the buffer of a fast connection grow to megabytes.
+BOOST_AUTO_TEST_CASE(the_kernel_buffers_little_of_what_a_client_sends) {
+  Group group;
+  RawDealer desk;
+  desk.ask_and_never_read(group);
+  int accepted = 0;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    const int descriptor = std::stoi(entry.path().filename());
+    sockaddr_in own{};
+    socklen_t size = sizeof own;
+    if (::getsockname(descriptor, reinterpret_cast<sockaddr*>(&own), &size) != 0) continue;
+    if (own.sin_family != AF_INET || ntohs(own.sin_port) != group.nodes[0].client_port) continue;
+    int bytes = 0, most = kKernelBufferOfClient;
+    size = sizeof bytes;
+    BOOST_REQUIRE(::getsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bytes, &size) == 0);
+    if (std::ifstream limit("/proc/sys/net/core/rmem_max"); limit) limit >> most;
+    BOOST_TEST(bytes == 2 * std::min(most, kKernelBufferOfClient));  // a size that was set never grows
+    ++accepted;
+  }
+  BOOST_TEST(accepted >= 2);  // the listener and the connection
 }
 
 BOOST_AUTO_TEST_SUITE_END()

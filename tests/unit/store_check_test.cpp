@@ -189,7 +189,8 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
     BOOST_REQUIRE(check_file(whole).sound());
     const StoreHead head = check_file(whole).content.head.value();
     const std::uint64_t last = check_file(whole).transaction;
-    Bytes swapped = whole;  // LMDB would read the older state then, which nobody checks
+    BOOST_TEST(!check_file(whole, last + 1).sound());  // it once had a later transaction
+    Bytes swapped = whole;                             // LMDB would read the older state then, which nobody checks
     std::swap_ranges(&swapped[16], &swapped[kRead], &swapped[kPage + 16]);
     BOOST_TEST(!check_file(swapped).sound());
     for (std::size_t bit = 0; bit < 8 * kRead; ++bit) {

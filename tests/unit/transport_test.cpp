@@ -323,12 +323,7 @@ BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_byte
   Group group;
   Node& zero = group.nodes[0];
   RawDealer greedy;
-  greedy.use_curve(group.client_keys[0], zero.config.keys.public_key);
-  greedy.never_read();
-  greedy.connect(zero.client_port);
-  BOOST_REQUIRE(
-      group.until([&] { return zero.heard_client("give me all"); }, [&] { greedy.send_frame("give me all"); }));
-  const ClientRoute route = zero.from_clients.front().route;
+  const ClientRoute route = greedy.ask_and_never_read(group);
   const Bytes answer(1 << 20, 7);
   for (int i = 0; i < 400; ++i) {
     zero.transport->reply(route, answer);
