@@ -89,6 +89,7 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const Digest& 
   } else if (!group.signatures) {
     return "it lacks its last slot, which is needed to continue the log";
   }
+  if (!group.signatures && file.certificate) return "it carries a certificate, but this group signs nothing";
   if (!group.signatures) return std::nullopt;
   if (!file.certificate) return "nobody vouches for it: it carries no certificate";
   const Statement& vouched = file.certificate->statement;

@@ -1,5 +1,7 @@
 #include "harbor/backup.hpp"
 
+#include <unistd.h>
+
 #include <cstring>
 #include <fstream>
 #include <sstream>
@@ -22,6 +24,7 @@
 #include "node/lowest_request.hpp"
 #include "node/store_guard.hpp"
 #include "replica/membership.hpp"
+#include "store/salvage.hpp"
 
 namespace breakwater {
 
@@ -171,10 +174,14 @@ void expect_same_way(ReplicaId id, SequenceNumber checkpoint, const Harbor& harb
 void expect_all_stopped(const Harbor& harbor) {
   for (const auto& [id, replica] : harbor.config.replicas) {
     const ReplicaProcess process = process_of(harbor, replica);
-    if (process != ReplicaProcess::runs && process != ReplicaProcess::suspended) continue;
+    if (process == ReplicaProcess::gone || process == ReplicaProcess::elsewhere) continue;
     throw UserError("replica " + std::to_string(id.value) + " runs; to restore the whole group, stop all " +
                     "replicas first; to bring back one, use 'breakwater rejoin'");
   }
+}
+
+void expect_secure(const ClusterConfig& config) {
+  if (const std::string warning = config.bench.warning(); !warning.empty()) throw UserError("this group is " + warning);
 }
 
 Bytes read_checkpoint_bytes(const std::string& path) {
@@ -185,6 +192,7 @@ Bytes read_checkpoint_bytes(const std::string& path) {
 
 // Throws UserError if this group cannot trust the file.
 CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const Harbor& harbor) {
+  expect_secure(harbor.config);
   auto file = audit::decode_checkpoint_file(bytes);
   if (!file) throw UserError(path + ": " + file.error());
   const auto refusal = refusal_of(*file, harbor.config);
@@ -206,6 +214,7 @@ CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& h
 }
 
 CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path) {
+  expect_secure(harbor.config);
   const ReplicaId id = stopped_replica(harbor, replica);
   if (auto possible = can_write_new_file(path); !possible) throw UserError(possible.error());
   const FileCheck found = check_offline(harbor, id);
@@ -232,10 +241,13 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
 CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,
                                  bool whole_group, std::ostream& advice) {
   Bytes bytes = read_checkpoint_bytes(path);  // perhaps only root may read it
+  const bool was_root = ::geteuid() == 0;
   if (const int error = become_owner_of(dir); error != 0) {
     throw UserError("cannot act as the owner of " + dir.string() + ": " + std::strerror(error) +
                     "; run this as that user, as with 'runuser -u'");
   }
+  if (was_root && ::geteuid() != 0)
+    advice << "breakwater: acting as the owner of " << dir.string() << ", not as root\n";
   FileLock lock(open_harbor(dir).dir / kKeysLock);
   if (!lock.take()) {
     throw UserError("another command is changing the keys of this harbor; run this again when it has ended");
@@ -252,6 +264,7 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const std::filesystem::path directory = harbor.replica_dir(id) / "store";
   const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
                                 place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
+  if (!std::filesystem::exists(directory / "data.mdb")) end_doubt(directory);  // that was about the old store
   const auto opened = open_checked(directory, put_aside, [] { return false; });
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(harbor.config, id));

@@ -1,5 +1,7 @@
 #include "harbor/harbor_audit.hpp"
 
+#include <unistd.h>
+
 #include "crypto/keys.hpp"
 #include "harbor/engine_tools.hpp"
 #include "harbor/former_configs.hpp"
@@ -192,7 +194,10 @@ std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector
   std::vector<EvidenceFile> files;
   if (found.empty()) return files;
   const std::filesystem::path directory = harbor.dir / "evidence";
-  std::filesystem::create_directories(directory);
+  if (std::filesystem::is_symlink(directory) && ::geteuid() == 0) {
+    throw UserError(directory.string() + " is a link, which root does not follow; run this as the harbor's owner");
+  }
+  if (std::filesystem::create_directories(directory)) static_cast<void>(give_to_owner_of(harbor.dir, directory));
   for (const pbft::Evidence& evidence : found) {
     const Bytes bytes = pbft::encode(evidence);
     const std::string name = "replica-" + std::to_string(evidence.accused().value) + "-" +
@@ -204,7 +209,6 @@ std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector
     if (const auto written = write_new_file(file, bytes, harbor.dir); !written) throw UserError(written.error());
     files.push_back({evidence, file});
   }
-  static_cast<void>(give_to_owner_of(harbor.dir, directory));
   return files;
 }
 

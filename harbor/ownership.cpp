@@ -13,15 +13,7 @@ int give_to_owner_of(const std::filesystem::path& model, const std::filesystem::
   if (::geteuid() != 0) return 0;
   struct stat owner{};
   if (::stat(model.c_str(), &owner) != 0) return errno;
-  const auto give = [&](const std::filesystem::path& file) {
-    return ::lchown(file.c_str(), owner.st_uid, owner.st_gid) == 0 ? 0 : errno;
-  };
-  int error = give(made);
-  if (!std::filesystem::is_directory(std::filesystem::symlink_status(made))) return error;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(made)) {
-    if (error == 0) error = give(entry.path());
-  }
-  return error;
+  return ::lchown(made.c_str(), owner.st_uid, owner.st_gid) == 0 ? 0 : errno;
 }
 
 int become_owner_of(const std::filesystem::path& model) {

@@ -5,8 +5,7 @@
 
 namespace breakwater {
 
-// Gives `made` and everything in it to the owner of `model`. Does nothing unless the caller is root. Returns 0, or the
-// errno of the first failure.
+// Gives `made` to the owner of `model`. Does nothing unless the caller is root. Returns 0 or an errno.
 int give_to_owner_of(const std::filesystem::path& model, const std::filesystem::path& made);
 
 // Turns a process of root into one of the owner of `model`, for good. It can then follow no link to a place that this

@@ -81,6 +81,13 @@ void TcpConnection::keep_waiting(bool waits) const {
   });
 }
 
+void TcpConnection::limit_buffer(std::optional<int> bytes) const {
+  to_socket(descriptor_, cookie_, [&](int socket) {
+    const int value = bytes.value_or(0);  // for SO_BUF_LOCK, 0 means that no size is fixed
+    ::setsockopt(socket, SOL_SOCKET, bytes ? SO_RCVBUF : SO_BUF_LOCK, &value, sizeof value);
+  });
+}
+
 void discard_at_close(int descriptor) {
   const linger none{1, 0};
   ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &none, sizeof none);

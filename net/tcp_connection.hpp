@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -19,6 +20,9 @@ class TcpConnection {
   void shut_down() const;
   // Makes the kernel drop incoming packets, as a bad link would. The sender's kernel resends them at growing intervals.
   void keep_waiting(bool waits) const;
+  // Fixes the size of the kernel's receive buffer, or lets it grow again. A sender can make it grow to many megabytes,
+  // and fill it with bytes behind a gap, which no reader ever sees.
+  void limit_buffer(std::optional<int> bytes) const;
 
  private:
   int descriptor_;

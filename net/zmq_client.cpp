@@ -118,7 +118,7 @@ std::optional<TransportError> ZmqClientTransport::start() {
   for (const auto& [id, server] : config_.servers) {
     const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
     auto link = std::make_unique<Link>(io_->context, io_->resolver, config_.keys, peer, limits,
-                                       StreamSocket::Options{kPiecesAheadOfClient, 0});
+                                       StreamSocket::Options{kPiecesAheadOfClient, 0, kKernelBufferOfClient});
     if (auto error = link->start()) return error;
     io_->add(link->socket());
     servers_.push_back({id, std::move(link), FramePack(limits.client_message_bytes)});

@@ -90,6 +90,7 @@ void Door::accept(StreamSocket::Route route) {
   backlog_.piece_of_new_or_ended(address);
   Channel channel = Channel::of_server(keys_, rules_.most_bytes);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
+  if (buffers_grow()) tcp.limit_buffer(kKernelBufferOfStranger);
   by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
   displace(connections_.came(id, address));
@@ -112,6 +113,7 @@ void Door::shake_hands(Id id) {
 
 void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
+  if (buffers_grow()) connection.tcp.limit_buffer(std::nullopt);
   if (!receivers_.contains(owner)) receivers_.emplace(owner, std::make_shared<Receiver>(unread_));
   keep_pace(connection);
   displace(connections_.belongs_to(id, owner));

@@ -63,6 +63,8 @@ class Door {
 
     HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
   };
+  // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
+  bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
   void on_piece(const StreamSocket::Piece& piece);
   void accept(StreamSocket::Route route);
   void shake_hands(Id id);

@@ -92,6 +92,8 @@ inline constexpr std::size_t kMaxUnreadByClients = std::size_t{128} << 20;
 // The kernel's buffer for each connection of a client, in each direction. Linux doubles this, so all connections of one
 // key hold up to 64 MiB.
 inline constexpr int kKernelBufferOfClient = 256 * 1024;
+// The same for a connection to the replicas' port, until its handshake ends. After that it grows as distance requires.
+inline constexpr int kKernelBufferOfStranger = 96 * 1024;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
 

@@ -133,6 +133,7 @@ void checkpoint_of_bookings_that_stay(benchmark::State& state) {
   Keeper keeper;
   const auto voyage = [](std::uint32_t i) { return "V" + std::to_string(i); };
   std::vector<Bytes> voyages;
+  voyages.reserve(kVoyages);
   for (std::uint32_t i = 0; i < kVoyages; ++i) {
     voyages.push_back(booking::encode(booking::Open{voyage(i), "A", booking::kMaxSuitesPerClass, {}}));
   }

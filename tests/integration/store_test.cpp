@@ -14,6 +14,7 @@
 #include "replication/engine.hpp"
 #include "store/lmdb_check.hpp"
 #include "store/lmdb_pages.hpp"
+#include "store/salvage.hpp"
 #include "tests/integration/expectations.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -185,6 +186,19 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
   const Finished refused = rig.run({"store", "import", exported, "--replica", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "is damaged")), refused);
   BOOST_TEST(check(rig, 1).exit_code == 1);
+}
+
+BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
+  const HarborRig rig;
+  work_and_stop(rig, 64);
+  const std::string file = rig.beside("checkpoint.bwc").string();
+  BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
+  const std::uint64_t transaction = breakwater::check_file(content_of_file(data_file(rig, 1))).transaction;
+  BOOST_REQUIRE(breakwater::mark_doubtful(rig.replica_dir(1) / "store", transaction));
+  restore(rig, file);
+  BOOST_TEST(check(rig, 1).exit_code == 0);
+  rig.start();
+  expect_agreement(rig);
 }
 
 BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_harbors_owner_may_change) {

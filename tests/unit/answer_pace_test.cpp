@@ -42,6 +42,27 @@ std::size_t unsent_from(int port) {
   return all;
 }
 
+// Counts the receive buffers of this process's sockets that have that port. `end`: getsockname or getpeername.
+struct Buffers {
+  int fixed = 0, growing = 0;
+};
+Buffers buffers_at(int (*end)(int, sockaddr*, socklen_t*), int port) {
+  constexpr int kReceiveBufferIsFixed = 2;  // SOCK_RCVBUF_LOCK
+  Buffers buffers;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    const int descriptor = std::stoi(entry.path().filename());
+    sockaddr_in place{};
+    socklen_t size = sizeof place;
+    if (end(descriptor, reinterpret_cast<sockaddr*>(&place), &size) != 0) continue;
+    if (place.sin_family != AF_INET || ntohs(place.sin_port) != port) continue;
+    int locks = 0;
+    size = sizeof locks;
+    if (::getsockopt(descriptor, SOL_SOCKET, SO_BUF_LOCK, &locks, &size) != 0) continue;  // closed meanwhile
+    ++((locks & kReceiveBufferIsFixed) != 0 ? buffers.fixed : buffers.growing);
+  }
+  return buffers;
+}
+
 constexpr std::uint64_t kFlood = 100'000'000;
 
 BOOST_AUTO_TEST_SUITE(answer_pace)
@@ -100,26 +121,21 @@ BOOST_AUTO_TEST_CASE(the_kernel_keeps_little_for_a_client_and_nothing_after_the_
   BOOST_TEST(unsent_from(zero.client_port) == 0u);
 }
 
-// Left to itself, the kernel lets the buffer of a fast connection grow to megabytes.
-BOOST_AUTO_TEST_CASE(the_kernel_buffers_little_of_what_a_client_sends) {
+// Left to itself, the kernel lets a receive buffer grow to many megabytes.
+BOOST_AUTO_TEST_CASE(only_the_kernel_buffers_of_peers_may_grow) {
   Group group;
-  RawDealer desk;
-  desk.ask_and_never_read(group);
-  int accepted = 0;
-  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
-    const int descriptor = std::stoi(entry.path().filename());
-    sockaddr_in own{};
-    socklen_t size = sizeof own;
-    if (::getsockname(descriptor, reinterpret_cast<sockaddr*>(&own), &size) != 0) continue;
-    if (own.sin_family != AF_INET || ntohs(own.sin_port) != group.nodes[0].client_port) continue;
-    int bytes = 0, most = kKernelBufferOfClient;
-    size = sizeof bytes;
-    BOOST_REQUIRE(::getsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bytes, &size) == 0);
-    if (std::ifstream limit("/proc/sys/net/core/rmem_max"); limit) limit >> most;
-    BOOST_TEST(bytes == 2 * std::min(most, kKernelBufferOfClient));  // a size that was set never grows
-    ++accepted;
-  }
-  BOOST_TEST(accepted >= 2);  // the listener and the connection
+  group.check_still_works();
+  const Node& zero = group.nodes[0];
+  const auto desk = group.client(group.client_keys[0], zero.client_port);
+  const auto ask = [&] { desk->send(ReplicaId(0), as_bytes("hello")); };
+  BOOST_REQUIRE(group.until([&] { return zero.heard_client("hello"); }, ask));
+  BOOST_TEST(buffers_at(::getsockname, zero.client_port).growing == 0);
+  BOOST_TEST(buffers_at(::getpeername, zero.client_port).growing == 0);
+  BOOST_TEST(buffers_at(::getpeername, zero.client_port).fixed > 0);
+  BOOST_TEST(buffers_at(::getsockname, zero.replica_port).growing > 1);  // the listener and replica 1
+  TcpSocket stranger;
+  stranger.connect(zero.replica_port);
+  BOOST_TEST(group.until([&] { return buffers_at(::getsockname, zero.replica_port).fixed == 1; }));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -113,6 +113,8 @@ BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
   BOOST_TEST(stage.refusal(bad) == "its last slot is not the checkpoint's");
   bad.slot.clear();
   BOOST_TEST(stage.refusal(bad) == "its certificate is for another state");
+  stage.group.signatures.reset();  // as under Raft, where no certificate can be checked
+  BOOST_TEST(mentions(stage.refusal(good), "this group signs nothing"));
 }
 
 BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
