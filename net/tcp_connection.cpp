@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <linux/filter.h>
+#include <linux/sock_diag.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -86,6 +87,13 @@ void TcpConnection::limit_buffer(std::optional<int> bytes) const {
     const int value = bytes.value_or(0);  // for SO_BUF_LOCK, 0 means that no size is fixed
     ::setsockopt(socket, SOL_SOCKET, bytes ? SO_RCVBUF : SO_BUF_LOCK, &value, sizeof value);
   });
+}
+
+std::size_t TcpConnection::buffered_bytes() const {
+  std::uint32_t memory[SK_MEMINFO_VARS] = {};
+  socklen_t size = sizeof memory;
+  to_socket(descriptor_, cookie_, [&](int socket) { ::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory, &size); });
+  return memory[SK_MEMINFO_RMEM_ALLOC];
 }
 
 void discard_at_close(int descriptor) {

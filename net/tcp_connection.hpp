@@ -23,6 +23,8 @@ class TcpConnection {
   // Fixes the size of the kernel's receive buffer, or lets it grow again. A sender can make it grow to many megabytes,
   // and fill it with bytes behind a gap, which no reader ever sees.
   void limit_buffer(std::optional<int> bytes) const;
+  // The memory that this buffer uses now. A new limit frees none of it.
+  std::size_t buffered_bytes() const;
 
  private:
   int descriptor_;

@@ -90,10 +90,18 @@ void Door::accept(StreamSocket::Route route) {
   backlog_.piece_of_new_or_ended(address);
   Channel channel = Channel::of_server(keys_, rules_.most_bytes);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
-  if (buffers_grow()) tcp.limit_buffer(kKernelBufferOfStranger);
   by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
   displace(connections_.came(id, address));
+  if (buffers_grow() && by_id_.contains(id)) limit_stranger(id, tcp);
+}
+
+// The connection is older than this call, so the stranger may have filled its buffer already.
+void Door::limit_stranger(Id id, const TcpConnection& tcp) {
+  tcp.limit_buffer(kKernelBufferOfStranger);
+  if (std::cmp_less_equal(tcp.buffered_bytes(), 2 * kKernelBufferOfStranger)) return;
+  ++counters_.refused_handshakes;
+  end(id);
 }
 
 void Door::shake_hands(Id id) {

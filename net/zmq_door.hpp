@@ -67,6 +67,7 @@ class Door {
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
   void on_piece(const StreamSocket::Piece& piece);
   void accept(StreamSocket::Route route);
+  void limit_stranger(Id id, const TcpConnection& tcp);
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
   void pace_newcomers();

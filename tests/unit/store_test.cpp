@@ -406,7 +406,7 @@ BOOST_AUTO_TEST_CASE(a_doubt_outlives_a_store_that_is_out_of_sight) {
   BOOST_REQUIRE(commit(*open_lmdb(store), {put(Table::journal, "a", "1")}));
   BOOST_TEST(mark_doubtful(store));
   fs::rename(store, away);
-  BOOST_TEST(!is_copied_at_opening(store));
+  BOOST_TEST(!LmdbDisk::open(store, OpenMode::read_write).has_value());  // a new store would inherit the mark
   fs::remove_all(store);
   fs::rename(away, store);
   BOOST_TEST(is_copied_at_opening(store));
