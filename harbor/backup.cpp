@@ -264,8 +264,8 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const std::filesystem::path directory = harbor.replica_dir(id) / "store";
   const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
                                 place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
-  const bool is_unmounted = std::filesystem::is_symlink(directory) && !std::filesystem::exists(directory);
-  if (!is_unmounted && !std::filesystem::exists(directory / "data.mdb")) end_doubt(directory);  // of the old store
+  // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
+  if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) end_doubt(directory);
   const auto opened = open_checked(directory, put_aside, [] { return false; });
   if (!opened) throw UserError(opened.error().message);
   auto store = Store::open(*opened->disk, store_identity(harbor.config, id));

@@ -322,12 +322,18 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   e->size = size;
   const bool writes = mode == OpenMode::read_write;
   std::error_code failure;
+  const bool has_file = std::filesystem::exists(directory / "data.mdb", failure);
+  // A new store must not inherit the mark, which would excuse the loss of one of its transactions.
+  if (writes && !has_file && !failure && std::filesystem::exists(doubt_mark(directory), failure)) {
+    return std::unexpected(StoreError{doubt_mark(directory).string() + " marks a store that is not there; mount " +
+                                      "its disk, or remove this mark if that store is gone for good"});
+  }
   if (writes && !std::filesystem::exists(directory, failure)) {
     std::filesystem::create_directories(directory, failure);
     if (!failure) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, failure);
     if (failure) return std::unexpected(StoreError{directory.string() + ": cannot create: " + failure.message()});
   }
-  if (!writes && !std::filesystem::exists(directory / "data.mdb", failure)) {
+  if (!writes && !has_file) {
     return std::unexpected(StoreError{directory.string() + " holds no store yet; start its replica first"});
   }
   if (!writes) {

@@ -108,12 +108,7 @@ std::expected<std::optional<Salvaged>, StoreError> salvage_if_doubtful(const fs:
   const fs::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh", mark = doubt_mark(directory);
   std::error_code ignored;
   fs::remove(fresh, ignored);  // left by an unfinished copy
-  if (!fs::exists(data, ignored)) {
-    if (!fs::exists(mark, ignored)) return std::nullopt;
-    // A new store must not inherit the mark, which would excuse the loss of one of its transactions.
-    return std::unexpected(StoreError{mark.string() + " marks a store that is not there; mount its disk, or remove " +
-                                      "this mark if that store is gone for good"});
-  }
+  if (!fs::exists(data, ignored)) return std::nullopt;
   if (!fs::exists(mark, ignored)) {
     if (syncs(data)) return std::nullopt;
     if (!mark_doubtful(directory)) return std::unexpected(failure(mark, "cannot be made", errno));

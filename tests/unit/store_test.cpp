@@ -407,7 +407,7 @@ BOOST_AUTO_TEST_CASE(a_doubt_outlives_a_store_that_is_out_of_sight) {
   BOOST_TEST(mark_doubtful(store));
   fs::rename(store, away);
   BOOST_TEST(!LmdbDisk::open(store, OpenMode::read_write).has_value());  // a new store would inherit the mark
-  fs::remove_all(store);
+  BOOST_TEST(!fs::exists(store));
   fs::rename(away, store);
   BOOST_TEST(is_copied_at_opening(store));
   BOOST_TEST(!fs::exists(doubt_mark(store)));
