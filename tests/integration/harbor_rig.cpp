@@ -1,7 +1,11 @@
 #include "tests/integration/harbor_rig.hpp"
 
+#include <netinet/in.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <boost/test/results_collector.hpp>
@@ -9,6 +13,7 @@
 #include <charconv>
 #include <fstream>
 #include <optional>
+#include <ranges>
 #include <sstream>
 #include <stdexcept>
 
@@ -34,7 +39,34 @@ std::string last_lines(const std::string& text, std::size_t count) {
   return at == std::string::npos ? text : text.substr(at);
 }
 
+bool is_free_port(int port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<std::uint16_t>(port));
+  const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const bool is_bound = ::bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  ::close(probe);
+  return is_bound;
+}
+
 }  // namespace
+
+// The lock is a socket with an abstract name, which ends with its process. Linux itself hands out ports from 32768 on.
+ReservedPorts::ReservedPorts() {
+  constexpr int kPorts = 128;
+  for (first_ = 10'240; first_ + kPorts <= 32'768; first_ += kPorts) {
+    sockaddr_un name{};
+    name.sun_family = AF_UNIX;
+    std::ranges::copy("breakwater-test-ports-" + std::to_string(first_), name.sun_path + 1);
+    lock_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const bool is_locked = ::bind(lock_, reinterpret_cast<sockaddr*>(&name), sizeof name) == 0;
+    if (is_locked && std::ranges::all_of(std::views::iota(first_, first_ + kPorts), is_free_port)) return;
+    ::close(lock_);
+  }
+  throw std::runtime_error("no block of free ports is left");
+}
+
+ReservedPorts::~ReservedPorts() { ::close(lock_); }
 
 TemporaryDirectory::TemporaryDirectory() : path_(make_directory()) {}
 
@@ -44,7 +76,7 @@ TemporaryDirectory::~TemporaryDirectory() {
 }
 
 HarborRig::HarborRig(const Words& init) {
-  Words words = {"init", "--desks", "8"};
+  Words words = {"init", "--desks", "8", "--base-port", std::to_string(ports_.first())};
   words.insert(words.end(), init.begin(), init.end());
   const Finished made = run(words);
   BOOST_REQUIRE_MESSAGE(made.exit_code == 0, made);

@@ -22,6 +22,21 @@ class TemporaryDirectory {
   std::filesystem::path path_;
 };
 
+// Enough ports for any harbor, which no other test takes while this object lives. Ports that `init` chooses are free
+// only at that moment: until their replica starts, the kernel may give them to another harbor or to a connection.
+class ReservedPorts {
+ public:
+  ReservedPorts();
+  ~ReservedPorts();
+  ReservedPorts(const ReservedPorts&) = delete;
+  ReservedPorts& operator=(const ReservedPorts&) = delete;
+  int first() const { return first_; }
+
+ private:
+  int lock_;
+  int first_;
+};
+
 // One thread. The destructor stops the harbor and kills any remaining processes. If the test case failed, it prints the
 // end of each replica's log.
 class HarborRig {
@@ -72,6 +87,7 @@ class HarborRig {
  private:
   void show_last_words() const;
 
+  ReservedPorts ports_;
   TemporaryDirectory directory_;
 };
 
