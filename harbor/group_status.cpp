@@ -248,6 +248,7 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
       group.reports[from] = std::move(*report);
     });
   }
+  group.is_late = group.reports.size() < expected;
   find_outdated(harbor, group);
   group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = harbor.config.kind().needs_a_leader;

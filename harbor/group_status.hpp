@@ -23,6 +23,7 @@ std::uint64_t counter(const StatusReport& report, std::string_view name);
 
 struct GroupStatus {
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
+  bool is_late = false;                       // a replica that may be running did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
   std::set<ReplicaId> outdated;               // have the keys of an earlier incarnation: no other replica hears them
   // `unheard`: replicas that answered and vote, but that more than f others have not heard for some seconds.

@@ -29,6 +29,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kAdvancesAtOnce = 8;
 constexpr auto kAnswerTimeout = std::chrono::seconds(20);
+constexpr auto kFirstWait = std::chrono::seconds(3), kSecondWait = std::chrono::seconds(15);  // for status reports
 constexpr auto kSettling = std::chrono::seconds(5);
 constexpr auto kStatusPause = std::chrono::milliseconds(100);
 
@@ -147,8 +148,7 @@ void Rejoin::begin() {
   fs::create_directories(home());
   outcome_.resumed = fs::exists(under_way);
   if (public_half_in("key.next") == own()) rename_durably(home() / "key.next", home() / "key");
-  const std::vector<Readmitted> known =
-      ask_group(harbor_, std::chrono::seconds(3), false).readmissions(id_, harbor_.quorums());
+  const std::vector<Readmitted> known = ask_group(harbor_, kFirstWait, false).readmissions(id_, harbor_.quorums());
   bool is_ahead = !known.empty() && known.back().era.incarnation > entry().incarnation;  // of cluster.toml
   const std::optional<PublicHalf> key = public_half_in("key"), next = public_half_in("key.next");
   if (is_ahead && !next && key && key->key == known.back().key) {
@@ -223,15 +223,22 @@ void Rejoin::expect_movable_store() const {
                   " is a link or a mount point and cannot be put aside; move data.mdb out of it, and run this again");
 }
 
+// Two lost packets delay a connection by three seconds. So a replica that does not answer at once may still work.
+GroupStatus Rejoin::ask_patiently() const {
+  GroupStatus group = ask_group(harbor_, kFirstWait, false);
+  if (!group.is_late || group.reports.size() - group.reports.count(id_) >= harbor_.quorums().quorum) return group;
+  say_("too few replicas have answered; asking again");
+  return ask_group(harbor_, kSecondWait, false);
+}
+
 // A replica that has just started listens for a moment before it takes part.
 GroupStatus Rejoin::settled_group() const {
   const Clock::time_point patience = Clock::now() + kSettling;
-  const auto ask = [&] { return ask_group(harbor_, std::chrono::seconds(3), false); };
-  GroupStatus group = ask();
+  GroupStatus group = ask_patiently();
   while (!std::ranges::all_of(group.reports, [&](const auto& r) { return takes_part(r.second); }) &&
          group.outdated.empty() && Clock::now() < patience) {
     std::this_thread::sleep_for(kStatusPause);
-    group = ask();
+    group = ask_patiently();
   }
   return group;
 }

@@ -50,6 +50,7 @@ class Rejoin {
   const ReplicaEntry& entry() const { return harbor_.config.replicas.at(id_); }
   std::filesystem::path home() const { return harbor_.replica_dir(id_); }
   void begin();
+  GroupStatus ask_patiently() const;
   GroupStatus settled_group() const;
   void expect_quorum_of_others(const GroupStatus& group) const;  // throws UserError
   void make_keys() const;

@@ -121,9 +121,10 @@ class Group:
         return self.client.ask("status", expect=(0, 3))["replicas"]
 
     def is_level(self):
+        """Returns the reports if all replicas have the same state. Asking again could miss one: packets get lost."""
         replicas = self.status()
         return (all(r["up"] and r["role"] not in ("joining", "catching-up") for r in replicas)
-                and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1)
+                and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1 and replicas)
 
     def leader(self):
         replicas = [r for r in self.status() if r["up"] and r["role"] == self.leading]
@@ -148,8 +149,7 @@ class Group:
         for host in hosts:
             self.network.trouble(host)
         begun = time.monotonic()
-        wait_until(self.is_level, "all replicas come to one state after the partition")
-        replicas = self.status()
+        replicas = wait_until(self.is_level, "all replicas come to one state after the partition")
         say(f"  healed: {time.monotonic() - begun:.1f} s later all {self.n} are at slot {replicas[0]['executed']}, "
             f"state {replicas[0]['state_digest'][:8]}")
 
@@ -235,6 +235,20 @@ def without_a_quorum(group):
     return away
 
 
+def rejoin_with_a_late_replica(group, place, number):
+    """One replica, which the quorum needs, is cut off until `rejoin` has missed its answer."""
+    late = list(group.hosts)[(number + 1) % group.n]
+    group.network.cut(late)
+    process = place.begin("rejoin", "--id", str(number), stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    told = ""
+    for line in process.stdout:
+        told += line
+        if "asking again" in line:
+            group.network.trouble(late)
+    assert process.wait() == 0 and "asking again" in told, told
+    return told
+
+
 def lost_disk(group, number):
     """Follows docs/operations.md: the operator's directory is copied to the host and back."""
     host = list(group.hosts)[number]
@@ -244,8 +258,9 @@ def lost_disk(group, number):
     refused = place.begin("replica", "--id", str(number), stderr=subprocess.PIPE)
     assert "breakwater rejoin" in refused.communicate(timeout=PATIENCE_S)[1] and refused.returncode == 2
     shutil.copytree(group.client.dir / "clients" / "operator", place.dir / "clients" / "operator")
-    rejoined = place.ask("rejoin", "--id", str(number))
-    assert rejoined["votes"] and rejoined["store"] == "empty", rejoined
+    told = rejoin_with_a_late_replica(group, place, number)
+    result = f"replica {number} votes as incarnation 1, from an empty store"
+    assert result in told, told
     place.run("stop")  # stop the replica that `rejoin` started, to run it the usual way
     shutil.copytree(place.dir / "clients" / "operator", group.client.dir / "clients" / "operator", dirs_exist_ok=True)
     shutil.rmtree(place.dir / "clients")
@@ -253,8 +268,7 @@ def lost_disk(group, number):
         shutil.copy2(place.dir / "cluster.toml", directory)
     group.launch(number)
     wait_until(group.is_level, "the replica that lost its store is level with the others")
-    say(f"  readmitted as incarnation {rejoined['incarnation']} by slot {rejoined['readmitted_at']}, it votes beyond slot "
-        f"{rejoined['effective_from']}")
+    say(f"  {result}")
 
 
 def judge(group, program):
