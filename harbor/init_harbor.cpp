@@ -4,6 +4,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fstream>
+#include <random>
+
 #include "crypto/digest.hpp"
 #include "harbor/harbor.hpp"
 #include "harbor/interrupts.hpp"
@@ -13,22 +16,35 @@ namespace breakwater {
 
 namespace {
 
-// Free ports of the loopback interface: all sockets are held open until the last is chosen, so that they differ.
+// The kernel gives the ports from here on to outgoing connections.
+std::uint32_t first_port_of_kernel() {
+  std::uint32_t port = 32768;
+  std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> port;
+  return port;
+}
+
+bool is_free(std::uint16_t port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const bool is_bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  ::close(fd);
+  return is_bound;
+}
+
+// Stays below the kernel's ports if there is room: any connection could take one of those while its replica is down.
+// Starts at random, so that two harbors that have not started yet rarely choose the same ports.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
+  constexpr std::uint32_t kFirst = 16384, kLeastChoice = 4096, kEnd = 65536;
+  const std::uint32_t kernel = first_port_of_kernel();
+  const std::uint32_t choice = (kernel >= kFirst + kLeastChoice ? kernel : kEnd) - kFirst;
+  const std::uint32_t start = std::random_device()() % choice;
   std::vector<std::uint16_t> ports;
-  std::vector<int> sockets;
-  for (std::size_t i = 0; i < count; ++i) {
-    const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof address;
-    const bool bound = fd >= 0 && ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-                       ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0;
-    if (fd >= 0) sockets.push_back(fd);
-    if (bound) ports.push_back(ntohs(address.sin_port));
+  for (std::uint32_t i = 0; i < choice && ports.size() < count; ++i) {
+    const auto port = static_cast<std::uint16_t>(kFirst + (start + i) % choice);
+    if (is_free(port)) ports.push_back(port);
   }
-  for (const int fd : sockets) ::close(fd);
   if (ports.size() != count) throw UserError("no free ports on this machine; choose them with --base-port");
   return ports;
 }

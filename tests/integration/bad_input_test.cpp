@@ -252,6 +252,19 @@ BOOST_AUTO_TEST_CASE(init_overwrites_nothing) {
   BOOST_TEST(read_file(rig.replica_dir(0) / "key") == key);
 }
 
+BOOST_AUTO_TEST_CASE(init_chooses_no_port_that_a_connection_could_take) {
+  const TemporaryDirectory place;
+  const std::filesystem::path dir = place.path() / "harbor";
+  BOOST_REQUIRE(Process({BREAKWATER_PROGRAM, "init", "--dir", dir.string()}).finish().exit_code == 0);
+  const int first_of_kernel = std::stoi(read_file("/proc/sys/net/ipv4/ip_local_port_range"));
+  if (first_of_kernel < 32768) return;  // this machine may leave no room below
+  const auto config = breakwater::load_cluster_config(dir / "cluster.toml");
+  BOOST_REQUIRE(config.has_value());
+  for (const auto& [id, replica] : config->replicas) {
+    BOOST_TEST(std::max(replica.replica_port, replica.client_port) < first_of_kernel);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(no_harbor) {
   const TemporaryDirectory empty;
   const std::string dir = (empty.path() / "harbor").string();

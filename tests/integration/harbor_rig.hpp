@@ -23,7 +23,7 @@ class TemporaryDirectory {
 };
 
 // Enough ports for any harbor, which no other test takes while this object lives. Ports that `init` chooses are free
-// only at that moment: until their replica starts, the kernel may give them to another harbor or to a connection.
+// only at that moment: until their replica starts, another harbor may choose them too.
 class ReservedPorts {
  public:
   ReservedPorts();
