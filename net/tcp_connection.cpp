@@ -82,18 +82,20 @@ void TcpConnection::keep_waiting(bool waits) const {
   });
 }
 
-void TcpConnection::limit_buffer(std::optional<int> bytes) const {
-  to_socket(descriptor_, cookie_, [&](int socket) {
-    const int value = bytes.value_or(0);  // for SO_BUF_LOCK, 0 means that no size is fixed
-    ::setsockopt(socket, SOL_SOCKET, bytes ? SO_RCVBUF : SO_BUF_LOCK, &value, sizeof value);
-  });
-}
-
-std::size_t TcpConnection::buffered_bytes() const {
+std::size_t TcpConnection::limit_buffer(int bytes) const {
   std::uint32_t memory[SK_MEMINFO_VARS] = {};
   socklen_t size = sizeof memory;
-  to_socket(descriptor_, cookie_, [&](int socket) { ::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory, &size); });
+  to_socket(descriptor_, cookie_, [&](int socket) {
+    ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+    ::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory, &size);
+  });
   return memory[SK_MEMINFO_RMEM_ALLOC];
+}
+
+void TcpConnection::let_buffer_grow() const {
+  const int none_fixed = 0;
+  to_socket(descriptor_, cookie_,
+            [&](int socket) { ::setsockopt(socket, SOL_SOCKET, SO_BUF_LOCK, &none_fixed, sizeof none_fixed); });
 }
 
 void discard_at_close(int descriptor) {

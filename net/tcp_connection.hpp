@@ -20,11 +20,10 @@ class TcpConnection {
   void shut_down() const;
   // Makes the kernel drop incoming packets, as a bad link would. The sender's kernel resends them at growing intervals.
   void keep_waiting(bool waits) const;
-  // Fixes the size of the kernel's receive buffer, or lets it grow again. A sender can make it grow to many megabytes,
-  // and fill it with bytes behind a gap, which no reader ever sees.
-  void limit_buffer(std::optional<int> bytes) const;
-  // The memory that this buffer uses now. A new limit frees none of it.
-  std::size_t buffered_bytes() const;
+  // Fixes the size of the kernel's receive buffer. A sender can make it grow to many megabytes, and fill it with bytes
+  // behind a gap, which no reader ever sees. Returns the memory that the buffer uses now; the limit frees none of it.
+  std::size_t limit_buffer(int bytes) const;
+  void let_buffer_grow() const;
 
  private:
   int descriptor_;

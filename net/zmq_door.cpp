@@ -98,8 +98,7 @@ void Door::accept(StreamSocket::Route route) {
 
 // The connection is older than this call, so the stranger may have filled its buffer already.
 void Door::limit_stranger(Id id, const TcpConnection& tcp) {
-  tcp.limit_buffer(kKernelBufferOfStranger);
-  if (std::cmp_less_equal(tcp.buffered_bytes(), 2 * kKernelBufferOfStranger)) return;
+  if (std::cmp_less_equal(tcp.limit_buffer(kKernelBufferOfStranger), 2 * kKernelBufferOfStranger)) return;
   ++counters_.refused_handshakes;
   end(id);
 }
@@ -121,7 +120,7 @@ void Door::shake_hands(Id id) {
 
 void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
-  if (buffers_grow()) connection.tcp.limit_buffer(std::nullopt);
+  if (buffers_grow()) connection.tcp.let_buffer_grow();
   if (!receivers_.contains(owner)) receivers_.emplace(owner, std::make_shared<Receiver>(unread_));
   keep_pace(connection);
   displace(connections_.belongs_to(id, owner));

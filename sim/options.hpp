@@ -27,19 +27,19 @@ struct ClusterOptions {
   // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
   // under load. If false, it performs the effects after each message.
   bool whole_rounds = false;
-  std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
-  std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
-  bool real_crypto = false;                        // Ed25519 instead of the stand-in
-  ServiceRules service;
   // Gives each replica one processor and bounded input memory. Every message costs processor time (sim/costs.hpp).
   bool has_processor = false;
+  bool real_crypto = false;                        // Ed25519 instead of the stand-in
+  bool checks_all_invariants = true;               // off for benchmarks, as in the real program
+  std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
+  std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
+  ServiceRules service;
   // This replica, which is otherwise correct, and one client search for the costliest attack (sim/costly_liar.hpp).
   std::optional<std::uint32_t> costly_liar;
   // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
   std::uint64_t quorum_delay_ms = 0;
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
   std::uint64_t recollection_ticks = 0;                           // see pbft::Config
-  bool checks_all_invariants = true;                              // off for benchmarks, as in the real program
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;

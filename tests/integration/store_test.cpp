@@ -185,6 +185,7 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
   std::ofstream(data_file(rig, 1).parent_path().string() + ".doubtful").close();
   const Finished refused = rig.run({"store", "import", exported, "--replica", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "is damaged")), refused);
+  BOOST_TEST(mentions(refused.err, "put it aside"), refused);
   BOOST_TEST(check(rig, 1).exit_code == 1);
 }
 
