@@ -76,12 +76,9 @@ Cells row_of(const FaultFree& f, const std::string& load) {
 
 std::string overview(const AttackReport& report) {
   std::vector<Cells> rows;
-  std::optional<std::uint32_t> load;  // the load of the last fault-free row
   for (const AttackResult& result : report.results) {
-    if (load != result.attack.outstanding) {
-      load = result.attack.outstanding;
-      rows.push_back(row_of(result.fault_free, *load == 0 ? "" : ", " + std::to_string(*load) + " outstanding"));
-    }
+    const std::uint32_t load = result.attack.outstanding;
+    rows.push_back(row_of(result.fault_free, load == 0 ? "" : ", " + std::to_string(load) + " outstanding"));
     rows.push_back(row_of(result));
   }
   return table({"attack", "", "commands/s before", "under it", "once recovered", "of fault-free", "of before",

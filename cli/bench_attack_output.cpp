@@ -182,10 +182,9 @@ void print_attacks(const AttackReport& report) {
                "    all  att.  + MiB  view  attacker"
                "\n                                                          free\n";
   double others = 0;
-  std::optional<std::uint32_t> load;  // of the last "no fault" line
   for (const AttackResult& result : report.results) {
     others = std::max({others, result.others_share, result.fault_free.others_share});
-    if (load != result.attack.outstanding) print_fault_free(result.fault_free, *(load = result.attack.outstanding));
+    print_fault_free(result.fault_free, result.attack.outstanding);
     print_attack(result);
   }
   std::cout

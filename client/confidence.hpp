@@ -28,10 +28,11 @@ class Confidence {
   // Reports that the request has finished. `was_enough` means that it needed no help from the other replicas.
   void judge(bool was_enough) {
     is_trying_ = false;
+    if (told_at_once_ > 0) return;  // the request is older than the loss of confidence
     if (was_enough) {
       if (doubt_ == 1) next_ = kShortest;
       if (doubt_ > 0) --doubt_;
-    } else if (told_at_once_ == 0) {
+    } else {
       doubt_ += kMiss;
       if (doubt_ < kMost) return;
       doubt_ = kMost - kMiss;

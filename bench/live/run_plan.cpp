@@ -56,19 +56,15 @@ class PlanRun {
   void measure_attacks() {
     if (plan_.attacks.empty() || was_interrupted()) return;
     findings_.attacks = bench::AttackReport{plan_.attacked, timing_.open_loop_per_s.value_or(0), {}};
-    std::map<std::uint32_t, bench::FaultFree> fault_free;  // by the honest clients' commands in flight
     for (std::size_t i = 0; i < plan_.attacks.size() && !was_interrupted(); ++i) {
       const bench::Attack& attack = plan_.attacks[i];
       const bench::Rung group = bench::group_under(attack, plan_.attacked);
-      if (!fault_free.contains(group.outstanding)) {
-        progress_("attacks: the group without a fault ...");
-        fault_free[group.outstanding] = measure_fault_free(group, timing_, place_.path() / "no-fault");
-      }
       const std::string name(attack.name);
       progress_("attack " + std::to_string(i + 1) + " of " + std::to_string(plan_.attacks.size()) + ": " + name +
                 " ...");
-      findings_.attacks->results.push_back(
-          measure_attack(attack, group, timing_, fault_free.at(group.outstanding), place_.path() / name));
+      // Each attack gets its own baseline, because the speed of a shared machine changes within minutes.
+      const bench::FaultFree fault_free = measure_fault_free(group, timing_, place_.path() / "no-fault");
+      findings_.attacks->results.push_back(measure_attack(attack, group, timing_, fault_free, place_.path() / name));
     }
   }
 

@@ -48,6 +48,15 @@ BOOST_AUTO_TEST_CASE(what_was_under_way_before_counts_once) {
   BOOST_TEST((confidence.is_given() && confidence.is_given()));
 }
 
+// Otherwise the client would skip the test, and a whole window of requests would be late again.
+BOOST_AUTO_TEST_CASE(what_was_under_way_before_restores_no_confidence) {
+  Confidence confidence;
+  for (int i = 0; i < 64; ++i) BOOST_TEST(confidence.is_given());
+  for (int i = 0; i < 64; ++i) confidence.judge(i >= 60);
+  BOOST_TEST(told_one(confidence, Confidence::kShortest, 1) == 0);
+  BOOST_TEST((confidence.is_given() && !confidence.is_given()));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
