@@ -103,7 +103,9 @@ void print_replica(const StatusReport& r, const GroupStatus& group) {
          " most others', so it cannot lead: let NTP set it");
   }
   if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
-  else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
+  else if (group.deaf.contains(r.replica)) {
+    note("it hears too few others: check its firewall, and restart the others if its address has changed");
+  } else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
     note("it and replica " + listed(others->second) + " have heard nothing from each other for some seconds");
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);

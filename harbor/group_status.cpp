@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "harbor/hosts.hpp"
+#include "harbor/interrupts.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater {
@@ -122,8 +123,10 @@ void GroupStatus::find_apart(const Quorums& quorums) {
   const std::set<ReplicaId> ids = voting();
   std::map<ReplicaId, std::set<ReplicaId>> hearing_nothing_of;
   for (const ReplicaId id : ids) {
+    std::uint32_t missed = 0;
     for (const ReplicaId other : reports.at(id).unheard) {
       if (!ids.contains(other)) continue;
+      if (++missed > quorums.f) deaf.insert(id);
       hearing_nothing_of[other].insert(id);
       if (reports.at(other).unheard.contains(id)) out_of_touch[id].insert(other);
     }
@@ -155,7 +158,7 @@ std::set<ReplicaId> GroupStatus::voting() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : reports) {
     const bool refuses_time = astray.contains(id) && !follows_any_clock;
-    if (votes(report) && !unheard.contains(id) && !refuses_time) ids.insert(id);
+    if (votes(report) && !unheard.contains(id) && !deaf.contains(id) && !refuses_time) ids.insert(id);
   }
   return ids;
 }
@@ -206,10 +209,10 @@ std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
 }
 
 std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
-  const std::set<ReplicaId> here = voting(), lying = liars(quorums), late = behind(quorums);
+  const std::set<ReplicaId> here = voting(), lying = liars(quorums), lagging = behind(quorums);
   if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
   std::set<ReplicaId> sound = here;
-  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || late.contains(id) || astray.contains(id); });
+  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || lagging.contains(id) || astray.contains(id); });
   const auto reliable = static_cast<std::uint32_t>(in_touch(sound, quorums).size());
   return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
 }
@@ -225,15 +228,14 @@ std::set<ReplicaId> GroupStatus::joined() const {
 GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest) {
   HarborClient client(harbor, asking_client(harbor));
   const Bytes question = encode_frame(StatusQuery{with_state_digest});
-  std::size_t expected = 0;
+  GroupStatus group;
   for (const auto& [id, replica] : harbor.config.replicas) {
     client.transport().send(id, question);
     const ReplicaProcess process = process_of(harbor, replica);
-    expected += process != ReplicaProcess::gone && process != ReplicaProcess::suspended;
+    if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended) group.late.insert(id);
   }
-  GroupStatus group;
   const auto deadline = Client::Clock::now() + timeout;
-  while (group.reports.size() < expected && Client::Clock::now() < deadline) {
+  while (!group.late.empty() && Client::Clock::now() < deadline && !was_interrupted()) {
     client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
       auto answer = decode_answer_frame(frame);
       if (!answer) return;
@@ -245,10 +247,10 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
       for (std::string* text : {&report->role, &report->byzantine, &report->waiting_for}) {
         *text = on_one_line(std::move(*text));
       }
+      group.late.erase(from);
       group.reports[from] = std::move(*report);
     });
   }
-  group.is_late = group.reports.size() < expected;
   find_outdated(harbor, group);
   group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = harbor.config.kind().needs_a_leader;

@@ -23,13 +23,14 @@ std::uint64_t counter(const StatusReport& report, std::string_view name);
 
 struct GroupStatus {
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
-  bool is_late = false;                       // a replica that may be running did not answer in time
+  std::set<ReplicaId> late;                   // may be running, but did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
   std::set<ReplicaId> outdated;               // have the keys of an earlier incarnation: no other replica hears them
   // `unheard`: replicas that answered and vote, but that more than f others have not heard for some seconds.
+  // `deaf`: replicas that report that they have not heard more than f of those.
   // `out_of_touch`: pairs in which each replica reports that it does not hear the other. A liar cannot put a correct
-  // replica that hears it on either list.
-  std::set<ReplicaId> unheard;
+  // replica that hears it on any of these lists.
+  std::set<ReplicaId> unheard, deaf;
   std::map<ReplicaId, std::set<ReplicaId>> out_of_touch;
   // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `astray`: replicas whose clocks are so far
   // from most others that they cannot vote for a primary's proposal, or lead.
@@ -40,7 +41,7 @@ struct GroupStatus {
   // Fills `astray` from `clocks_ahead`. Two clocks may differ by up to `most`.
   void find_astray(const Quorums& quorums, std::chrono::milliseconds most);
 
-  // Fills `unheard` and `out_of_touch`.
+  // Fills `unheard`, `deaf` and `out_of_touch`.
   void find_apart(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
@@ -48,7 +49,7 @@ struct GroupStatus {
   // Returns the replicas that answered and have finished asking whether the group has a history.
   std::set<ReplicaId> joined() const;
   // Returns the replicas that answered and vote. This excludes those that are quarantined, readmitted but not yet
-  // counted, unheard, astray, or out of disk space.
+  // counted, unheard, deaf, astray, or out of disk space.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }

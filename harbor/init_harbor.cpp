@@ -4,7 +4,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
+#include <numeric>
 #include <random>
 
 #include "crypto/digest.hpp"
@@ -16,13 +18,6 @@ namespace breakwater {
 
 namespace {
 
-// The kernel gives the ports from here on to outgoing connections.
-std::uint32_t first_port_of_kernel() {
-  std::uint32_t port = 32768;
-  std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> port;
-  return port;
-}
-
 bool is_free(std::uint16_t port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -33,20 +28,22 @@ bool is_free(std::uint16_t port) {
   return is_bound;
 }
 
-// Stays below the kernel's ports if there is room: any connection could take one of those while its replica is down.
-// Starts at random, so that two harbors that have not started yet rarely choose the same ports.
+// Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
+// replica is down. The order is random, so that two harbors that have not started yet rarely choose the same ports.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
-  constexpr std::uint32_t kFirst = 16384, kLeastChoice = 4096, kEnd = 65536;
-  const std::uint32_t kernel = first_port_of_kernel();
-  const std::uint32_t choice = (kernel >= kFirst + kLeastChoice ? kernel : kEnd) - kFirst;
-  const std::uint32_t start = std::random_device()() % choice;
+  constexpr std::uint16_t kFirst = 16384;
+  std::uint32_t low = 32768, high = 60999;
+  std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high;
+  std::vector<std::uint16_t> all(65536 - kFirst);
+  std::iota(all.begin(), all.end(), kFirst);
+  std::ranges::shuffle(all, std::mt19937(std::random_device()()));
+  std::ranges::stable_partition(all, [&](std::uint16_t port) { return port < low || port > high; });
   std::vector<std::uint16_t> ports;
-  for (std::uint32_t i = 0; i < choice && ports.size() < count; ++i) {
-    const auto port = static_cast<std::uint16_t>(kFirst + (start + i) % choice);
+  for (const std::uint16_t port : all) {
     if (is_free(port)) ports.push_back(port);
+    if (ports.size() == count) return ports;
   }
-  if (ports.size() != count) throw UserError("no free ports on this machine; choose them with --base-port");
-  return ports;
+  throw UserError("no free ports on this machine; choose them with --base-port");
 }
 
 void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {

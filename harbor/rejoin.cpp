@@ -29,7 +29,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kAdvancesAtOnce = 8;
 constexpr auto kAnswerTimeout = std::chrono::seconds(20);
-constexpr auto kFirstWait = std::chrono::seconds(3), kSecondWait = std::chrono::seconds(15);  // for status reports
+constexpr auto kFirstWait = std::chrono::seconds(3), kSecondWait = std::chrono::seconds(10);  // for status reports
 constexpr auto kSettling = std::chrono::seconds(5);
 constexpr auto kStatusPause = std::chrono::milliseconds(100);
 
@@ -99,7 +99,7 @@ Rejoin::Rejoin(Harbor harbor, ReplicaId id, std::function<void(const std::string
 }
 
 Rejoin::Outcome Rejoin::run(std::chrono::milliseconds timeout) {
-  const Clock::time_point deadline = Clock::now() + timeout;
+  deadline_ = Clock::now() + timeout;
   FileLock lock(harbor_.dir / kKeysLock);  // each run writes cluster.toml, with the keys that it made
   if (!lock.take()) {
     throw UserError("another replica of this harbor is being readmitted; run this again when that has ended");
@@ -110,7 +110,7 @@ Rejoin::Outcome Rejoin::run(std::chrono::milliseconds timeout) {
   begin();
   const std::optional<PublicHalf> next = public_half_in("key.next");
   if (next) {
-    const std::optional<Era> era = executed_ ? executed_ : readmit(*next, deadline);
+    const std::optional<Era> era = executed_ ? executed_ : readmit(*next);
     if (!era) {
       outcome_.waits_for = "the group to execute its readmission";
       return outcome_;
@@ -136,7 +136,7 @@ Rejoin::Outcome Rejoin::run(std::chrono::milliseconds timeout) {
   outcome_.readmitted = entry().readmitted;
   outcome_.effective = entry().effective;
   start_replica();
-  outcome_.votes = carry(deadline);
+  outcome_.votes = carry();
   if (outcome_.votes) fs::remove(home() / "rejoin");
   return outcome_;
 }
@@ -148,7 +148,8 @@ void Rejoin::begin() {
   fs::create_directories(home());
   outcome_.resumed = fs::exists(under_way);
   if (public_half_in("key.next") == own()) rename_durably(home() / "key.next", home() / "key");
-  const std::vector<Readmitted> known = ask_group(harbor_, kFirstWait, false).readmissions(id_, harbor_.quorums());
+  // With an old cluster.toml, we cannot reach the replica itself yet.
+  const std::vector<Readmitted> known = ask_patiently(false).readmissions(id_, harbor_.quorums());
   bool is_ahead = !known.empty() && known.back().era.incarnation > entry().incarnation;  // of cluster.toml
   const std::optional<PublicHalf> key = public_half_in("key"), next = public_half_in("key.next");
   if (is_ahead && !next && key && key->key == known.back().key) {
@@ -224,21 +225,29 @@ void Rejoin::expect_movable_store() const {
 }
 
 // Two lost packets delay a connection by three seconds. So a replica that does not answer at once may still work.
-GroupStatus Rejoin::ask_patiently() const {
+GroupStatus Rejoin::ask_patiently(bool needs_own_report) const {
+  const auto is_enough = [&](const GroupStatus& group) {
+    if (was_interrupted()) throw UserError("interrupted while asking the replicas; run this again");
+    if (needs_own_report && group.late.contains(id_)) return false;
+    return group.late.empty() || group.reports.size() - group.reports.count(id_) >= harbor_.quorums().quorum;
+  };
   GroupStatus group = ask_group(harbor_, kFirstWait, false);
-  if (!group.is_late || group.reports.size() - group.reports.count(id_) >= harbor_.quorums().quorum) return group;
-  say_("too few replicas have answered; asking again");
-  return ask_group(harbor_, kSecondWait, false);
+  if (is_enough(group)) return group;
+  say_("some replicas have not answered; asking again");
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - Clock::now());
+  group = ask_group(harbor_, std::min<std::chrono::milliseconds>(kSecondWait, left), false);
+  if (is_enough(group) || left >= kSecondWait) return group;
+  throw UserError("some replicas did not answer in time; start them, or run this again with a longer --timeout");
 }
 
 // A replica that has just started listens for a moment before it takes part.
 GroupStatus Rejoin::settled_group() const {
   const Clock::time_point patience = Clock::now() + kSettling;
-  GroupStatus group = ask_patiently();
+  GroupStatus group = ask_patiently(true);
   while (!std::ranges::all_of(group.reports, [&](const auto& r) { return takes_part(r.second); }) &&
          group.outdated.empty() && Clock::now() < patience) {
     std::this_thread::sleep_for(kStatusPause);
-    group = ask_patiently();
+    group = ask_patiently(true);
   }
   return group;
 }
@@ -280,12 +289,12 @@ std::optional<breakwater::Outcome> Rejoin::order(HarborClient& client, const Gro
 }
 
 // Nothing when the group does not answer in time.
-std::optional<Era> Rejoin::readmit(const PublicHalf& half, Clock::time_point deadline) {
+std::optional<Era> Rejoin::readmit(const PublicHalf& half) {
   const Readmit command{id_, entry().incarnation.next(), half.key, ChannelKey{half.curve_key.bytes}};
   HarborClient client(harbor_, "operator", nullptr, HarborClient::kOne);
   bool waits_for_earlier = false;
-  while (Clock::now() < deadline) {
-    const auto answer = order(client, command, std::min<Clock::duration>(kAnswerTimeout, deadline - Clock::now()));
+  while (Clock::now() < deadline_) {
+    const auto answer = order(client, command, std::min<Clock::duration>(kAnswerTimeout, deadline_ - Clock::now()));
     if (!answer) break;
     if (answer->status != ReplyStatus::executed || answer->results.size() != 1) continue;
     const auto result = decode_group_result(answer->results[0]);
@@ -347,14 +356,14 @@ void Rejoin::start_replica() {
 
 // Until it takes part and its new incarnation counts, and a slot is decided in which it does: an audit can vouch for
 // such slots alone. False when time runs out.
-bool Rejoin::carry(Clock::time_point deadline) {
+bool Rejoin::carry() {
   HarborClient client(harbor_, "operator");
   GroupWatch watch(harbor_);
   Clock::time_point next_look{};
   SequenceNumber reached, told;
   const std::string checkpoint = "checkpoint " + text_of(entry().effective) + ", from where its new incarnation counts";
   outcome_.waits_for = checkpoint;
-  while (Clock::now() < deadline && !was_interrupted()) {
+  while (Clock::now() < deadline_ && !was_interrupted()) {
     if (Clock::now() >= next_look) {
       const Clock::time_point asked = Clock::now();
       const GroupStatus group = watch.look();

@@ -50,7 +50,7 @@ class Rejoin {
   const ReplicaEntry& entry() const { return harbor_.config.replicas.at(id_); }
   std::filesystem::path home() const { return harbor_.replica_dir(id_); }
   void begin();
-  GroupStatus ask_patiently() const;
+  GroupStatus ask_patiently(bool needs_own_report) const;  // throws UserError if it is cut short
   GroupStatus settled_group() const;
   void expect_quorum_of_others(const GroupStatus& group) const;  // throws UserError
   void make_keys() const;
@@ -58,7 +58,7 @@ class Rejoin {
   PublicHalf own() const { return {entry().key, entry().curve_key}; }
   void expect_movable_store() const;
   bool is_store_as_left() const;  // by an earlier run
-  std::optional<Era> readmit(const PublicHalf& half, Clock::time_point deadline);
+  std::optional<Era> readmit(const PublicHalf& half);
   void stop_replica();
   void set_store_aside();
   void keep_old_key();
@@ -67,11 +67,12 @@ class Rejoin {
   void start_replica();
   static std::optional<breakwater::Outcome> order(HarborClient& client, const GroupCommand& command,
                                                   Clock::duration patience);
-  bool carry(Clock::time_point deadline);
+  bool carry();
 
   Harbor harbor_;
   ReplicaId id_;
   std::function<void(const std::string&)> say_;
+  Clock::time_point deadline_;
   Outcome outcome_;
   std::optional<Era> executed_;   // the readmission that an earlier run asked for
   std::optional<pid_t> started_;  // by this run

@@ -10,6 +10,7 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
+#include <fstream>
 #include <ostream>
 
 #include "node/cluster_config.hpp"
@@ -256,12 +257,13 @@ BOOST_AUTO_TEST_CASE(init_chooses_no_port_that_a_connection_could_take) {
   const TemporaryDirectory place;
   const std::filesystem::path dir = place.path() / "harbor";
   BOOST_REQUIRE(Process({BREAKWATER_PROGRAM, "init", "--dir", dir.string()}).finish().exit_code == 0);
-  const int first_of_kernel = std::stoi(read_file("/proc/sys/net/ipv4/ip_local_port_range"));
-  if (first_of_kernel < 32768) return;  // this machine may leave no room below
+  int low = 0, high = 0;
+  BOOST_REQUIRE(std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high);
+  if (low < 20'000 && high > 64'000) return;  // this machine leaves too few other ports
   const auto config = breakwater::load_cluster_config(dir / "cluster.toml");
   BOOST_REQUIRE(config.has_value());
   for (const auto& [id, replica] : config->replicas) {
-    BOOST_TEST(std::max(replica.replica_port, replica.client_port) < first_of_kernel);
+    for (const int port : {replica.replica_port, replica.client_port}) BOOST_TEST((port < low || port > high), port);
   }
 }
 

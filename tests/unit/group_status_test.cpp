@@ -60,10 +60,20 @@ GroupStatus group_with(const std::vector<std::set<ReplicaId>>& unheard) {
 }
 
 BOOST_AUTO_TEST_CASE(no_liar_can_say_that_a_correct_replica_is_not_heard) {
+  for (const ReplicaId blamed : {ReplicaId(0), ReplicaId(1), ReplicaId(2)}) {
+    const GroupStatus group = group_with({{}, {}, {}, {blamed}});
+    BOOST_TEST(group.voting().size() == 4u);
+    BOOST_TEST(group.out_of_touch.empty());
+    BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
+  }
+}
+
+// It has moved, and the others still send to its old address. If it lies about this, it discounts only itself.
+BOOST_AUTO_TEST_CASE(a_replica_that_hears_nobody_does_not_vote) {
   const GroupStatus group = group_with({{}, {}, {}, {ReplicaId(0), ReplicaId(1), ReplicaId(2)}});
-  BOOST_TEST(group.voting().size() == 4u);
+  BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
   BOOST_TEST(group.out_of_touch.empty());
-  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(two_that_do_not_hear_each_other_still_vote_and_cost_the_spare) {
