@@ -17,6 +17,7 @@ class LyingEngine : public Engine {
   std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
   MessagePtr worth_checking(MessagePtr message) const override { return correct_->worth_checking(std::move(message)); }
   bool has_used_up(const Message& message) const override { return correct_->has_used_up(message); }
+  bool pays_debt(const Request& request) override { return correct_->pays_debt(request); }
   void step(Verified<MessagePtr> message) override {
     see(*message);
     correct_->step(std::move(message));

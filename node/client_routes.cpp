@@ -35,7 +35,7 @@ bool ClientRoutes::knows_way(ClientId client, RequestNumber number) const {
          std::ranges::any_of(known->second.recent, [](const Recent& recent) { return !recent.wants_silence; });
 }
 
-std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber number) const {
+std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber number, std::size_t bytes) const {
   const auto known = clients_.find(client);
   if (known == clients_.end()) return {};
   const auto asker = known->second.askers.find(number);
@@ -44,6 +44,7 @@ std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber 
   for (const Recent& recent : known->second.recent) {
     if (!recent.wants_silence) routes.push_back(recent.route);
   }
+  if (bytes > kMostCopiedBytes && routes.size() > 1) return {routes.back()};
   return routes;
 }
 

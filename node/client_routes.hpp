@@ -15,6 +15,9 @@ class ClientRoutes {
   static constexpr std::size_t kRecentRoutes = 4;   // per client; a new route replaces the least recently heard
   static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per client; drops the lowest first
 
+  // A longer answer goes to one route only. Otherwise a client could multiply its cost by opening connections.
+  static constexpr std::size_t kMostCopiedBytes = 1024;
+
   // Records a frame from `client` on `route`. Unrequested answers may go there, unless the route asked for silence.
   void heard(ClientId client, const ClientRoute& route);
   void wants_silence(ClientId client, const ClientRoute& route, bool silence);
@@ -23,8 +26,8 @@ class ClientRoutes {
 
   // Returns the route that sent request `number`. A replica also answers requests that the client did not send to it.
   // For those, returns the client's recent routes that did not ask for silence, oldest first. Returns no route for a
-  // client that was never heard.
-  std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number) const;
+  // client that was never heard. `bytes` is the size of the answer.
+  std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number, std::size_t bytes = 0) const;
   // Whether routes_of() would return a route.
   bool knows_way(ClientId client, RequestNumber number) const;
 

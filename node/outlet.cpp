@@ -27,15 +27,16 @@ void NetOutlet::send_frame(ReplicaId to, ByteView frame) {
 // A large reply takes milliseconds to build, so skip it for a client that does not read its replies.
 bool NetOutlet::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
   if (bytes < kLargeReply) return routes_.knows_way(client, number);
-  return std::ranges::any_of(routes_.routes_of(client, number),
+  return std::ranges::any_of(routes_.routes_of(client, number, bytes),
                              [&](const ClientRoute& route) { return transport_.takes(route, bytes); });
 }
 
 void NetOutlet::reply(const Reply& reply) {
-  const std::vector<ClientRoute> routes = routes_.routes_of(reply.client, reply.number);
-  if (routes.empty()) return;
+  if (!routes_.knows_way(reply.client, reply.number)) return;
   const Bytes frame = encode_frame(reply);
-  for (const ClientRoute& route : routes) transport_.reply(route, frame);
+  for (const ClientRoute& route : routes_.routes_of(reply.client, reply.number, frame.size())) {
+    transport_.reply(route, frame);
+  }
 }
 
 }  // namespace breakwater

@@ -37,6 +37,7 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   MessagePtr worth_checking(MessagePtr message) const override;
   bool has_used_up(const Message& message) const override;
+  bool pays_debt(const Request& request) override { return requests_.pays_debt(request.client, work_of(request)); }
   void step(Verified<MessagePtr> message) override;
   void convict(Verified<SignedLie> signed_lie) override;
   void distrust(Verified<UnsignedLie> unsigned_lie) override;
@@ -93,7 +94,7 @@ class PbftEngine final : public Engine {
   void on_commit(const Commit& m);
   void propose_batches();
   Proposer::Sight look_at_log() const;
-  void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool is_timely);
+  void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch);
   void note_proposals();
   void send_prepare(Slot& slot);
   void check_prepared(Slot& slot);
@@ -101,7 +102,7 @@ class PbftEngine final : public Engine {
   void decide(Certificate commits, BatchPtr batch);
   void deliver();
   std::optional<RejectReason> proposal_fault(const Batch& batch) const;
-  bool time_is_acceptable(AgreedTime proposed) const;
+  bool is_timely(const Slot& slot) const;
 
   // --- checkpointing.cpp (section 4.3)
   void on_checkpoint(const Checkpoint& m);

@@ -27,7 +27,7 @@ void PbftEngine::propose_batches() {
     const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
     next_sequence_ = n.next();
     const SignedStatement header = sign(StatementKind::pre_prepare, view_, n, batch->digest);
-    accept_pre_prepare(log_[n], header, batch, true);
+    accept_pre_prepare(log_[n], header, batch);
     send_after_persist(std::make_shared<PrePrepare>(header, batch));
   }
 }
@@ -46,11 +46,14 @@ std::optional<RejectReason> PbftEngine::proposal_fault(const Batch& batch) const
   return std::nullopt;
 }
 
-// A backup's clock decides only whether it sends a prepare. With a wrong clock it still counts the others' votes.
-bool PbftEngine::time_is_acceptable(AgreedTime proposed) const {
-  const std::uint64_t now = wall_clock_.value;
-  const std::uint64_t gap = proposed.value > now ? proposed.value - now : now - proposed.value;
-  return now != 0 && gap <= config_.max_clock_skew_us;
+// A backup's clock decides only whether it sends a prepare. With a wrong clock it still counts the others' votes. Only
+// the proposals of the O set may have any time: a quorum prepared them, so a correct replica has checked that time.
+bool PbftEngine::is_timely(const Slot& slot) const {
+  if (slot.batch == nullptr || mutant(Mutant::any_time)) return true;
+  const std::uint64_t now = wall_clock_.value, proposed = slot.batch->time.value;
+  if (now != 0 && std::max(now, proposed) - std::min(now, proposed) <= config_.max_clock_skew_us) return true;
+  const auto is_it = [&](const SignedStatement& repeated) { return repeated.statement == slot.pre_prepare->statement; };
+  return new_view_ != nullptr && std::ranges::any_of(new_view_->body.pre_prepares, is_it);
 }
 
 // A correct primary runs `pipeline` slots ahead of what it has delivered, and is seldom further ahead of a backup. A
@@ -86,10 +89,7 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   if (slot.decided && *slot.decided != m.digest()) {
     return reject(RejectReason::contradicts_vote, m.name(), m.sender());
   }
-  const bool timely = time_is_acceptable(m.batch->time);
-  if (!timely) reject(RejectReason::time_skew, m.name(), m.sender());
-  slot.is_untimely = !timely;
-  accept_pre_prepare(slot, m.header, m.batch, timely);
+  accept_pre_prepare(slot, m.header, m.batch);
   judge_turns();
 }
 
@@ -103,7 +103,7 @@ void PbftEngine::take_up_early() {
 
 // Logs a proposal of the current view: a primary's own, one that a backup accepted, or one from a new-view's O set. The
 // body of the last kind may still be missing.
-void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch, bool is_timely) {
+void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch) {
   BW_ASSERT(!slot.pre_prepare && pre_prepare.statement.view == view_);
   slot.pre_prepare = pre_prepare;
   slot.claimed = pre_prepare;
@@ -116,7 +116,9 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
 
   if (!slot.has_body()) return;  // retransmission.cpp fetches it; then adopt_proposal() goes on
   journal_body(slot, pre_prepare.statement.sequence, slot.batch);
-  if (is_timely && !is_primary() && !quarantined_ && speaks_on(pre_prepare.statement.sequence)) {
+  slot.is_untimely = !is_timely(slot);
+  if (slot.is_untimely) reject(RejectReason::time_skew, "pre-prepare", config_.primary_of(view_));
+  if (!slot.is_untimely && !is_primary() && !quarantined_ && speaks_on(pre_prepare.statement.sequence)) {
     send_prepare(slot);
   } else {
     journal_proposal(slot);

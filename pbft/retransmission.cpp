@@ -210,7 +210,7 @@ void PbftEngine::on_batch_body(const BatchBody& m) {
     }
     // Accept the adopted proposal again, now with its body.
     slot.pre_prepare.reset();
-    accept_pre_prepare(slot, pre_prepare, m.batch, true);
+    accept_pre_prepare(slot, pre_prepare, m.batch);
     check_decided(slot);
   }
 }

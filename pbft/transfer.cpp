@@ -123,9 +123,7 @@ void PbftEngine::installed(bool ok) {
 void PbftEngine::resume_slots() {
   for (auto& [n, slot] : log_) {
     if (!slot.has_body() || slot.pre_prepare->statement.view != view_) continue;
-    const bool is_repeated = new_view_ != nullptr && !is_free_to_propose(*new_view_, slot.pre_prepare->statement);
-    const bool timely = slot.batch == nullptr || is_repeated || time_is_acceptable(slot.batch->time);
-    if (timely && !is_primary() && slot.own_prepare == nullptr && speaks_on(n)) send_prepare(slot);
+    if (is_timely(slot) && !is_primary() && slot.own_prepare == nullptr && speaks_on(n)) send_prepare(slot);
     check_prepared(slot);
   }
 }

@@ -255,7 +255,7 @@ void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
     return quarantine("a new view proposes another batch for decided slot " +
                       std::to_string(pre_prepare.statement.sequence.value) + ": more than f replicas lie");
   }
-  accept_pre_prepare(slot, pre_prepare, slot.find_body(digest), true);
+  accept_pre_prepare(slot, pre_prepare, slot.find_body(digest));
 }
 
 }  // namespace breakwater::pbft

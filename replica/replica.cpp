@@ -125,8 +125,10 @@ bool Replica::request(Verified<RequestPtr> request) {
     return false;
   }
   const bool is_read = engine_->serves_reads() && may_be_read(**request) && engine_->read(request);
-  if (!is_read) engine_->submit(std::move(request), false);
-  return true;
+  if (is_read) return true;
+  const RequestPtr taken = *request;
+  engine_->submit(std::move(request), false);
+  return !engine_->pays_debt(*taken);
 }
 
 void Replica::answer_again(const RequestPtr& request) {

@@ -80,7 +80,7 @@ class Replica final : private World {
   // Takes the authenticator's verdict on a peer's message, good or bad. Returns whether the message was useful.
   bool step(Authenticated message);
   // Answers from the session table, passes the request to the engine, or redirects the client.
-  // Returns whether the engine took it.
+  // Returns whether it was useful (replication/waste.hpp).
   bool request(Verified<RequestPtr> request);
   void tick(AgreedTime wall_clock);
   // Counts a rejection at the gate together with the engine's rejections.

@@ -200,6 +200,8 @@ class Engine {
   // Asked after step(). True if the sender cannot repeat such messages without limit.
   // Otherwise the message counts as waste (replication/waste.hpp).
   virtual bool has_used_up(const Message&) const { return true; }
+  // Asked after submit(). True if the request counts as waste, in place of earlier ones that its client made useless.
+  virtual bool pays_debt(const Request&) { return false; }
 
   virtual void step(Verified<MessagePtr> message) = 0;  // never throws on content
   virtual void convict(Verified<SignedLie> signed_lie) = 0;

@@ -20,6 +20,7 @@ namespace breakwater {
   X(view_change_unsigned, "a view-change's signature is not checked")                \
   X(no_domain_tag, "a prepare's signature serves as a commit's")                     \
   X(client_unsigned, "backups do not check client signatures")                       \
+  X(any_time, "backups prepare a batch whatever its time")                           \
   /* view change */                                                                  \
   X(new_view_skips_certificates, "a new-view's view-changes are taken as valid")     \
   X(o_unchecked, "a new-view's O set is taken as it is")                             \

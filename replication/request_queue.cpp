@@ -69,15 +69,15 @@ std::optional<RejectReason> RequestQueue::refusal(const RequestHead& request) co
 
 std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
   std::vector<RequestPtr> displaced;
-  const auto displace = [&](Requests::iterator loser) {
+  const auto displace = [&](Requests::iterator loser, bool is_clients_fault) {
     displaced.push_back(loser->second.request);
-    erase(loser);
+    is_clients_fault ? forfeit(loser) : erase(loser);
   };
-  if (const auto held = waiting_.find({request->client, request->number}); held != waiting_.end()) displace(held);
+  if (const auto held = waiting_.find({request->client, request->number}); held != waiting_.end()) displace(held, true);
   while (!has_place_for(*request)) {
     const std::optional<Key> loser = loser_to(*request, !displaced.empty());
     if (!loser) break;  // the queue holds one request too many until something is proposed
-    displace(waiting_.find(*loser));
+    displace(waiting_.find(*loser), is_window_full(*request));
   }
   const Key key{request->client, request->number};
   const std::uint64_t work = work_of(*request);
@@ -177,8 +177,19 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
       const Waiting* first = first_undecided(client, large);
       if (first == nullptr || !first->armed) continue;
       const std::uint64_t waited = now_ticks - *first->armed;
-      if (waited > 0 && waited % ticks == 0) relay({client, first->request->number});
+      if (waited == 0 || waited % ticks != 0) continue;
+      relay({client, first->request->number});
+      if (!large) relay_told(client);
     }
+  }
+}
+
+// The primary may have refused them all while the client's window there was full. If it got only one at a time now, it
+// would seem to skip this client in most slots.
+void RequestQueue::relay_told(ClientId client) {
+  for (auto it = waiting_.lower_bound({client, RequestNumber(0)}); it != waiting_.end() && it->first.first == client;
+       ++it) {
+    if (it->second.told && !is_large(*it->second.request)) relay(it->first);
   }
 }
 
@@ -431,7 +442,7 @@ void RequestQueue::give_up_beyond(const Key& served) {
   if (served.second.value > UINT64_MAX - kSessionWindow || !forgets_given_up_requests()) return;
   auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});
   while (it != waiting_.end() && it->first.first == served.first) {
-    if (it->second.armed) erase(it++);
+    if (it->second.armed) forfeit(it++);
     else ++it;
   }
 }
@@ -443,8 +454,23 @@ void RequestQueue::executed(const Key& key) {
 void RequestQueue::spent(ClientId client, RequestNumber last) {
   for (auto it = waiting_.lower_bound({client, RequestNumber(0)});
        it != waiting_.end() && it->first.first == client && it->first.second <= last;) {
-    erase(it++);
+    forfeit(it++);
   }
+}
+
+// Drops a request because its client broke the rules of the window. Its signature was checked in vain.
+void RequestQueue::forfeit(Requests::iterator it) {
+  std::uint64_t& debt = debts_[it->first.first];
+  debt = std::min(debt + work_of(*it->second.request), kMaxWaitingWorkOfOne);
+  erase(it);
+}
+
+bool RequestQueue::pays_debt(ClientId client, std::uint64_t work) {
+  const auto debt = debts_.find(client);
+  if (debt == debts_.end()) return false;
+  if (debt->second > work) debt->second -= work;
+  else debts_.erase(debt);
+  return true;
 }
 
 void RequestQueue::erase(Requests::iterator it) {

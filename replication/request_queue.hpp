@@ -55,7 +55,8 @@ class RequestQueue {
   // For a backup: these mark one request, or all waiting requests, to be relayed to the primary.
   void relay(const Key& key);
   void relay_all();
-  // A relay may be lost. So this marks each client's lowest waiting number again, once every `ticks` of its timer.
+  // A relay may be lost. So this marks each client's lowest waiting number again, once every `ticks` of its timer,
+  // and with it the client's small requests that were relayed and are not yet proposed.
   void relay_again(std::uint64_t now_ticks, std::uint64_t ticks);
   // Returns the next request to relay. Clients take turns, separately for large and small requests: otherwise a small
   // request would wait for seconds behind the large requests of forty clients. Starts the request's timer unless it is
@@ -107,6 +108,9 @@ class RequestQueue {
   void served(const Key& key, bool was_large, std::uint64_t now_ticks);
   // The client's numbers up to `last` will never execute: no primary or leader accepts them.
   void spent(ClientId client, RequestNumber last);
+  // A client owes the work of the requests that it displaced, gave up or spent by itself. Returns whether it owes any,
+  // and takes `work` off its debt.
+  bool pays_debt(ClientId client, std::uint64_t work);
   // Records the extra work of the client's commands in one slot, in units of work_of().
   void took(ClientId client, std::uint64_t extra_work);
   // Does the same for every client in the slot. Returns the total extra work of the clients that took long.
@@ -174,16 +178,19 @@ class RequestQueue {
   bool has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
   void give_up_beyond(const Key& served);
   FairOrder<ClientId>& relays_of(bool large) { return large ? large_relays_ : relays_; }
+  void relay_told(ClientId client);
   void forget_relay(const Key& key);
   void set_told(const Key& key, bool told);
   void line_up_relays(ClientId client, bool large);
   void stop_waiting_for_primary(Requests::iterator it);
+  void forfeit(Requests::iterator it);
   void erase(Requests::iterator it);
 
   Requests waiting_;
   std::uint64_t work_ = 0;                           // of all waiting requests
   Clients per_client_;                               // the clients with a waiting request
   std::map<ClientId, std::uint64_t> expected_work_;  // extra work per slot, for clients that take long
+  std::map<ClientId, std::uint64_t> debts_;          // see pays_debt()
   std::set<std::pair<std::uint64_t, Key>> armed_;
   FairOrder<ClientId> order_;                  // clients with a small request to propose, unless they take long
   FairOrder<ClientId> few_first_;              // the small clients among those

@@ -26,8 +26,10 @@ void Cluster::serve(Node& node) {
 
 void Cluster::tick(Node& node) {
   node.tick_is_due = false;
+  const AgreedTime wall_clock(wall_clock_us(node));
+  if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
   const std::uint64_t cost = cost_of([&] {
-    node.replica->tick(AgreedTime(wall_clock_us(node)));
+    node.replica->tick(wall_clock);
     settle(node);
   });
   if (node.processor) node.processor->spend(now_ns(), cost);

@@ -21,6 +21,7 @@ class Observer {
   virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}
   virtual void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) = 0;
   virtual void convicted(ReplicaId, const pbft::Conviction&) {}
+  virtual void reads_clock(AgreedTime /*wall_clock*/) {}  // before each tick
   virtual void ticked(ReplicaId id, const Replica& replica) = 0;
   // A client, correct or lying, signed this request.
   virtual void submitted(const Request& request) = 0;

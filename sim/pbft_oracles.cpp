@@ -64,6 +64,10 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
 
 void PbftOracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   Oracles::executed(id, slot, answers);
+  constexpr std::uint64_t kSkewUs = 5'000'000;
+  if (slot.batch != nullptr && latest_clock_ != AgreedTime(0) && slot.batch->time > latest_clock_.plus(kSkewUs)) {
+    violated("agreed-time", "the time of " + text_of(slot.sequence) + " is far ahead of every correct clock");
+  }
   for (const Application::Answer& a : answers) {
     const auto commands = decode_commands(a.request->body);
     for (std::size_t c = 0; commands && c < commands->size() && c < a.results.size(); ++c) {

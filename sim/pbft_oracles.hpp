@@ -13,6 +13,7 @@ class PbftOracles final : public Oracles {
   PbftOracles(std::uint32_t replicas, Digest cluster, const SignatureChecker& checker,
               std::function<bool(ReplicaId)> is_byzantine);
 
+  void reads_clock(AgreedTime wall_clock) override { latest_clock_ = std::max(latest_clock_, wall_clock); }
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) override;
   void has_signed(ReplicaId id, const Statement& statement) override;
@@ -38,6 +39,7 @@ class PbftOracles final : public Oracles {
   // Where each incarnation's votes begin to count, according to the first replica that executed the readmission.
   std::map<std::pair<ReplicaId, Incarnation>, Era> eras_;
   std::map<SequenceNumber, Digest> checkpoints_;
+  AgreedTime latest_clock_;  // that any correct replica has read
 };
 
 }  // namespace breakwater::sim

@@ -190,6 +190,35 @@ BOOST_AUTO_TEST_CASE(a_new_view) {
   expect_progress(stage);
 }
 
+// The primary's new key is not the key of its new-view. That must not make its proposals look like those of the O set,
+// whose time nobody checks.
+BOOST_AUTO_TEST_CASE(a_false_time_after_a_change_of_keys) {
+  auto options = group_of(4);
+  options.recollection_ticks = 120;
+  Stage stage(options);
+  stage.open(200);
+  stage.crash(0);
+  stage.reserve(5, 500);
+  BOOST_REQUIRE(stage.answered());
+  stage.restart(0);
+  stage.run_for(3000);
+  change_keys(stage, 1);
+  stage.run_for(500);
+  BOOST_REQUIRE(stage.status(2).view.value == 1);
+  const std::uint64_t n = stage.status(2).executed.value + 1;
+  for (const std::uint32_t id : {1, 2, 3}) stage.crash(id);
+  for (const std::uint32_t id : {2, 3}) stage.restart(id);  // they vote on the proposal when their silence ends
+  stage.run_for(50);
+  const AgreedTime never(UINT64_MAX);
+  stage.say_to_all(1, stage.pre_prepare(1, 1, n, make_batch(never, {stage.call(0).request})));
+  stage.run_for(5000);
+  for (const std::uint32_t id : {0, 2, 3}) {
+    BOOST_TEST(stage.rejected(id, RejectReason::time_skew) > 0u);
+    BOOST_TEST(sent_by<Prepare>(stage, id, 1, n) == nullptr);
+  }
+  expect_progress(stage);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace breakwater::hazards::replaced_key_test

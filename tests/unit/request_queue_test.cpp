@@ -444,6 +444,39 @@ BOOST_AUTO_TEST_CASE(what_is_relayed_again_is_the_lowest_of_each_client) {
   BOOST_TEST(queue.has_waited_since(1));  // the timers run on
 }
 
+BOOST_AUTO_TEST_CASE(small_requests_that_the_primary_may_have_refused_are_all_relayed_again) {
+  RequestQueue queue;
+  for (std::uint64_t n = 1; n <= 20; ++n) offer(queue, request(1, n));
+  queue.relay_all();
+  while (queue.take_relay(false, 0) != nullptr) {
+  }
+  queue.mark_proposed(key(1, 7));
+  queue.relay_again(10, 10);
+  BOOST_TEST(relay_what_may_go(queue) == 19u);
+}
+
+BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
+  RequestQueue queue;
+  const auto debt_of = [&](std::uint32_t client) {
+    std::size_t requests = 0;
+    while (queue.pays_debt(ClientId(client), work_of(*request(client, 1)))) ++requests;
+    return requests;
+  };
+  for (std::uint64_t n = 1000; n > 1000 - kSessionWindow - 5; --n) offer(queue, request(1, n));
+  BOOST_TEST(debt_of(1) == 5u);  // displaced
+  queue.executed(key(1, 740));
+  queue.spent(ClientId(1), RequestNumber(743));
+  BOOST_TEST(debt_of(1) == 3u);
+  queue.arm_all(0);
+  queue.served(key(1, 730), false, 1);
+  BOOST_TEST(debt_of(1) == 10u);  // given up
+
+  queue.clear();
+  fill_windows(queue, kMaxWaitingRequests / kSessionWindow);
+  const RequestPtr lost = offer(queue, request(99, 1));
+  BOOST_TEST(debt_of(lost->client.value) == 0u);  // another client displaced it
+}
+
 BOOST_AUTO_TEST_CASE(no_timer_runs_for_what_its_client_has_given_up) {
   RequestQueue queue;
   for (const std::uint64_t n : {kSessionWindow, kSessionWindow + 1}) {
