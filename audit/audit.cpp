@@ -134,7 +134,9 @@ class Examination {
         stories_[id].findings.add(end.error().message);
         continue;
       }
-      if (!stories_[id].first && end->decided.value > 0) stories_[id].first = end->decided.next();  // it keeps no slots
+      // It keeps no slots. A liar may claim the highest number, which has no next one.
+      if (!stories_[id].first && end->decided.value > 0)
+        stories_[id].first = std::max(end->decided, end->decided.next());
       SequenceNumber voted;
       for (const auto& [voter, slot] : last_votes_) {
         if (voter.first == id && voter.second >= exhibit.store->identity().incarnation) voted = std::max(voted, slot);

@@ -94,11 +94,22 @@ bool count_keys_from(SequenceNumber checkpoint, Harbor& harbor, bool whole_group
   return true;
 }
 
+bool is_known_key(const std::filesystem::path& file, const ReplicaEntry& replica) {
+  const auto keys = load_secret_keys(file);
+  return keys && SigningKey::from_seed(keys->seed).public_key() == replica.key;
+}
+
 // A replica may lose its key with its disk. Raft has no readmission, so a restore gives the replica a new key. In Raft
 // a key only protects connections and signs nothing. Returns whether cluster.toml must be rewritten.
 bool replace_lost_key(ReplicaId id, Harbor& harbor, std::ostream& advice) {
   const std::filesystem::path file = harbor.replica_dir(id) / "key";
-  if (harbor.config.kind().readmits || std::filesystem::exists(file)) return false;
+  if (harbor.config.kind().readmits) return false;
+  if (std::filesystem::exists(file)) {
+    if (is_known_key(file, harbor.config.replicas.at(id))) return false;
+    // An import may have been killed between writing the key and cluster.toml.
+    throw UserError(file.string() + " is not the key that cluster.toml names; take the latest cluster.toml, or " +
+                    "remove this key to get a new one. Then import again");
+  }
   const NewKeys keys = new_keys();
   std::filesystem::create_directories(harbor.replica_dir(id));
   if (const auto written = write_secret_keys(file, keys.secret); !written) throw UserError(written.error().message);
@@ -119,8 +130,7 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor, std::ost
   const std::filesystem::path key = harbor.replica_dir(id) / "key";
   const std::filesystem::path kept = key.string() + "." + std::to_string(replica.incarnation.value);
   // After a restore that was given up, either file may hold a key that cluster.toml does not know.
-  const auto present = load_secret_keys(key);
-  const bool is_known = present && SigningKey::from_seed(present->seed).public_key() == replica.key;
+  const bool is_known = is_known_key(key, replica);
   if (std::filesystem::exists(key) && (is_known || !std::filesystem::exists(kept))) std::filesystem::rename(key, kept);
   std::filesystem::remove(key);  // rename() does nothing if both names are links to one file
   const NewKeys keys = new_keys();

@@ -38,15 +38,16 @@ std::size_t HistoryProbe::count(bool Known::* what) const {
 }
 
 HistoryProbe::Verdict HistoryProbe::verdict() const {
-  const bool all_heard = peers_heard() == quorums_.n - 1;
   if (has_joined_) {
     const std::size_t others = begins_only_with_joined_peers() ? peers_joined() : peers_heard();
-    const bool may_wait = grace_ticks_ && !all_heard && ticks_ < *grace_ticks_;
+    // Hearing the last peer is not enough: it is refused if our answer reaches it after the first request.
+    const bool may_wait = grace_ticks_ && others + 1 < quorums_.n && ticks_ < *grace_ticks_;
     return others + 1 >= quorums_.quorum && !may_wait ? Verdict::may_begin : Verdict::undecided;
   }
   const std::size_t with = peers_with_history();
   if (with >= quorums_.weak) return Verdict::has_history;
   if (peers_that_begin_earlier() >= quorums_.weak) return Verdict::begins_later;
+  const bool all_heard = peers_heard() == quorums_.n - 1;
   const bool is_vouched_for = peers_heard() - with + 1 >= quorums_.quorum;
   return is_vouched_for && (all_heard || grace_ticks_) ? Verdict::may_join : Verdict::undecided;
 }

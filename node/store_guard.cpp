@@ -195,8 +195,8 @@ std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::
 }
 
 constexpr const char* kMayNotVote =
-    "; this replica must not vote on it: 'breakwater store check' lists the damage, and 'breakwater rejoin' "
-    "brings it back as one that lost its store";
+    "; this replica must not vote on it: 'breakwater store check' lists the damage. Under PBFT, 'breakwater rejoin' "
+    "brings it back; see docs/operations.md, A lost disk";
 
 std::string damage_report(const std::filesystem::path& directory, const FileCheck& check) {
   const std::vector<std::string> problems = check.problems();

@@ -16,7 +16,7 @@ const Bytes kIdentityKey =
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
   return {where + ": the value of " + std::string(name_of(table)) + "/" + to_hex(key) +
-          " is damaged; restore this replica's store, or remove the replica from service"};
+          " is damaged; run 'breakwater store check', and never put back an older copy of the store"};
 }
 
 // Unseals each value and passes it on. Stops at the first damaged value.

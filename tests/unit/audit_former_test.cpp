@@ -117,6 +117,13 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
   BOOST_TEST((report.from == SequenceNumber(7) && !report.sales_are_known));
 }
 
+BOOST_AUTO_TEST_CASE(an_empty_store_that_ends_at_the_highest_number_is_not_complete) {
+  Harbor harbor;
+  expire(harbor[3], 1);
+  harbor[3].put(Table::roots, sequence_key(SequenceNumber(UINT64_MAX)), Bytes(32, 1));
+  BOOST_TEST((harbor.examine().verdict != Verdict::safe));
+}
+
 // No store begins with slot 1, so nothing is replayed. The other stores' roots may be those of liars.
 BOOST_AUTO_TEST_CASE(the_verdict_begins_after_the_last_state_that_no_replay_confirms) {
   Harbor harbor;

@@ -88,6 +88,8 @@ BOOST_AUTO_TEST_CASE(who_joined_waits_a_little_for_the_last) {
     for (std::uint32_t peer : {1u, 2u}) probe->heard(joined(peer));
   }
   all.heard(fresh(3));
+  BOOST_TEST((all.verdict() == Verdict::undecided));  // it may not have heard our answer yet
+  all.heard(joined(3));
   BOOST_TEST((all.verdict() == Verdict::may_begin));
   BOOST_TEST((some.verdict() == Verdict::undecided));
   for (std::uint64_t t = 0; t < kGraceTicks; ++t) some.tick();
