@@ -82,6 +82,7 @@ struct Report {
   std::set<ReplicaId> missing;                      // members without a store here
   std::vector<std::string> former_damage;           // in the members' earlier stores, one line each
   std::size_t given_up = 0;                         // stores of histories that the group gave up
+  std::optional<SequenceNumber> given_up_at;        // set if the verdict is about such a history
   std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
   std::string indeterminate_because;  // a line; empty unless indeterminate

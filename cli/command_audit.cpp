@@ -70,7 +70,9 @@ void print_accountability(const audit::Report& report, const Harbor& harbor) {
   if (report.accountability == audit::Accountability::no_conflict) return;
   if (tools_of(harbor.config).signs) {
     const Quorums quorums = harbor.quorums();
-    std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << report.accused.size()
+    std::set<ReplicaId> guilty = report.accused;
+    for (const Signatory& signer : report.accused_before) guilty.emplace(signer.id);
+    std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << guilty.size()
               << " of " << quorums.n << " are proven guilty by their signatures\n";
   }
   if (report.accountability == audit::Accountability::indeterminate) {
@@ -118,6 +120,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"damage", std::move(damage)},
       {"missing_stores", ids_json(report.missing)},
       {"given_up_stores", report.given_up},
+      {"given_up_at", report.given_up_at ? Json(report.given_up_at->value) : Json(nullptr)},
       {"former_damage", report.former_damage}};
 }
 
@@ -146,7 +149,10 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
     std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
               << "\n";
   }
-  if (report.given_up > 0 && !report.violated()) {
+  if (report.given_up_at) {
+    std::cout << "  this verdict is about the history that was given up at checkpoint " << report.given_up_at->value
+              << "; to judge the present one, move the stores store.given-up-at-* out of the harbor\n";
+  } else if (report.given_up > 0 && !report.violated()) {
     std::cout << "  " << report.given_up
               << " stores are from before the group was restored from a checkpoint: this verdict "
               << "does not cover their slots\n";

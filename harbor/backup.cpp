@@ -105,6 +105,7 @@ bool replace_lost_key(ReplicaId id, Harbor& harbor, std::ostream& advice) {
   const std::filesystem::path file = harbor.replica_dir(id) / "key";
   if (harbor.config.kind().readmits) return false;
   if (std::filesystem::exists(file)) {
+    if (const auto keys = load_secret_keys(file); !keys) throw UserError(keys.error().message);
     if (is_known_key(file, harbor.config.replicas.at(id))) return false;
     // An import may have been killed between writing the key and cluster.toml.
     throw UserError(file.string() + " is not the key that cluster.toml names; take the latest cluster.toml, or " +

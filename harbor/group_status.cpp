@@ -227,7 +227,8 @@ std::set<ReplicaId> GroupStatus::joined() const {
 
 GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest) {
   HarborClient client(harbor, asking_client(harbor));
-  const Bytes question = encode_frame(StatusQuery{with_state_digest});
+  // Asks for silence: the desk's other processes need the answers to their requests.
+  const Bytes question = encode_frame(StatusQuery{with_state_digest, true});
   GroupStatus group;
   for (const auto& [id, replica] : harbor.config.replicas) {
     client.transport().send(id, question);

@@ -183,6 +183,8 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
     std::ranges::move(report.evidence, std::back_inserter(before.evidence));
     before.slots = report.slots;
     before.given_up = report.given_up;
+    before.given_up_at = history.at;
+    std::ranges::move(report.damage, std::back_inserter(before.damage));
     before.former_damage = report.former_damage;
     report = std::move(before);
     report.name_accused([&](ReplicaId id) { return harbor.config.replicas.at(id).incarnation; });

@@ -36,8 +36,10 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
   std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high;
   std::vector<std::uint16_t> all(65536 - kFirst);
   std::iota(all.begin(), all.end(), kFirst);
-  std::ranges::shuffle(all, std::mt19937(std::random_device()()));
-  std::ranges::stable_partition(all, [&](std::uint16_t port) { return port < low || port > high; });
+  const auto of_kernel = std::ranges::partition(all, [&](std::uint16_t port) { return port < low || port > high; });
+  std::mt19937 random(std::random_device{}());
+  std::shuffle(all.begin(), of_kernel.begin(), random);
+  std::ranges::shuffle(of_kernel, random);
   std::vector<std::uint16_t> ports;
   for (const std::uint16_t port : all) {
     if (is_free(port)) ports.push_back(port);

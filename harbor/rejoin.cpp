@@ -144,6 +144,10 @@ Rejoin::Outcome Rejoin::run(std::chrono::milliseconds timeout) {
 // A replica that runs and takes part has its memory; any other is taken for one that lost it, unless an earlier run
 // stopped it at work, and it has not started since.
 void Rejoin::begin() {
+  if (const auto pid = running_replica(harbor_.dir, id_.value); pid && is_suspended(*pid)) {
+    throw UserError(name() + " is suspended, and its store may be sound; run 'kill -CONT " + std::to_string(*pid) +
+                    "' or stop it, and run this again");
+  }
   const fs::path under_way = home() / "rejoin";
   fs::create_directories(home());
   outcome_.resumed = fs::exists(under_way);

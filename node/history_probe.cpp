@@ -29,6 +29,7 @@ void HistoryProbe::heard(const PeerReport& report) {
 bool HistoryProbe::tick() {
   const bool due = ticks_ % interval_ticks_ == 0;
   ++ticks_;
+  if (has_joined_ && members_joined() >= quorums_.quorum) ++ticks_with_quorum_;
   return due;
 }
 
@@ -37,12 +38,15 @@ std::size_t HistoryProbe::count(bool Known::* what) const {
       std::ranges::count(known_, true, [&](const auto& entry) { return entry.second.*what; }));
 }
 
+std::size_t HistoryProbe::members_joined() const {
+  return 1 + (begins_only_with_joined_peers() ? peers_joined() : peers_heard());
+}
+
 HistoryProbe::Verdict HistoryProbe::verdict() const {
   if (has_joined_) {
-    const std::size_t others = begins_only_with_joined_peers() ? peers_joined() : peers_heard();
     // Hearing the last peer is not enough: it is refused if our answer reaches it after the first request.
-    const bool may_wait = grace_ticks_ && others + 1 < quorums_.n && ticks_ < *grace_ticks_;
-    return others + 1 >= quorums_.quorum && !may_wait ? Verdict::may_begin : Verdict::undecided;
+    const bool may_wait = grace_ticks_ && members_joined() < quorums_.n && ticks_with_quorum_ < *grace_ticks_;
+    return members_joined() >= quorums_.quorum && !may_wait ? Verdict::may_begin : Verdict::undecided;
   }
   const std::size_t with = peers_with_history();
   if (with >= quorums_.weak) return Verdict::has_history;

@@ -45,7 +45,7 @@ class HistoryProbe {
     begins_later,  // a weak quorum begins from an earlier checkpoint than this replica
   };
 
-  // `grace_ticks` is how long to wait for all peers before a quorum, including this replica, may begin. The wait lets a
+  // `grace_ticks` is how long to wait for all peers once a quorum, including this replica, has joined. The wait lets a
   // replica that starts a little late still find a new group fresh. Without `grace_ticks`, all peers must be heard even
   // to join. `interval_ticks` is the time between two questions.
   HistoryProbe(ReplicaId self, Quorums quorums, std::optional<std::uint64_t> grace_ticks, std::uint64_t interval_ticks);
@@ -63,19 +63,19 @@ class HistoryProbe {
   std::size_t peers_with_history() const { return count(&Known::has_history); }
   std::size_t peers_joined() const { return count(&Known::has_joined); }
   std::size_t peers_that_begin_earlier() const { return count(&Known::begins_earlier); }
-  std::uint64_t ticks() const { return ticks_; }
 
  private:
   struct Known {
     bool has_history, has_joined, begins_earlier;
   };
   std::size_t count(bool Known::* what) const;
+  std::size_t members_joined() const;  // including this one
 
   ReplicaId self_;
   Quorums quorums_;
   std::optional<std::uint64_t> grace_ticks_;
   std::uint64_t interval_ticks_;
-  std::uint64_t ticks_ = 0;
+  std::uint64_t ticks_ = 0, ticks_with_quorum_ = 0;
   bool has_joined_ = false;
   std::map<ReplicaId, Known> known_;  // by peer: at most n-1
 };

@@ -32,7 +32,10 @@ class RaftKit final : public EngineKit {
     if (status == nullptr) return std::nullopt;
     const bool has_history =
         status->term > given.term || status->last_index > given.sequence || status->committed > given.sequence;
-    return PeerReport{status->sender(), has_history, true};  // raft/election.cpp waits for those who have not joined
+    // A working peer whose log ends before our file has another history. We would win an election and overwrite it.
+    const bool begins_earlier = !status->asks && status->last_index < given.sequence;
+    const bool has_joined = true;  // raft/election.cpp waits for those who have not
+    return PeerReport{status->sender(), has_history, has_joined, begins_earlier};
   }
   // All peers must vouch for a member that joins: raft/election.cpp says why.
   std::optional<std::uint64_t> probe_grace_ms() const override { return std::nullopt; }

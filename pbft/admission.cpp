@@ -207,9 +207,7 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
 std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) const {
   switch (m.kind()) {
     case MessageKind::status: return std::nullopt;
-    case MessageKind::relayed_request:
-      if (!is_primary()) return RejectReason::not_primary;
-      return admit(*static_cast<const RelayedRequest&>(m).request);
+    case MessageKind::relayed_request: return admit_relay(static_cast<const RelayedRequest&>(m));
     case MessageKind::batch_body: {
       const BatchPtr& batch = static_cast<const BatchBody&>(m).batch;
       for (const auto& [n, slot] : log_) {

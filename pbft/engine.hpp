@@ -37,7 +37,7 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   MessagePtr worth_checking(MessagePtr message) const override;
   bool has_used_up(const Message& message) const override;
-  bool pays_debt(const Request& request) override { return requests_.pays_debt(request.client, work_of(request)); }
+  bool pays_debt(const Request& request) override { return requests_.pays_debt(request); }
   void step(Verified<MessagePtr> message) override;
   void convict(Verified<SignedLie> signed_lie) override;
   void distrust(Verified<UnsignedLie> unsigned_lie) override;
@@ -76,6 +76,7 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
 
   // --- requests.cpp (section 4.1)
+  std::optional<RejectReason> admit_relay(const RelayedRequest& m) const;
   void on_relayed_request(const RelayedRequest& m);
   void enqueue(RequestPtr request, bool relayed);
   bool is_proposed(const RequestQueue::Key& key) const;
@@ -318,6 +319,7 @@ class PbftEngine final : public Engine {
   Recess recess_;
   // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
   std::array<std::int64_t, 2> room_for_relays_{};
+  std::set<std::tuple<ReplicaId, ClientId, bool>> displacing_relays_;  // in this tick; true: a large request
 
   // Retransmission.
   struct Peer {

@@ -17,7 +17,22 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
   enqueue(*request, relayed);
 }
 
-void PbftEngine::on_relayed_request(const RelayedRequest& m) { enqueue(m.request, true); }
+// A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
+// because the client may have filled the window. So each backup gets one such relay for each window in a tick.
+std::optional<RejectReason> PbftEngine::admit_relay(const RelayedRequest& m) const {
+  if (!is_primary()) return RejectReason::not_primary;
+  if (const auto reason = admit(*m.request)) return reason;
+  const bool had_one = displacing_relays_.contains({m.sender(), m.request->client, RequestQueue::is_large(*m.request)});
+  return had_one && requests_.is_window_full(*m.request) ? std::optional(RejectReason::client_window_full)
+                                                         : std::nullopt;
+}
+
+void PbftEngine::on_relayed_request(const RelayedRequest& m) {
+  if (requests_.is_window_full(*m.request)) {
+    displacing_relays_.emplace(m.sender(), m.request->client, RequestQueue::is_large(*m.request));
+  }
+  enqueue(m.request, true);
+}
 
 void PbftEngine::enqueue(RequestPtr request, bool relayed) {
   // Only the primary takes relayed requests. When a client retries, it sends its request to every replica itself.
@@ -75,6 +90,7 @@ void PbftEngine::stop_timers_of(const Batch& batch) {
 }
 
 void PbftEngine::tick_requests() {
+  displacing_relays_.clear();
   for (std::int64_t& room : room_for_relays_) room = std::min<std::int64_t>(room, 0) + kMaxRelayedBytes;
   request_clock_.tick(stable_ > delivered_, timeout_ticks());
   if (request_clock_.runs())

@@ -10,6 +10,9 @@ bool makes_room_for_latecomers() { return !mutant(Mutant::latecomer_refused); }
 bool turns_restart_timers() { return !mutant(Mutant::turns_forgotten); }
 bool turns_must_be_in_order() { return !mutant(Mutant::any_turn_excuses); }
 bool forgets_given_up_requests() { return !mutant(Mutant::given_up_is_timed); }
+
+// The cost of taking a request in, in signature checks. Decrypting and hashing 32 KiB takes as long as one.
+std::uint64_t checks_of(const Request& request) { return 1 + request.body.size() / (32 * 1024); }
 }  // namespace
 
 // --- room
@@ -171,25 +174,13 @@ void RequestQueue::line_up_relays(ClientId client, bool large) {
   else relays_of(large).leave(client);
 }
 
+// The primary may have refused many requests while the client's window there was full. If it got only the lowest again,
+// it would seem to skip this client in most slots.
 void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
-  for (const auto& [client, held] : per_client_) {
-    for (const bool large : {false, true}) {
-      const Waiting* first = first_undecided(client, large);
-      if (first == nullptr || !first->armed) continue;
-      const std::uint64_t waited = now_ticks - *first->armed;
-      if (waited == 0 || waited % ticks != 0) continue;
-      relay({client, first->request->number});
-      if (!large) relay_told(client);
-    }
-  }
-}
-
-// The primary may have refused them all while the client's window there was full. If it got only one at a time now, it
-// would seem to skip this client in most slots.
-void RequestQueue::relay_told(ClientId client) {
-  for (auto it = waiting_.lower_bound({client, RequestNumber(0)}); it != waiting_.end() && it->first.first == client;
-       ++it) {
-    if (it->second.told && !is_large(*it->second.request)) relay(it->first);
+  for (const auto& [armed, key] : armed_) {
+    const std::uint64_t waited = now_ticks - armed;
+    if (waited < ticks) return;
+    if (waited % ticks == 0 && is_unproposed(key)) relay(key);
   }
 }
 
@@ -461,14 +452,14 @@ void RequestQueue::spent(ClientId client, RequestNumber last) {
 // Drops a request because its client broke the rules of the window. Its signature was checked in vain.
 void RequestQueue::forfeit(Requests::iterator it) {
   std::uint64_t& debt = debts_[it->first.first];
-  debt = std::min(debt + work_of(*it->second.request), kMaxWaitingWorkOfOne);
+  debt = std::min(debt + checks_of(*it->second.request), 4 * kSessionWindow);
   erase(it);
 }
 
-bool RequestQueue::pays_debt(ClientId client, std::uint64_t work) {
-  const auto debt = debts_.find(client);
+bool RequestQueue::pays_debt(const Request& request) {
+  const auto debt = debts_.find(request.client);
   if (debt == debts_.end()) return false;
-  if (debt->second > work) debt->second -= work;
+  if (debt->second > checks_of(request)) debt->second -= checks_of(request);
   else debts_.erase(debt);
   return true;
 }

@@ -45,6 +45,7 @@ class RequestQueue {
 
   // Returns why `request` is not admitted, or nothing.
   std::optional<RejectReason> refusal(const RequestHead& request) const;
+  bool is_window_full(const RequestHead& request) const;  // the window of its client and kind
   // The caller guarantees that refusal() returned nothing. Returns the requests that were dropped to make room.
   std::vector<RequestPtr> add(RequestPtr request);
 
@@ -55,8 +56,7 @@ class RequestQueue {
   // For a backup: these mark one request, or all waiting requests, to be relayed to the primary.
   void relay(const Key& key);
   void relay_all();
-  // A relay may be lost. So this marks each client's lowest waiting number again, once every `ticks` of its timer,
-  // and with it the client's small requests that were relayed and are not yet proposed.
+  // A relay may be lost or refused. So this marks each unproposed request again, once every `ticks` of its timer.
   void relay_again(std::uint64_t now_ticks, std::uint64_t ticks);
   // Returns the next request to relay. Clients take turns, separately for large and small requests: otherwise a small
   // request would wait for seconds behind the large requests of forty clients. Starts the request's timer unless it is
@@ -108,9 +108,9 @@ class RequestQueue {
   void served(const Key& key, bool was_large, std::uint64_t now_ticks);
   // The client's numbers up to `last` will never execute: no primary or leader accepts them.
   void spent(ClientId client, RequestNumber last);
-  // A client owes the work of the requests that it displaced, gave up or spent by itself. Returns whether it owes any,
-  // and takes `work` off its debt.
-  bool pays_debt(ClientId client, std::uint64_t work);
+  // A client owes the cost of the requests that it displaced, gave up or spent by itself. Returns whether it owes any,
+  // and takes the cost of `request` off its debt.
+  bool pays_debt(const Request& request);
   // Records the extra work of the client's commands in one slot, in units of work_of().
   void took(ClientId client, std::uint64_t extra_work);
   // Does the same for every client in the slot. Returns the total extra work of the clients that took long.
@@ -169,7 +169,6 @@ class RequestQueue {
   template <class Change>
   void change(ClientId client, const Change& make);
   bool is_replaced_by(const Waiting& held, const RequestHead& request) const;
-  bool is_window_full(const RequestHead& request) const;
   bool has_place_for(const RequestHead& request) const;
   std::optional<Key> loser_to(const RequestHead& request, bool gets_in = false) const;
   template <class Look>
@@ -178,7 +177,6 @@ class RequestQueue {
   bool has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
   void give_up_beyond(const Key& served);
   FairOrder<ClientId>& relays_of(bool large) { return large ? large_relays_ : relays_; }
-  void relay_told(ClientId client);
   void forget_relay(const Key& key);
   void set_told(const Key& key, bool told);
   void line_up_relays(ClientId client, bool large);

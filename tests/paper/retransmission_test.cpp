@@ -169,6 +169,22 @@ BOOST_AUTO_TEST_CASE(a_waiting_request_is_relayed_again_at_each_sixteenth_of_its
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);
 }
 
+// A lying backup relays ever lower numbers of a client whose window is full. Each would cost a signature check.
+BOOST_AUTO_TEST_CASE(a_backup_displaces_one_request_of_a_window_in_a_tick) {
+  EngineRig rig(0);
+  for (std::uint64_t n = 1000; n < 1000 + kSessionWindow; ++n) rig.submit(rig.request(7, n));
+  const auto is_taken = [&](std::uint32_t backup, std::uint64_t n) {
+    rig.clear();
+    rig.step(std::make_shared<RelayedRequest>(ReplicaId(backup), rig.request(7, n)));
+    return !rig.was_rejected(RejectReason::client_window_full);
+  };
+  BOOST_TEST(is_taken(1, 900));
+  BOOST_TEST(!is_taken(1, 899));
+  BOOST_TEST(is_taken(2, 899));
+  rig.tick();
+  BOOST_TEST(is_taken(1, 898));
+}
+
 // A lying primary sends a proposal to only some backups. Their votes carry its signature, and they have the batch.
 BOOST_AUTO_TEST_CASE(a_proposal_that_does_not_come_is_had_from_others) {
   EngineRig rig(1);

@@ -87,6 +87,14 @@ BOOST_DATA_TEST_CASE(imported_history_is_no_news_to_its_equals, boost::unit_test
   BOOST_TEST(!bench.has_history(*bench.kit->question({}), given));
 }
 
+BOOST_AUTO_TEST_CASE(a_raft_member_notices_that_its_file_is_ahead_of_the_working_group) {
+  const Bench bench("raft");
+  const GivenHistory given{SequenceNumber(16), ViewNumber(3)};
+  BOOST_TEST(bench.kit->report_of(raft_status(3, 10, 10), given)->begins_earlier);
+  BOOST_TEST(!bench.kit->report_of(raft_status(3, 16, 16), given)->begins_earlier);
+  BOOST_TEST(!bench.kit->report_of(*bench.kit->question({}), given)->begins_earlier);  // that peer is refused instead
+}
+
 BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   const Bench pbft("pbft"), raft("raft");
   BOOST_TEST((raft.kit->decode(pbft.kit->encode(*pbft.kit->question({}))).error() == RejectReason::malformed));

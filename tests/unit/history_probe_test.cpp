@@ -75,6 +75,8 @@ BOOST_AUTO_TEST_CASE(who_joined_begins_when_a_quorum_has) {
   for (std::uint64_t t = 0; t <= kGraceTicks; ++t) probe.tick();
   BOOST_TEST((probe.verdict() == Verdict::undecided));
   probe.heard(joined(2));
+  BOOST_TEST((probe.verdict() == Verdict::undecided));  // the wait for the last peer begins now
+  for (std::uint64_t t = 0; t < kGraceTicks; ++t) probe.tick();
   BOOST_TEST((probe.verdict() == Verdict::may_begin));
   probe.heard(with_history(3));
   probe.heard(with_history(2));

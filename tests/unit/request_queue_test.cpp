@@ -421,7 +421,7 @@ BOOST_AUTO_TEST_CASE(the_primary_is_told_of_one_request_of_each_client_at_least)
   }
 }
 
-BOOST_AUTO_TEST_CASE(what_is_relayed_again_is_the_lowest_of_each_client) {
+BOOST_AUTO_TEST_CASE(each_request_is_relayed_again_by_its_own_timer) {
   RequestQueue queue;
   for (const std::uint32_t client : {1u, 2u, 3u}) {
     for (std::uint64_t n = 4; n < 8; ++n) {
@@ -439,8 +439,8 @@ BOOST_AUTO_TEST_CASE(what_is_relayed_again_is_the_lowest_of_each_client) {
     return order_of(requests);
   };
   BOOST_TEST(relayed(3) == "");
-  BOOST_TEST(relayed(11) == "1/5 ");
-  BOOST_TEST(relayed(22) == "2/4 ");
+  BOOST_TEST(relayed(11) == "1/5 1/6 1/7 ");
+  BOOST_TEST(relayed(22) == "2/4 2/5 2/6 2/7 ");
   BOOST_TEST(queue.has_waited_since(1));  // the timers run on
 }
 
@@ -455,11 +455,27 @@ BOOST_AUTO_TEST_CASE(small_requests_that_the_primary_may_have_refused_are_all_re
   BOOST_TEST(relay_what_may_go(queue) == 19u);
 }
 
+// The second client halves the first one's share of relays, so the new lowest number has no timer.
+BOOST_AUTO_TEST_CASE(a_request_without_a_timer_holds_up_no_relays) {
+  RequestQueue queue;
+  for (std::uint64_t n = 2; n <= 200; ++n) offer(queue, request(1, n));
+  queue.relay_all();
+  BOOST_TEST(relay_what_may_go(queue) == 199u);
+  offer(queue, request(2, 1));
+  offer(queue, request(1, 1));
+  queue.relay(key(1, 1));
+  BOOST_TEST(relay_what_may_go(queue) == 0u);
+  queue.relay_again(11, 10);
+  const RequestPtr first = queue.take_relay(false, 11);
+  BOOST_TEST((first != nullptr && first->number == RequestNumber(1)));
+  BOOST_TEST(relay_what_may_go(queue) == 127u);
+}
+
 BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
   RequestQueue queue;
   const auto debt_of = [&](std::uint32_t client) {
     std::size_t requests = 0;
-    while (queue.pays_debt(ClientId(client), work_of(*request(client, 1)))) ++requests;
+    while (queue.pays_debt(*request(client, 1))) ++requests;
     return requests;
   };
   for (std::uint64_t n = 1000; n > 1000 - kSessionWindow - 5; --n) offer(queue, request(1, n));
