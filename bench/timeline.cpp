@@ -65,7 +65,7 @@ std::optional<std::chrono::milliseconds> Impact::recovery() const {
 }
 
 Impact impact_of(const Timeline& timeline, std::size_t attacked_at, double fault_free_per_s, std::size_t window,
-                 const Histogram& waiting_us) {
+                 const Histogram& waiting_us, std::size_t unsettled) {
   BW_ASSERT(attacked_at < timeline.size() && window > 0);
   const double half = fault_free_per_s / 2;
   const auto is_below = [half](double figure) { return figure < half; };
@@ -79,7 +79,7 @@ Impact impact_of(const Timeline& timeline, std::size_t attacked_at, double fault
     impact.back_at = first_of(timeline, *impact.fell_at, window, [&](double figure) { return !is_below(figure); });
   }
   if (!impact.is_recovered()) return impact;
-  const std::size_t settled_at = impact.back_at ? *impact.back_at + window : attacked_at;
+  const std::size_t settled_at = impact.back_at ? *impact.back_at + window : attacked_at + unsettled;
   const std::vector<double> settled = windows_of(timeline, settled_at, window);
   if (settled.empty()) return impact;
   impact.relapses = static_cast<std::size_t>(std::ranges::count_if(settled, is_below));

@@ -53,8 +53,9 @@ struct Impact {
   std::optional<std::chrono::milliseconds> recovery() const;
 };
 // `attacked_at` must be before the end. `window` is in buckets. `waiting_us` holds how long the unanswered commands had
-// waited at the end. Without it, a group that answers few commands would seem to have a good latency.
+// waited at the end. Without it, a group that answers few commands would seem to have a good latency. If the throughput
+// never falls, the settled figures leave out the first `unsettled` buckets.
 Impact impact_of(const Timeline& timeline, std::size_t attacked_at, double fault_free_per_s, std::size_t window,
-                 const Histogram& waiting_us);
+                 const Histogram& waiting_us, std::size_t unsettled = 0);
 
 }  // namespace breakwater::bench

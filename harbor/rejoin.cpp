@@ -176,6 +176,9 @@ void Rejoin::begin() {
   const GroupStatus group = settled_group();
   if (!executed_) expect_quorum_of_others(group);
   const auto report = group.reports.find(id_);
+  if (report != group.reports.end() && report->second.role == "paused") {
+    throw UserError(name() + " only waits for room, and its store is sound; free space on its disk");
+  }
   const auto pid = running_replica(harbor_.dir, id_.value);
   const bool is_its_store = !pid || has_open(*pid, home() / "store" / "data.mdb");
   const bool works = is_its_store && report != group.reports.end() &&

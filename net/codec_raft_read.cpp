@@ -77,7 +77,7 @@ Decoded read(const wire::raft::CommittedSlot& in) {
 
 Decoded read(const wire::raft::Status& in) {
   return std::make_shared<raft::Status>(ReplicaId(in.from()), ViewNumber(in.term()), SequenceNumber(in.last_index()),
-                                        SequenceNumber(in.committed()), in.asks());
+                                        SequenceNumber(in.committed()), in.asks(), in.has_begun());
 }
 
 }  // namespace

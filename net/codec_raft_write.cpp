@@ -86,9 +86,9 @@ Bytes write(const raft::CommittedSlot& m) {
 
 Bytes write(const raft::Status& m) {
   FlatBufferBuilder builder(kRoomForTables);
-  return seal(
-      builder, Kind::Status,
-      wire::raft::CreateStatus(builder, m.sender().value, m.term.value, m.last_index.value, m.committed.value, m.asks));
+  return seal(builder, Kind::Status,
+              wire::raft::CreateStatus(builder, m.sender().value, m.term.value, m.last_index.value, m.committed.value,
+                                       m.asks, m.has_begun));
 }
 
 }  // namespace

@@ -53,8 +53,8 @@ std::optional<std::string> Beginning::why_refused() const {
       parts_.store.where() + (slot == 0 ? " is empty but " : " was imported at slot " + std::to_string(slot) + " but ");
   if (begins_later) {
     return store + std::to_string(probe_.peers_that_begin_earlier()) +
-           " other replicas begin from an earlier checkpoint: all must import the same file; put this store aside and "
-           "import theirs";
+           " other replicas begin from an earlier checkpoint: all must import the same file; import this one there, or "
+           "put this store aside and import theirs, which loses more slots";
   }
   return store + (slot == 0 ? "the group has history (" : "the group has more history (") +
          std::to_string(probe_.peers_with_history()) +

@@ -30,8 +30,10 @@ class RaftKit final : public EngineKit {
   std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const override {
     const auto* status = dynamic_cast<const raft::Status*>(&message);
     if (status == nullptr) return std::nullopt;
-    const bool has_history =
-        status->term > given.term || status->last_index > given.sequence || status->committed > given.sequence;
+    // No term begins before all have joined. So a peer that has begun knows an earlier store of ours, even if it stands
+    // exactly where our file does.
+    const bool has_history = status->has_begun || status->term > given.term || status->last_index > given.sequence ||
+                             status->committed > given.sequence;
     // A working peer whose log ends before our file has another history. We would win an election and overwrite it.
     const bool begins_earlier = !status->asks && status->last_index < given.sequence;
     const bool has_joined = true;  // raft/election.cpp waits for those who have not

@@ -76,6 +76,8 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
 
   // --- requests.cpp (section 4.1)
+  using RelayPlace = std::tuple<ReplicaId, ClientId, bool, bool>;  // backup, client, large, lowest
+  std::optional<RelayPlace> scarce_place_of(const RelayedRequest& m) const;
   std::optional<RejectReason> admit_relay(const RelayedRequest& m) const;
   void on_relayed_request(const RelayedRequest& m);
   void enqueue(RequestPtr request, bool relayed);
@@ -319,7 +321,7 @@ class PbftEngine final : public Engine {
   Recess recess_;
   // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
   std::array<std::int64_t, 2> room_for_relays_{};
-  std::set<std::tuple<ReplicaId, ClientId, bool>> displacing_relays_;  // in this tick; true: a large request
+  std::set<RelayPlace> taken_relay_places_;  // in this tick
 
   // Retransmission.
   struct Peer {

@@ -18,19 +18,24 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
 }
 
 // A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
-// because the client may have filled the window. So each backup gets one such relay for each window in a tick.
+// because the client may have filled the window. So each backup gets one such relay for each window in a tick, and one
+// more for a number below all others there, which the client must not be able to crowd out.
+std::optional<PbftEngine::RelayPlace> PbftEngine::scarce_place_of(const RelayedRequest& m) const {
+  const Request& request = *m.request;
+  if (!requests_.is_window_full(request)) return std::nullopt;
+  return RelayPlace{m.sender(), request.client, RequestQueue::is_large(request), requests_.would_be_next(request)};
+}
+
 std::optional<RejectReason> PbftEngine::admit_relay(const RelayedRequest& m) const {
   if (!is_primary()) return RejectReason::not_primary;
   if (const auto reason = admit(*m.request)) return reason;
-  const bool had_one = displacing_relays_.contains({m.sender(), m.request->client, RequestQueue::is_large(*m.request)});
-  return had_one && requests_.is_window_full(*m.request) ? std::optional(RejectReason::client_window_full)
-                                                         : std::nullopt;
+  const std::optional<RelayPlace> place = scarce_place_of(m);
+  if (place && taken_relay_places_.contains(*place)) return RejectReason::client_window_full;
+  return std::nullopt;
 }
 
 void PbftEngine::on_relayed_request(const RelayedRequest& m) {
-  if (requests_.is_window_full(*m.request)) {
-    displacing_relays_.emplace(m.sender(), m.request->client, RequestQueue::is_large(*m.request));
-  }
+  if (const std::optional<RelayPlace> place = scarce_place_of(m)) taken_relay_places_.insert(*place);
   enqueue(m.request, true);
 }
 
@@ -90,7 +95,7 @@ void PbftEngine::stop_timers_of(const Batch& batch) {
 }
 
 void PbftEngine::tick_requests() {
-  displacing_relays_.clear();
+  taken_relay_places_.clear();
   for (std::int64_t& room : room_for_relays_) room = std::min<std::int64_t>(room, 0) + kMaxRelayedBytes;
   request_clock_.tick(stable_ > delivered_, timeout_ticks());
   if (request_clock_.runs())

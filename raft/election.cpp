@@ -57,10 +57,6 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
 
 void RaftEngine::follow(ReplicaId leader) {
   if (role_ != Role::follower || leader_ != leader) become_follower(term_, leader);
-  if (!has_been_in_a_term_) {  // this store was imported in the leader's term, so the group has begun already
-    voted_for_ = leader;
-    journal_vote();
-  }
   leader_heard_tick_ = ticks_;
   set_election_deadline();
 }

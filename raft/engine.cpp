@@ -83,7 +83,8 @@ void RaftEngine::convict(Verified<SignedLie> signed_lie) {
 
 void RaftEngine::on_status(const Status& m) {
   if (!m.asks) return;
-  outbox_.send_after_persist(std::make_shared<Status>(config_.self, term_, log_.last(), commit_, false), m.sender());
+  outbox_.send_after_persist(
+      std::make_shared<Status>(config_.self, term_, log_.last(), commit_, false, has_been_in_a_term_), m.sender());
 }
 
 void RaftEngine::tick(AgreedTime wall_clock) {

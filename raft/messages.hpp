@@ -137,11 +137,13 @@ class CommittedSlot final : public RaftMessage {
 // empty store uses this to learn whether it lost an earlier store.
 class Status final : public RaftMessage {
  public:
-  Status(ReplicaId from, ViewNumber t, SequenceNumber last, SequenceNumber commit, bool wants_answer)
-      : RaftMessage(from, t), last_index(last), committed(commit), asks(wants_answer) {}
+  Status(ReplicaId from, ViewNumber t, SequenceNumber last, SequenceNumber commit, bool wants_answer,
+         bool begun = false)
+      : RaftMessage(from, t), last_index(last), committed(commit), asks(wants_answer), has_begun(begun) {}
   SequenceNumber last_index;
   SequenceNumber committed;
   bool asks;
+  bool has_begun;  // the sender has been in a term since its store was made or imported
   MessageKind kind() const override { return MessageKind::status; }
 };
 

@@ -29,6 +29,13 @@ bool RequestQueue::is_window_full(const RequestHead& request) const {
   return held.waiting >= kSessionWindow || (held.waiting > 0 && held.work + request.work > kMaxWaitingWorkOfOne);
 }
 
+bool RequestQueue::would_be_next(const RequestHead& request) const {
+  const auto own = per_client_.find(request.client);
+  if (own == per_client_.end()) return true;
+  const std::set<RequestNumber>& others = own->second.of(is_large(request)).to_propose;
+  return others.empty() || request.number < *others.begin();
+}
+
 bool RequestQueue::has_place_for(const RequestHead& request) const {
   return !is_window_full(request) && waiting_.size() < kMaxWaitingRequests && work_ + request.work <= kMaxWaitingWork;
 }
@@ -344,7 +351,12 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   const auto take = [&](FairOrder<ClientId>& line, std::size_t& bytes) -> std::optional<std::uint64_t> {
     const ClientId client = *line.next();
     const OfClient& held = per_client_.at(client);
-    const bool is_of_large = !held.large.to_propose.empty() && &line == &large_;
+    // The small requests of a client that takes long stand in the same line as its large ones. The lower number goes
+    // first.
+    const std::set<RequestNumber>& small = held.usual.to_propose;
+    const std::set<RequestNumber>& large = held.large.to_propose;
+    const bool is_of_large =
+        &line == &large_ && !large.empty() && (!takes_long(client) || small.empty() || *large.begin() < *small.begin());
     const Key key{client, *held.of(is_of_large).to_propose.begin()};
     const RequestPtr request = waiting_.at(key).request;
     const std::uint64_t cost = cost_of(*request), extra_work = cost - work_of(*request);

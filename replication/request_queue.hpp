@@ -46,6 +46,7 @@ class RequestQueue {
   // Returns why `request` is not admitted, or nothing.
   std::optional<RejectReason> refusal(const RequestHead& request) const;
   bool is_window_full(const RequestHead& request) const;  // the window of its client and kind
+  bool would_be_next(const RequestHead& request) const;   // in that window
   // The caller guarantees that refusal() returned nothing. Returns the requests that were dropped to make room.
   std::vector<RequestPtr> add(RequestPtr request);
 

@@ -19,6 +19,7 @@ struct StoreError {
   // A commit found the disk full, or the store at its maximum size. Nothing was changed or synced. The caller may retry
   // the same transaction, but must not try a different one first.
   bool no_room = false;
+  bool is_overtaken = false;  // a running replica dropped the records that a reader had reached
 };
 
 // A snapshot of a table, which can be read piece by piece while commits continue. Holding many snapshots, or one for a

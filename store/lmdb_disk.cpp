@@ -502,7 +502,8 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
     if (!read) return read;
     if (!goes_on) {
       return std::unexpected(StoreError{where() + ": its replica has dropped " + std::string(name_of(table)) + "/" +
-                                        to_hex(*last) + " before the next records could be read; try again"});
+                                            to_hex(*last) + " before the next records could be read; try again",
+                                        false, true});
     }
     for (const auto& [key, value] : piece) {
       if (!visit(key, value)) return {};

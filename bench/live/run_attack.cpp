@@ -207,8 +207,11 @@ void attack_under_load(bench::AttackResult& result, Course& course, const Harbor
   if (first_lead < result.attacked_at) {
     result.before_per_s = result.timeline.throughput_per_s(first_lead, result.attacked_at);
   }
-  result.impact = impact_of(result.timeline, result.attacked_at, result.fault_free.throughput_per_s,
-                            bench::Timeline::buckets_in(timing.window), waiting_us);
+  // Clients must wait once to notice a lying primary. A long wait is a fall and does not count; so neither does a short
+  // one.
+  const std::size_t window = bench::Timeline::buckets_in(timing.window);
+  result.impact = impact_of(result.timeline, result.attacked_at, result.fault_free.throughput_per_s, window, waiting_us,
+                            result.attack.attacker == bench::Attacker::primary ? window : 0);
 }
 
 }  // namespace

@@ -54,7 +54,7 @@ bool same_content(const raft::CommittedSlot& a, const raft::CommittedSlot& b) {
   return a.archived.sequence == b.archived.sequence && same(a.archived.entry, b.archived.entry);
 }
 bool same_content(const raft::Status& a, const raft::Status& b) {
-  return a.last_index == b.last_index && a.committed == b.committed && a.asks == b.asks;
+  return a.last_index == b.last_index && a.committed == b.committed && a.asks == b.asks && a.has_begun == b.has_begun;
 }
 
 template <class... Kinds>

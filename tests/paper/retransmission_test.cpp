@@ -178,8 +178,11 @@ BOOST_AUTO_TEST_CASE(a_backup_displaces_one_request_of_a_window_in_a_tick) {
     rig.step(std::make_shared<RelayedRequest>(ReplicaId(backup), rig.request(7, n)));
     return !rig.was_rejected(RejectReason::client_window_full);
   };
+  BOOST_TEST(is_taken(2, 800));
   BOOST_TEST(is_taken(1, 900));
   BOOST_TEST(!is_taken(1, 899));
+  BOOST_TEST(is_taken(1, 799));  // the lowest number has its own place
+  BOOST_TEST(!is_taken(1, 798));
   BOOST_TEST(is_taken(2, 899));
   rig.tick();
   BOOST_TEST(is_taken(1, 898));

@@ -106,6 +106,15 @@ BOOST_AUTO_TEST_CASE(latencies_of_the_whole_and_of_the_settled_part) {
   BOOST_TEST(impact.throughput_per_s == 700);  // 2100 commands in three seconds
 }
 
+BOOST_AUTO_TEST_CASE(a_short_stall_counts_as_settled_unless_it_is_left_out) {
+  const Timeline timeline =
+      timeline_of({{10, kFullBucket}, {1, 0}, {1, kFullBucket, 200'000}, {20, kFullBucket, 2000}});
+  BOOST_TEST(impact_of(timeline, 10, kFaultFree, kWindow, {}).settled_latency_us.value().max() == 200'000u);
+  const Impact impact = impact_of(timeline, 10, kFaultFree, kWindow, {}, kWindow);
+  BOOST_TEST(impact.settled_latency_us.value().max() == 2000u);
+  BOOST_TEST(impact.latency_us.max() == 200'000u);
+}
+
 BOOST_AUTO_TEST_CASE(nothing_answered_has_no_latency) {
   const Impact impact = impact_of(timeline_of({{10, kFullBucket}, {20, 0}}), 10, kFaultFree, kWindow, {});
   BOOST_TEST(impact.latency_us.count() == 0u);

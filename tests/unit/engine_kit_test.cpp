@@ -95,6 +95,17 @@ BOOST_AUTO_TEST_CASE(a_raft_member_notices_that_its_file_is_ahead_of_the_working
   BOOST_TEST(!bench.kit->report_of(*bench.kit->question({}), given)->begins_earlier);  // that peer is refused instead
 }
 
+// The file may be from another history, and the member has forgotten its vote.
+BOOST_AUTO_TEST_CASE(no_import_enters_a_raft_group_that_has_begun) {
+  const Bench bench("raft");
+  raft::Status status = raft_status(3, 16, 16);
+  for (const bool has_begun : {false, true}) {
+    status.has_begun = has_begun;
+    const auto received = bench.kit->decode(bench.kit->encode(status));
+    BOOST_TEST(bench.has_history(**received, {SequenceNumber(16), ViewNumber(3)}) == has_begun);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   const Bench pbft("pbft"), raft("raft");
   BOOST_TEST((raft.kit->decode(pbft.kit->encode(*pbft.kit->question({}))).error() == RejectReason::malformed));

@@ -110,6 +110,15 @@ BOOST_AUTO_TEST_CASE(who_was_imported_at_a_later_slot_than_the_others_does_not_j
   BOOST_TEST((probe.verdict() != Verdict::begins_later));
 }
 
+BOOST_AUTO_TEST_CASE(a_peer_that_began_earlier_and_has_passed_the_file_is_not_fresh) {
+  HistoryProbe probe = probe_of(4);
+  for (std::uint32_t peer : {1u, 2u}) {
+    probe.heard({ReplicaId(peer), false, true, true});
+    probe.heard(with_history(peer));
+  }
+  BOOST_TEST((probe.verdict() == Verdict::has_history));
+}
+
 BOOST_AUTO_TEST_CASE(a_peer_counts_once_and_by_its_latest_word) {
   HistoryProbe probe = probe_of(4);
   for (int i = 0; i < 5; ++i) probe.heard(with_history(1));

@@ -252,20 +252,18 @@ BOOST_AUTO_TEST_CASE(a_follower_names_why_it_refuses) {
                      RejectReason::not_leader));
 }
 
-// Only the first election of a group needs all members. A member that has followed a leader knows that it is over.
-BOOST_AUTO_TEST_CASE(an_imported_member_that_has_followed_a_leader_needs_only_a_majority) {
-  Config config = config_of(2);
-  config.begins_with_all = true;
+BOOST_AUTO_TEST_CASE(an_imported_member_has_not_begun_until_it_enters_a_term) {
   Recovered imported;
   imported.journal.emplace_back(to_bytes("b"), Writer().u64(0).u64(1).take());  // its log begins in term 1
   Member member(2);
-  member.engine = RaftEngine::create(config, imported).value();
-  member.tick();
-  member.hear(std::make_shared<AppendEntries>(ReplicaId(0), ViewNumber(1), SequenceNumber(0), ViewNumber(1),
-                                              SequenceNumber(0), 0, AgreedTime(kNow), std::vector<Entry>{}));
-  while (member.engine->status().role == "follower") member.tick();
-  member.hear(std::make_shared<RequestVoteResult>(ReplicaId(1), ViewNumber(2), true, true, AgreedTime(kNow)));
-  BOOST_TEST(member.engine->status().view.value == 2u);
+  member.engine = RaftEngine::create(config_of(2), imported).value();
+  const auto has_begun = [&] {
+    member.hear(std::make_shared<Status>(ReplicaId(1), ViewNumber(1), SequenceNumber(0), SequenceNumber(0), true));
+    return dynamic_cast<const Status&>(*member.sent.back().message).has_begun;
+  };
+  BOOST_TEST(!has_begun());
+  member.hear(std::make_shared<RequestVote>(ReplicaId(0), ViewNumber(2), false, SequenceNumber(0), ViewNumber(1)));
+  BOOST_TEST(has_begun());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -471,6 +471,13 @@ BOOST_AUTO_TEST_CASE(a_request_without_a_timer_holds_up_no_relays) {
   BOOST_TEST(relay_what_may_go(queue) == 127u);
 }
 
+BOOST_AUTO_TEST_CASE(large_requests_do_not_overtake_the_small_ones_of_a_client_that_takes_long) {
+  RequestQueue queue;
+  queue.took(ClientId(1), 100 * kLeastRequestWork);
+  for (std::uint64_t n = 1; n <= 3; ++n) offer(queue, request(1, n, n == 2 ? 10 : 20'000));
+  for (const char* next : {"1/1 ", "1/2 ", "1/3 "}) BOOST_TEST(order_of(queue.take_batch({1, kMaxBatchBytes})) == next);
+}
+
 BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
   RequestQueue queue;
   const auto debt_of = [&](std::uint32_t client) {
