@@ -176,11 +176,11 @@ void Rejoin::begin() {
   const GroupStatus group = settled_group();
   if (!executed_) expect_quorum_of_others(group);
   const auto report = group.reports.find(id_);
-  if (report != group.reports.end() && report->second.role == "paused") {
-    throw UserError(name() + " only waits for room, and its store is sound; free space on its disk");
-  }
   const auto pid = running_replica(harbor_.dir, id_.value);
   const bool is_its_store = !pid || has_open(*pid, home() / "store" / "data.mdb");
+  if (is_its_store && report != group.reports.end() && report->second.role == "paused") {
+    throw UserError(name() + " only waits for room; free space on its disk, or stop it to give up its store");
+  }
   const bool works = is_its_store && report != group.reports.end() &&
                      (takes_part(report->second) || (executed_ && group.outdated.contains(id_)));
   const bool worked = is_marked_as_sound(home() / "store");

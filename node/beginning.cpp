@@ -46,15 +46,19 @@ std::expected<bool, StoreError> Beginning::is_noted(std::expected<void, StoreErr
 
 std::optional<std::string> Beginning::why_refused() const {
   const HistoryProbe::Verdict verdict = probe_.verdict();
-  const bool begins_later = verdict == HistoryProbe::Verdict::begins_later;
-  if (!begins_later && verdict != HistoryProbe::Verdict::has_history) return std::nullopt;
+  if (verdict != HistoryProbe::Verdict::begins_later && verdict != HistoryProbe::Verdict::has_history)
+    return std::nullopt;
   const std::uint64_t slot = mark_.given.sequence.value;
   const std::string store =
       parts_.store.where() + (slot == 0 ? " is empty but " : " was imported at slot " + std::to_string(slot) + " but ");
-  if (begins_later) {
+  // We cannot know which history the operator wants, so the line says what each choice loses.
+  if (probe_.peers_that_begin_earlier() >= parts_.quorums.weak) {
     return store + std::to_string(probe_.peers_that_begin_earlier()) +
-           " other replicas begin from an earlier checkpoint: all must import the same file; import this one there, or "
-           "put this store aside and import theirs, which loses more slots";
+           " other replicas begin from an earlier checkpoint: either they missed the restore, or this is the wrong "
+           "file. " +
+           "All must import the same file, but an import there discards all that they have booked. To keep that, "
+           "treat " +
+           "this store as lost: " + parts_.mend_of_a_lost_store;
   }
   return store + (slot == 0 ? "the group has history (" : "the group has more history (") +
          std::to_string(probe_.peers_with_history()) +

@@ -76,7 +76,12 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
 
   // --- requests.cpp (section 4.1)
-  using RelayPlace = std::tuple<ReplicaId, ClientId, bool, bool>;  // backup, client, large, lowest
+  struct RelayPlace {
+    ReplicaId backup;
+    ClientId client;
+    bool is_large, is_lowest;
+    auto operator<=>(const RelayPlace&) const = default;
+  };
   std::optional<RelayPlace> scarce_place_of(const RelayedRequest& m) const;
   std::optional<RejectReason> admit_relay(const RelayedRequest& m) const;
   void on_relayed_request(const RelayedRequest& m);
@@ -321,7 +326,7 @@ class PbftEngine final : public Engine {
   Recess recess_;
   // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
   std::array<std::int64_t, 2> room_for_relays_{};
-  std::set<RelayPlace> taken_relay_places_;  // in this tick
+  std::map<RelayPlace, std::size_t> taken_relay_places_;  // in this tick
 
   // Retransmission.
   struct Peer {

@@ -8,6 +8,8 @@ namespace breakwater::pbft {
 
 namespace {
 
+constexpr std::size_t kLowestRelays = 16;
+
 bool other_timers_run_on() { return !mutant(Mutant::timer_reset_by_any); }
 
 }  // namespace
@@ -18,8 +20,11 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
 }
 
 // A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
-// because the client may have filled the window. So each backup gets one such relay for each window in a tick, and one
-// more for a number below all others there, which the client must not be able to crowd out.
+// because the client may have filled the window. So each backup gets one such relay for each window in a tick.
+//
+// It gets kLowestRelays more for numbers below all others there. A client could crowd out its lowest number R only with
+// so many numbers before each relay of R, at two backups. Those execute next, so they must be within a window of R, or
+// R is spent. They run out after half a timeout.
 std::optional<PbftEngine::RelayPlace> PbftEngine::scarce_place_of(const RelayedRequest& m) const {
   const Request& request = *m.request;
   if (!requests_.is_window_full(request)) return std::nullopt;
@@ -30,12 +35,13 @@ std::optional<RejectReason> PbftEngine::admit_relay(const RelayedRequest& m) con
   if (!is_primary()) return RejectReason::not_primary;
   if (const auto reason = admit(*m.request)) return reason;
   const std::optional<RelayPlace> place = scarce_place_of(m);
-  if (place && taken_relay_places_.contains(*place)) return RejectReason::client_window_full;
-  return std::nullopt;
+  const auto taken = place ? taken_relay_places_.find(*place) : taken_relay_places_.end();
+  if (taken == taken_relay_places_.end() || (place->is_lowest && taken->second < kLowestRelays)) return std::nullopt;
+  return RejectReason::client_window_full;
 }
 
 void PbftEngine::on_relayed_request(const RelayedRequest& m) {
-  if (const std::optional<RelayPlace> place = scarce_place_of(m)) taken_relay_places_.insert(*place);
+  if (const std::optional<RelayPlace> place = scarce_place_of(m)) ++taken_relay_places_[*place];
   enqueue(m.request, true);
 }
 

@@ -202,7 +202,8 @@ void RequestQueue::see_next(const Look& look) const {
       const std::set<RequestNumber>& to_propose = held.of(large).to_propose;
       if (to_propose.empty()) continue;
       const std::optional<std::uint64_t> armed = waiting_.at({client, *to_propose.begin()}).armed;
-      if (armed) look(client, *armed, large || takes_long(client));
+      if (!armed) continue;
+      look(client, large ? std::max(*armed, held.small_turn.value_or(0)) : *armed, large || takes_long(client));
     }
   }
 }
@@ -242,7 +243,9 @@ bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, st
   const bool large = stands_with_large(*request.request);
   const bool is_old = now_ticks - *request.armed >= kMostTimeouts * timeout_ticks;
   const auto is_recent = [&](std::optional<std::uint64_t> turn) { return turn && now_ticks - *turn < timeout_ticks; };
-  const bool has_own = is_recent(per_client_.at(request.request->client).of(is_large(*request.request)).served);
+  const OfClient& held = per_client_.at(request.request->client);
+  const bool has_own = is_large(*request.request) ? is_recent(held.large.served) || is_recent(held.small_turn)
+                                                  : is_recent(held.usual.served);
   return large ? has_own || (!is_old && is_recent(large_served_)) : has_own && !is_old;
 }
 
@@ -436,6 +439,7 @@ void RequestQueue::served(const Key& key, bool was_large, std::uint64_t now_tick
   if (of_client == per_client_.end()) return;
   const bool is_in_turn = first_undecided(key.first, was_large, key.second) == nullptr;
   if (is_in_turn || !turns_must_be_in_order()) of_client->second.of(was_large).served = now_ticks;
+  if (!was_large && first_undecided(key.first, true, key.second) == nullptr) of_client->second.small_turn = now_ticks;
 }
 
 // A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number

@@ -145,6 +145,9 @@ class RequestQueue {
   };
   struct OfClient {
     OfKind usual = {}, large = {};
+    // When a small request below all waiting large ones last executed. That is a turn for the large ones too: the
+    // primary may hold a small body under the same number, behind the lower numbers.
+    std::optional<std::uint64_t> small_turn = {};
 
     OfKind& of(bool are_large) { return are_large ? large : usual; }
     const OfKind& of(bool are_large) const { return are_large ? large : usual; }

@@ -181,8 +181,8 @@ BOOST_AUTO_TEST_CASE(a_backup_displaces_one_request_of_a_window_in_a_tick) {
   BOOST_TEST(is_taken(2, 800));
   BOOST_TEST(is_taken(1, 900));
   BOOST_TEST(!is_taken(1, 899));
-  BOOST_TEST(is_taken(1, 799));  // the lowest number has its own place
-  BOOST_TEST(!is_taken(1, 798));
+  for (std::uint64_t n = 799; n > 799 - 16; --n) BOOST_TEST(is_taken(1, n));  // lowest numbers have their own places
+  BOOST_TEST(!is_taken(1, 700));
   BOOST_TEST(is_taken(2, 899));
   rig.tick();
   BOOST_TEST(is_taken(1, 898));

@@ -478,6 +478,18 @@ BOOST_AUTO_TEST_CASE(large_requests_do_not_overtake_the_small_ones_of_a_client_t
   for (const char* next : {"1/1 ", "1/2 ", "1/3 "}) BOOST_TEST(order_of(queue.take_batch({1, kMaxBatchBytes})) == next);
 }
 
+BOOST_AUTO_TEST_CASE(a_lower_small_number_is_a_turn_for_a_large_request) {
+  RequestQueue queue;
+  offer(queue, request(1, 100, 20'000));
+  queue.arm(key(1, 100), 0);
+  queue.served(key(1, 99), false, 90);
+  BOOST_TEST(queue.waiting_since(89, true).empty());
+  BOOST_TEST(!queue.is_late(90 + kTimeout - 1, kTimeout));
+  queue.served(key(1, 101), false, 150);  // a higher number is none
+  BOOST_TEST(queue.waiting_since(90, true).size() == 1u);
+  BOOST_TEST(queue.is_late(90 + kTimeout, kTimeout));
+}
+
 BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
   RequestQueue queue;
   const auto debt_of = [&](std::uint32_t client) {
