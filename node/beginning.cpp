@@ -53,12 +53,14 @@ std::optional<std::string> Beginning::why_refused() const {
       parts_.store.where() + (slot == 0 ? " is empty but " : " was imported at slot " + std::to_string(slot) + " but ");
   // We cannot know which history the operator wants, so the line says what each choice loses.
   if (probe_.peers_that_begin_earlier() >= parts_.quorums.weak) {
+    const bool may_have_served =
+        verdict == HistoryProbe::Verdict::has_history || probe_.peers_joined() >= parts_.quorums.quorum;
     return store + std::to_string(probe_.peers_that_begin_earlier()) +
            " other replicas begin from an earlier checkpoint: either they missed the restore, or this is the wrong "
            "file. " +
-           "All must import the same file, but an import there discards all that they have booked. To keep that, "
-           "treat " +
-           "this store as lost: " + parts_.mend_of_a_lost_store;
+           "All must import the same file, but an import there discards all that they have booked" +
+           (may_have_served ? ". To keep that, give up the later slots of this file: " + parts_.mend_of_a_lost_store
+                            : "");
   }
   return store + (slot == 0 ? "the group has history (" : "the group has more history (") +
          std::to_string(probe_.peers_with_history()) +

@@ -27,7 +27,7 @@ constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while t
 
 std::string mend_of_a_lost_store(const NodeParts& parts) {
   if (!parts.readmits) {
-    return "the group goes on without it and survives one crash fewer, until it is restored from a checkpoint "
+    return "the group goes on without it if a majority is left, until all are restored from one checkpoint "
            "(docs/operations.md, A lost disk)";
   }
   return "run: " + rejoin_command(parts.store.where(), parts.self);
@@ -84,6 +84,13 @@ std::expected<int, ConfigError> Node::run() {
                                         parts_.outlet, mend_of_a_lost_store(parts_)},
                        **mark);
     const std::uint64_t given = (*mark)->given.sequence.value;
+    // An import of an earlier file makes the new keys count from there on. Peers would then refuse our view-changes.
+    if (given > 0 && !parts_.kit.has_keys_of_checkpoint(parts_.store)) {
+      return std::unexpected(ConfigError{parts_.store.where() + " was imported at slot " + std::to_string(given) +
+                                         ", but cluster.toml comes from a host that imported an earlier file; take the "
+                                         "cluster.toml from before that " +
+                                         "import, and import this file there"});
+    }
     parts_.log.info("the store {}: asking the other replicas whether the group has {} history",
                     given > 0 ? "was imported at slot " + std::to_string(given) : "is new", given > 0 ? "more" : "a");
   }

@@ -22,9 +22,8 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
 // A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
 // because the client may have filled the window. So each backup gets one such relay for each window in a tick.
 //
-// It gets kLowestRelays more for numbers below all others there. A client could crowd out its lowest number R only with
-// so many numbers before each relay of R, at two backups. Those execute next, so they must be within a window of R, or
-// R is spent. They run out after half a timeout.
+// It gets kLowestRelays more for numbers below all others there. To crowd out its own lowest number, a client must send
+// so many decoys to two backups just before each relay of that number, for a whole timeout.
 std::optional<PbftEngine::RelayPlace> PbftEngine::scarce_place_of(const RelayedRequest& m) const {
   const Request& request = *m.request;
   if (!requests_.is_window_full(request)) return std::nullopt;

@@ -15,8 +15,8 @@ class TurnsOfOthers {
  public:
   using Work = std::map<ClientId, std::uint64_t>;
 
-  // Records one slot. Returns the largest amount of work that any client has missed.
-  std::uint64_t proposed(const Work& served, std::span<const ClientId> left_out);
+  // Records one slot. Returns the largest amount of work that any client has missed. `clients` share the work.
+  std::uint64_t proposed(const Work& served, std::span<const ClientId> left_out, std::size_t clients);
   void clear() { since_turn_.clear(); }
 
  private:
@@ -32,7 +32,7 @@ class TurnsOfOthers {
 // - No client is left out for so long that others get several turns.
 //
 // Large requests have their own turns. They do not count towards a full slot, and never count as left out.
-// One thread. Bounded by the number of waiting clients.
+// One thread. Bounded by the number of clients.
 class TurnMonitor {
  public:
   explicit TurnMonitor(std::uint32_t max_batch_requests) : max_batch_requests_(max_batch_requests) {}
@@ -47,8 +47,12 @@ class TurnMonitor {
   void left_view();
 
  private:
+  std::size_t count_clients(std::span<const ClientId> left_out);
+
   const std::uint32_t max_batch_requests_;
-  std::map<ClientId, std::uint64_t> owed_;  // work owed to the clients that are left out
+  std::uint64_t requests_ = 0;                      // in all slots so far
+  std::map<ClientId, std::uint64_t> last_request_;  // `requests_` after each client's last slot
+  std::map<ClientId, std::uint64_t> owed_;          // work owed to the clients that are left out
   TurnsOfOthers turns_of_others_;
   bool is_unfair_ = false;
 };

@@ -194,23 +194,23 @@ void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
 // --- late requests
 
 // Calls `look` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
-// client, the timer's start, and whether the request is in the line for large requests.
+// request, the start of its wait, and whether it is in the line for large requests.
 template <class Look>
 void RequestQueue::see_next(const Look& look) const {
   for (const auto& [client, held] : per_client_) {
     for (const bool large : {false, true}) {
       const std::set<RequestNumber>& to_propose = held.of(large).to_propose;
       if (to_propose.empty()) continue;
-      const std::optional<std::uint64_t> armed = waiting_.at({client, *to_propose.begin()}).armed;
-      if (!armed) continue;
-      look(client, large ? std::max(*armed, held.small_turn.value_or(0)) : *armed, large || takes_long(client));
+      const Waiting& next = waiting_.at({client, *to_propose.begin()});
+      if (!next.armed) continue;
+      look(next, large ? *std::max(next.armed, next.small_turn) : *next.armed, large || takes_long(client));
     }
   }
 }
 
 std::optional<std::uint64_t> RequestQueue::oldest_unproposed() const {
   std::optional<std::uint64_t> oldest;
-  see_next([&](ClientId, std::uint64_t armed, bool large) {
+  see_next([&](const Waiting&, std::uint64_t armed, bool large) {
     if (!large) oldest = std::min(armed, oldest.value_or(armed));
   });
   return oldest;
@@ -218,8 +218,8 @@ std::optional<std::uint64_t> RequestQueue::oldest_unproposed() const {
 
 std::optional<std::uint64_t> RequestQueue::longest_without_turn() const {
   std::optional<std::uint64_t> longest;
-  see_next([&](ClientId client, std::uint64_t armed, bool large) {
-    const std::uint64_t turn = (large ? large_served_ : per_client_.at(client).usual.served).value_or(armed);
+  see_next([&](const Waiting& next, std::uint64_t armed, bool large) {
+    const std::uint64_t turn = (large ? large_served_ : next.small_turn).value_or(armed);
     const std::uint64_t since = turns_restart_timers() ? std::max(armed, turn) : armed;
     longest = std::min(since, longest.value_or(since));
   });
@@ -228,8 +228,8 @@ std::optional<std::uint64_t> RequestQueue::longest_without_turn() const {
 
 std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_large) const {
   std::vector<ClientId> clients;
-  see_next([&](ClientId client, std::uint64_t armed, bool large) {
-    if (large == with_large && armed <= tick) clients.push_back(client);
+  see_next([&](const Waiting& next, std::uint64_t armed, bool large) {
+    if (large == with_large && armed <= tick) clients.push_back(next.request->client);
   });
   return clients;
 }
@@ -243,9 +243,7 @@ bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, st
   const bool large = stands_with_large(*request.request);
   const bool is_old = now_ticks - *request.armed >= kMostTimeouts * timeout_ticks;
   const auto is_recent = [&](std::optional<std::uint64_t> turn) { return turn && now_ticks - *turn < timeout_ticks; };
-  const OfClient& held = per_client_.at(request.request->client);
-  const bool has_own = is_large(*request.request) ? is_recent(held.large.served) || is_recent(held.small_turn)
-                                                  : is_recent(held.usual.served);
+  const bool has_own = is_recent(request.small_turn) || is_recent(request.large_turn);
   return large ? has_own || (!is_old && is_recent(large_served_)) : has_own && !is_old;
 }
 
@@ -307,10 +305,8 @@ void RequestQueue::took(ClientId client, std::uint64_t extra_work) {
     else expected_work_.erase(client);
   };
   if (!per_client_.contains(client)) return note();
-  change(client, [&](OfClient& held) {
-    note();
-    if (before > 0 && !takes_long(client)) held.usual.served = std::max(held.usual.served, large_served_);
-  });
+  change(client, [&](OfClient&) { note(); });
+  if (before > 0 && !takes_long(client) && large_served_) note_turn({client, RequestNumber(0)}, false, *large_served_);
 }
 
 std::uint64_t RequestQueue::took(const Execution& execution) {
@@ -410,15 +406,6 @@ void RequestQueue::forget_proposals() {
 
 // --- the end of a request
 
-// Returns the client's undecided request with the lowest number below `end`.
-const RequestQueue::Waiting* RequestQueue::first_undecided(ClientId client, bool of_large, RequestNumber end) const {
-  for (auto it = waiting_.lower_bound({client, RequestNumber(0)});
-       it != waiting_.end() && it->first.first == client && it->first.second < end; ++it) {
-    if (!it->second.decided && is_large(*it->second.request) == of_large) return &it->second;
-  }
-  return nullptr;
-}
-
 void RequestQueue::stop_waiting_for_primary(Requests::iterator it) {
   if (it->second.armed) armed_.erase({*it->second.armed, it->first});
   it->second.armed.reset();
@@ -435,11 +422,21 @@ void RequestQueue::decided(const Key& key) {
 void RequestQueue::served(const Key& key, bool was_large, std::uint64_t now_ticks) {
   give_up_beyond(key);
   if (was_large || takes_long(key.first)) large_served_ = now_ticks;
-  const auto of_client = per_client_.find(key.first);
-  if (of_client == per_client_.end()) return;
-  const bool is_in_turn = first_undecided(key.first, was_large, key.second) == nullptr;
-  if (is_in_turn || !turns_must_be_in_order()) of_client->second.of(was_large).served = now_ticks;
-  if (!was_large && first_undecided(key.first, true, key.second) == nullptr) of_client->second.small_turn = now_ticks;
+  note_turn({key.first, turns_must_be_in_order() ? key.second : RequestNumber(0)}, was_large, now_ticks);
+}
+
+// Gives a turn to the client's numbers above `key`. A still lower number may have come since the primary proposed this
+// one, so it does not matter whether one waits. A small request's turn counts for large ones too: the primary may hold
+// a small body under the same number.
+void RequestQueue::note_turn(const Key& key, bool was_large, std::uint64_t tick) {
+  if (armed_.empty()) return;
+  for (auto it = waiting_.upper_bound(key); it != waiting_.end() && it->first.first == key.first; ++it) {
+    Waiting& above = it->second;
+    if (was_large && !is_large(*above.request)) continue;
+    std::optional<std::uint64_t>& turn = was_large ? above.large_turn : above.small_turn;
+    if (turn >= tick) return;  // so have those above it, unless they are newer
+    turn = tick;
+  }
 }
 
 // A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number

@@ -133,7 +133,8 @@ class RequestQueue {
     RequestPtr request;
     std::optional<std::uint64_t> armed = {};
     bool decided = false;
-    bool told = false;  // relayed, and not proposed since
+    bool told = false;                                              // relayed, and not proposed since
+    std::optional<std::uint64_t> small_turn = {}, large_turn = {};  // when a lower number of that kind last executed
   };
   // One client's requests of one kind: large or small.
   struct OfKind {
@@ -141,13 +142,9 @@ class RequestQueue {
     std::uint64_t work = 0;  // of the waiting requests
     std::size_t told = 0;    // how many of them are relayed and not yet proposed
     std::set<RequestNumber> to_propose = {}, to_relay = {};
-    std::optional<std::uint64_t> served = {};  // when a number below all waiting numbers last executed
   };
   struct OfClient {
     OfKind usual = {}, large = {};
-    // When a small request below all waiting large ones last executed. That is a turn for the large ones too: the
-    // primary may hold a small body under the same number, behind the lower numbers.
-    std::optional<std::uint64_t> small_turn = {};
 
     OfKind& of(bool are_large) { return are_large ? large : usual; }
     const OfKind& of(bool are_large) const { return are_large ? large : usual; }
@@ -177,7 +174,7 @@ class RequestQueue {
   std::optional<Key> loser_to(const RequestHead& request, bool gets_in = false) const;
   template <class Look>
   void see_next(const Look& look) const;
-  const Waiting* first_undecided(ClientId client, bool of_large, RequestNumber end = RequestNumber(UINT64_MAX)) const;
+  void note_turn(const Key& key, bool was_large, std::uint64_t tick);
   bool has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
   void give_up_beyond(const Key& served);
   FairOrder<ClientId>& relays_of(bool large) { return large ? large_relays_ : relays_; }

@@ -63,7 +63,10 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
     const ssize_t got = ::pread(in->fd(), block.get(), kBlock, static_cast<off_t>(done));
     if (got < 0) return std::unexpected(failure(from, "cannot be read", errno));
     if (got == 0) break;
-    if (::pwrite(out.fd(), block.get(), static_cast<std::size_t>(got), static_cast<off_t>(done)) != got) {
+    const ssize_t written = ::pwrite(out.fd(), block.get(), static_cast<std::size_t>(got), static_cast<off_t>(done));
+    if (written < 0 && errno != ENOSPC && errno != EDQUOT)
+      return std::unexpected(failure(to, "cannot be written", errno));
+    if (written != got) {
       return std::unexpected(
           StoreError{to.string() + ": no room for a sound copy of the store; free " + "space on this disk"});
     }

@@ -402,6 +402,25 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   BOOST_TEST(rig.run({"audit", "--json"}).json()["accused_under_replaced_keys"].size() == 2u);
 }
 
+// The others would serve, and stop for good at their first view change.
+BOOST_AUTO_TEST_CASE(an_earlier_file_on_the_last_host_is_noticed_at_the_start) {
+  const HarborRig rig;
+  const std::string earlier = rig.beside("earlier.bwc").string(), later = rig.beside("later.bwc").string();
+  int seed = 81;
+  for (const std::string& file : {earlier, later}) {
+    work_and_stop(rig, seed++);
+    BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
+  }
+  for (int id = 0; id < rig.replicas(); ++id) {
+    fs::remove_all(rig.replica_dir(id) / "store");
+    const Words words = {"store",     "import",           id == 3 ? earlier : later,
+                         "--replica", std::to_string(id), "--whole-group"};
+    BOOST_REQUIRE(rig.run(words).exit_code == 0);
+  }
+  const Finished refused = rig.run({"replica", "--id", "0"});
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "imported an earlier file")), refused);
+}
+
 // That replica's old votes are for slots that the others now decide again.
 BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_old_store) {
   const HarborRig rig;

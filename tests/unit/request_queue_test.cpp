@@ -490,6 +490,18 @@ BOOST_AUTO_TEST_CASE(a_lower_small_number_is_a_turn_for_a_large_request) {
   BOOST_TEST(queue.is_late(90 + kTimeout, kTimeout));
 }
 
+// The client sends descending numbers, so a still lower one always waits when a number executes.
+BOOST_AUTO_TEST_CASE(any_lower_number_is_a_turn) {
+  RequestQueue queue;
+  offer(queue, request(1, 200));
+  queue.arm(key(1, 200), 0);
+  offer(queue, request(1, 100));
+  queue.arm(key(1, 100), 80);
+  queue.served(key(1, 101), false, 90);
+  BOOST_TEST(!queue.is_late(80 + kTimeout - 1, kTimeout));
+  BOOST_TEST(queue.is_late(80 + kTimeout, kTimeout));  // the lowest had none
+}
+
 BOOST_AUTO_TEST_CASE(a_client_owes_what_it_made_useless) {
   RequestQueue queue;
   const auto debt_of = [&](std::uint32_t client) {

@@ -105,6 +105,15 @@ BOOST_AUTO_TEST_CASE(clients_may_take_turns) {
   }
 }
 
+// Only client 1 has told this backup of its requests.
+BOOST_AUTO_TEST_CASE(clients_that_wait_only_at_the_primary_take_turns_too) {
+  Slots rotation;
+  for (std::uint32_t slot = 0; slot < 400; ++slot) {
+    const std::uint32_t first = slot % 20 * 64 + 1;
+    BOOST_REQUIRE(rotation.is_fair(each(first, first + 63, 1), {ClientId(1)}));
+  }
+}
+
 // Half of a short slot is for clients with few requests, and the others share the rest.
 BOOST_AUTO_TEST_CASE(clients_that_have_few_may_go_first) {
   Slots slots;
