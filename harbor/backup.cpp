@@ -70,6 +70,20 @@ void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor) {
 // This slot comes before every checkpoint, so a replica that starts from a checkpoint knows the keys announced here.
 constexpr SequenceNumber kBeforeAnyCheckpoint(1);
 
+// Throws UserError if only some replicas were restored from a later checkpoint. count_keys_from() would take away the
+// keys that signed their checkpoint, and they would stop at their next view change.
+void expect_no_later_restore(SequenceNumber checkpoint, const Harbor& harbor) {
+  const auto& replicas = harbor.config.replicas;
+  for (const auto& [id, replica] : replicas) {
+    const SequenceNumber later = replica.effective;
+    if (replica.readmitted != kBeforeAnyCheckpoint || later <= checkpoint) continue;
+    if (std::ranges::all_of(replicas, [&](const auto& other) { return other.second.effective >= later; })) continue;
+    throw UserError(
+        "replica " + std::to_string(id.value) + " was restored from checkpoint " + std::to_string(later.value) +
+        ", and all hosts must import the same file; if that group already works, use 'breakwater rejoin' here");
+  }
+}
+
 // A group restored from a checkpoint does not know of later readmissions, and would never reach the slots where they
 // take effect. So their keys count from the checkpoint on. The change is the same on each host, and is made once.
 // Returns whether cluster.toml must be rewritten.
@@ -268,6 +282,7 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   CheckpointFile file = verified_checkpoint(path, std::exchange(bytes, {}), harbor);
   expect_known_keys(file, harbor);
   expect_whole_membership(file, harbor);
+  expect_no_later_restore(file.sequence, harbor);
   if (whole_group) expect_all_stopped(harbor);
   const Harbor before = harbor;
   const bool are_keys_newer = count_keys_from(file.sequence, harbor, whole_group);

@@ -403,7 +403,7 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
 }
 
 // The others would serve, and stop for good at their first view change.
-BOOST_AUTO_TEST_CASE(an_earlier_file_on_the_last_host_is_noticed_at_the_start) {
+BOOST_AUTO_TEST_CASE(hosts_cannot_begin_from_different_files) {
   const HarborRig rig;
   const std::string earlier = rig.beside("earlier.bwc").string(), later = rig.beside("later.bwc").string();
   int seed = 81;
@@ -411,12 +411,17 @@ BOOST_AUTO_TEST_CASE(an_earlier_file_on_the_last_host_is_noticed_at_the_start) {
     work_and_stop(rig, seed++);
     BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
   }
-  for (int id = 0; id < rig.replicas(); ++id) {
+  const auto import = [&](int id, const std::string& file) {
     fs::remove_all(rig.replica_dir(id) / "store");
-    const Words words = {"store",     "import",           id == 3 ? earlier : later,
-                         "--replica", std::to_string(id), "--whole-group"};
-    BOOST_REQUIRE(rig.run(words).exit_code == 0);
+    return rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
+  };
+  for (const int id : {0, 1, 2}) {
+    BOOST_REQUIRE(import(id, later).exit_code == 0);
+    const Finished mixed = import(id + 1, earlier);
+    BOOST_TEST((mixed.exit_code == 2 && mentions(mixed.err, "must import the same file")), mixed);
   }
+  BOOST_REQUIRE(import(3, later).exit_code == 0);
+  BOOST_REQUIRE(import(3, earlier).exit_code == 0);  // this may be the start of another restore
   const Finished refused = rig.run({"replica", "--id", "0"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "imported an earlier file")), refused);
 }
