@@ -70,17 +70,17 @@ void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor) {
 // This slot comes before every checkpoint, so a replica that starts from a checkpoint knows the keys announced here.
 constexpr SequenceNumber kBeforeAnyCheckpoint(1);
 
-// Throws UserError if only some replicas were restored from a later checkpoint. count_keys_from() would take away the
-// keys that signed their checkpoint, and they would stop at their next view change.
+// Throws UserError if a replica was restored from a later checkpoint. count_keys_from() would take away the keys that
+// signed that checkpoint, and a group that still stands on it would stop at its next view change.
 void expect_no_later_restore(SequenceNumber checkpoint, const Harbor& harbor) {
-  const auto& replicas = harbor.config.replicas;
-  for (const auto& [id, replica] : replicas) {
-    const SequenceNumber later = replica.effective;
-    if (replica.readmitted != kBeforeAnyCheckpoint || later <= checkpoint) continue;
-    if (std::ranges::all_of(replicas, [&](const auto& other) { return other.second.effective >= later; })) continue;
-    throw UserError(
-        "replica " + std::to_string(id.value) + " was restored from checkpoint " + std::to_string(later.value) +
-        ", and all hosts must import the same file; if that group already works, use 'breakwater rejoin' here");
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    if (replica.readmitted != kBeforeAnyCheckpoint || replica.effective <= checkpoint) continue;
+    const std::string later = std::to_string(replica.effective.value);
+    throw UserError("the group was restored from checkpoint " + later +
+                    ", and all hosts must import the same file. If it works, use " +
+                    "'breakwater rejoin' here. To go further back, and lose all bookings after checkpoint " +
+                    std::to_string(checkpoint.value) + ", first put the first host's cluster.toml.given-up-at-" +
+                    later + " back as cluster.toml on every host");
   }
 }
 

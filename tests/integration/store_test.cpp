@@ -415,15 +415,17 @@ BOOST_AUTO_TEST_CASE(hosts_cannot_begin_from_different_files) {
     fs::remove_all(rig.replica_dir(id) / "store");
     return rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
   };
-  for (const int id : {0, 1, 2}) {
+  for (int id = 0; id < rig.replicas(); ++id) {
     BOOST_REQUIRE(import(id, later).exit_code == 0);
-    const Finished mixed = import(id + 1, earlier);
+    const Finished mixed = import(3, earlier);
     BOOST_TEST((mixed.exit_code == 2 && mentions(mixed.err, "must import the same file")), mixed);
   }
-  BOOST_REQUIRE(import(3, later).exit_code == 0);
-  BOOST_REQUIRE(import(3, earlier).exit_code == 0);  // this may be the start of another restore
-  const Finished refused = rig.run({"replica", "--id", "0"});
-  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "imported an earlier file")), refused);
+  // The way back that the refusal names.
+  const std::uint64_t sequence = rig.ask({"store", "verify", later})["sequence"];
+  fs::rename(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence), rig.cluster_file());
+  for (int id = 0; id < rig.replicas(); ++id) BOOST_REQUIRE(import(id, earlier).exit_code == 0);
+  rig.start();
+  expect_agreement(rig);
 }
 
 // That replica's old votes are for slots that the others now decide again.
