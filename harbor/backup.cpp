@@ -76,11 +76,12 @@ void expect_no_later_restore(SequenceNumber checkpoint, const Harbor& harbor) {
   for (const auto& [id, replica] : harbor.config.replicas) {
     if (replica.readmitted != kBeforeAnyCheckpoint || replica.effective <= checkpoint) continue;
     const std::string later = std::to_string(replica.effective.value);
-    throw UserError("the group was restored from checkpoint " + later +
-                    ", and all hosts must import the same file. If it works, use " +
-                    "'breakwater rejoin' here. To go further back, and lose all bookings after checkpoint " +
-                    std::to_string(checkpoint.value) + ", first put the first host's cluster.toml.given-up-at-" +
-                    later + " back as cluster.toml on every host");
+    throw UserError(
+        "the group was restored from checkpoint " + later +
+        ", and all hosts must import the same file. If it works, use " +
+        "'breakwater rejoin' here. Going further back loses all bookings after checkpoint " +
+        std::to_string(checkpoint.value) +
+        ": save the present cluster.toml, then see docs/operations.md, 'If you imported the wrong checkpoint'");
   }
 }
 

@@ -84,6 +84,15 @@ std::expected<int, ConfigError> Node::run() {
                                         parts_.outlet, mend_of_a_lost_store(parts_)},
                        **mark);
     const std::uint64_t given = (*mark)->given.sequence.value;
+    // An import of an earlier file makes new keys count from there on. Peers would then refuse our view-changes.
+    if (given > 0 && !parts_.kit.has_keys_of_checkpoint(parts_.store)) {
+      return std::unexpected(
+          ConfigError{parts_.store.where() + " was imported at slot " + std::to_string(given) +
+                      ", but cluster.toml comes from a host that imported an earlier file. If the group works, keep "
+                      "its bookings and " +
+                      mend_of_a_lost_store(parts_) +
+                      ". If it has never worked, see docs/operations.md, 'If you imported the wrong checkpoint'"});
+    }
     parts_.log.info("the store {}: asking the other replicas whether the group has {} history",
                     given > 0 ? "was imported at slot " + std::to_string(given) : "is new", given > 0 ? "more" : "a");
   }

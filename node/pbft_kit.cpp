@@ -7,6 +7,7 @@
 #include "node/engine_config.hpp"
 #include "node/engine_kits.hpp"
 #include "pbft/factory.hpp"
+#include "pbft/rules.hpp"
 
 namespace breakwater {
 
@@ -62,6 +63,12 @@ class PbftKit final : public EngineKit {
     return PeerReport{status->sender(), has_history, !status->joining, status->stable_checkpoint < given.sequence};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
+  bool has_keys_of_checkpoint(const Store& store) const override {
+    const std::optional<Bytes> record = store.get(Table::journal, to_bytes("S")).value_or(std::nullopt);
+    if (!record) return true;  // recovery reports a record that cannot be read
+    Reader in(*record);
+    return pbft::is_stable_certificate(decode_certificate(in), config_);
+  }
 
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
     return adversary::decorate(std::move(correct), strategy, config_, signer_);

@@ -49,6 +49,17 @@ void restore(const HarborRig& rig, const std::string& file) {
   BOOST_TEST((config.protocol.lowest_request > UINT32_MAX) == config.kind().readmits);
 }
 
+// Returns the files of an earlier and a later checkpoint. The group is stopped.
+std::array<std::string, 2> two_checkpoints(const HarborRig& rig) {
+  const std::array files = {rig.beside("earlier.bwc").string(), rig.beside("later.bwc").string()};
+  int seed = 81;
+  for (const std::string& file : files) {
+    work_and_stop(rig, seed++);
+    BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
+  }
+  return files;
+}
+
 Finished check(const HarborRig& rig, int id) {
   return rig.run({"store", "check", "--replica", std::to_string(id), "--json"});
 }
@@ -405,12 +416,7 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
 // The others would serve, and stop for good at their first view change.
 BOOST_AUTO_TEST_CASE(hosts_cannot_begin_from_different_files) {
   const HarborRig rig;
-  const std::string earlier = rig.beside("earlier.bwc").string(), later = rig.beside("later.bwc").string();
-  int seed = 81;
-  for (const std::string& file : {earlier, later}) {
-    work_and_stop(rig, seed++);
-    BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  }
+  const auto [earlier, later] = two_checkpoints(rig);
   const auto import = [&](int id, const std::string& file) {
     fs::remove_all(rig.replica_dir(id) / "store");
     return rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
@@ -420,12 +426,25 @@ BOOST_AUTO_TEST_CASE(hosts_cannot_begin_from_different_files) {
     const Finished mixed = import(3, earlier);
     BOOST_TEST((mixed.exit_code == 2 && mentions(mixed.err, "must import the same file")), mixed);
   }
-  // The way back that the refusal names.
+  // The way back of docs/operations.md.
   const std::uint64_t sequence = rig.ask({"store", "verify", later})["sequence"];
   fs::rename(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence), rig.cluster_file());
   for (int id = 0; id < rig.replicas(); ++id) BOOST_REQUIRE(import(id, earlier).exit_code == 0);
   rig.start();
   expect_agreement(rig);
+}
+
+// An import without --whole-group leaves no trace in cluster.toml, so only the replica can notice.
+BOOST_AUTO_TEST_CASE(no_replica_begins_on_a_checkpoint_whose_keys_no_longer_count) {
+  const HarborRig rig;
+  const auto [earlier, later] = two_checkpoints(rig);
+  for (int id = 0; id < rig.replicas(); ++id) fs::remove_all(rig.replica_dir(id) / "store");
+  BOOST_REQUIRE(rig.run({"store", "import", later, "--replica", "0"}).exit_code == 0);
+  for (const char* id : {"2", "3"}) {  // at least one of them signed the later checkpoint
+    BOOST_REQUIRE(rig.run({"store", "import", earlier, "--replica", id, "--whole-group"}).exit_code == 0);
+  }
+  const Finished refused = rig.run({"replica", "--id", "0"});
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "imported an earlier file")), refused);
 }
 
 // That replica's old votes are for slots that the others now decide again.
