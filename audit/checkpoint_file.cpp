@@ -5,6 +5,7 @@
 #include "audit/store_report.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/merkle.hpp"
+#include "pbft/stable_record.hpp"
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/past_history.hpp"
@@ -141,10 +142,7 @@ std::vector<Record> records_of(const CheckpointFile& file) {
   if (!file.slot.empty()) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
   if (file.certificate) {
-    // The layout is that of pbft/recovery.cpp.
-    Writer stable;
-    encode(stable, *file.certificate);
-    records.push_back({Table::journal, to_bytes("S"), stable.take()});
+    records.push_back(pbft::stable_record(*file.certificate));
   } else if (const auto entry = raft::decode_archived(file.slot)) {
     // Write the base of the log but no vote, in the layout of raft/recovery.cpp.
     const std::uint64_t term = entry->entry.term.value;

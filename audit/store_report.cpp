@@ -4,6 +4,7 @@
 
 #include "crypto/merkle.hpp"
 #include "pbft/rules.hpp"
+#include "pbft/stable_record.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/repair.hpp"
 
@@ -107,12 +108,11 @@ class StoreReading {
 StoreReport read_store(const Group& group, const Store& store) { return StoreReading(group, store).run(); }
 
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store) {
-  const auto value = store.get(Table::journal, to_bytes("S"));
+  const auto value = store.get(Table::journal, pbft::stable_record_key());
   if (!value) return std::unexpected(value.error());
   if (!*value) return std::optional<Certificate>{};
-  Reader in(**value);
-  Certificate certificate = decode_certificate(in);
-  if (!in.finished()) {
+  std::optional<Certificate> certificate = pbft::read_stable_record(**value);
+  if (!certificate) {
     return std::unexpected(StoreError{store.where() + ": the stable checkpoint's certificate does not decode"});
   }
   return certificate;

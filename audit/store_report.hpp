@@ -21,8 +21,7 @@ struct StoreReport {
 
 StoreReport read_store(const Group& group, const Store& store);
 
-// The certificate of the latest stable checkpoint that a PBFT replica's journal holds; unverified. The layout is that
-// of pbft/recovery.cpp.
+// The certificate of the latest stable checkpoint that a PBFT replica's journal holds; unverified.
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store);
 
 struct StoreEnd {

@@ -173,7 +173,8 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
 void Client::learn_from(const Pending& pending, Clock::time_point now, bool waited_for_one) {
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
-  if (pending.was_for_one) confidence_.judge(!has_helped);
+  using enum Confidence::Help;
+  if (pending.was_for_one) confidence_.judge(has_helped ? needed : pending.told_all ? unclear : none);
   if (pending.was_for_one && !pending.told_all) last_served_ = {pending.request.number, now};
   if (has_helped || waited_for_one) return;  // not a usual latency: our own pause, a new view or a liar caused it
   const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
@@ -262,7 +263,7 @@ void Client::drive(Clock::time_point now) {
       node.mapped().done(*node.mapped().outcome);
       continue;
     }
-    if (node.mapped().was_for_one) confidence_.judge(false);
+    if (node.mapped().was_for_one) confidence_.judge(Confidence::Help::needed);
     Outcome unknown;
     unknown.number = number;
     unknown.view = believed_view();

@@ -25,11 +25,17 @@ class Confidence {
     }
     return doubt_ < kMost - kMiss || !std::exchange(is_trying_, true);
   }
-  // Reports that the request has finished. `was_enough` means that it needed no help from the other replicas.
-  void judge(bool was_enough) {
-    is_trying_ = false;
+  enum class Help {
+    none,     // the request went to no other replica
+    unclear,  // it went to all, but the answer came so soon that it may have been on its way
+    needed,
+  };
+  // Reports that the request has finished. A test must pass clearly: while a late test holds up the client's window,
+  // the group falls idle, and then answers very soon.
+  void judge(Help help) {
+    const bool was_test = std::exchange(is_trying_, false);
     if (told_at_once_ > 0) return;  // the request is older than the loss of confidence
-    if (was_enough) {
+    if (help == Help::none || (help == Help::unclear && !was_test)) {
       if (doubt_ == 1) next_ = kShortest;
       if (doubt_ > 0) --doubt_;
     } else {

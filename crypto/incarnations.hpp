@@ -10,6 +10,10 @@
 
 namespace breakwater {
 
+// A restore gives this as the slot that readmitted its keys. It comes before every checkpoint, so a replica that starts
+// from a checkpoint knows those keys.
+inline constexpr SequenceNumber kBeforeAnyCheckpoint(1);
+
 // One incarnation of one replica. The first incarnation exists from the start, so both of its slots are 0.
 struct Era {
   Incarnation incarnation;

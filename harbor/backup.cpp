@@ -67,9 +67,6 @@ void expect_whole_membership(const CheckpointFile& file, const Harbor& harbor) {
   }
 }
 
-// This slot comes before every checkpoint, so a replica that starts from a checkpoint knows the keys announced here.
-constexpr SequenceNumber kBeforeAnyCheckpoint(1);
-
 // Throws UserError if a replica was restored from a later checkpoint. count_keys_from() would take away the keys that
 // signed that checkpoint, and a group that still stands on it would stop at its next view change.
 void expect_no_later_restore(SequenceNumber checkpoint, const Harbor& harbor) {
@@ -109,9 +106,8 @@ bool count_keys_from(SequenceNumber checkpoint, Harbor& harbor, bool whole_group
   return true;
 }
 
-bool is_known_key(const std::filesystem::path& file, const ReplicaEntry& replica) {
-  const auto keys = load_secret_keys(file);
-  return keys && SigningKey::from_seed(keys->seed).public_key() == replica.key;
+bool is_known_key(const SecretKeys& keys, const ReplicaEntry& replica) {
+  return SigningKey::from_seed(keys.seed).public_key() == replica.key;
 }
 
 // A replica may lose its key with its disk. Raft has no readmission, so a restore gives the replica a new key. In Raft
@@ -120,8 +116,9 @@ bool replace_lost_key(ReplicaId id, Harbor& harbor, std::ostream& advice) {
   const std::filesystem::path file = harbor.replica_dir(id) / "key";
   if (harbor.config.kind().readmits) return false;
   if (std::filesystem::exists(file)) {
-    if (const auto keys = load_secret_keys(file); !keys) throw UserError(keys.error().message);
-    if (is_known_key(file, harbor.config.replicas.at(id))) return false;
+    const auto keys = load_secret_keys(file);
+    if (!keys) throw UserError(keys.error().message);
+    if (is_known_key(*keys, harbor.config.replicas.at(id))) return false;
     // An import may have been killed between writing the key and cluster.toml.
     throw UserError(file.string() + " is not the key that cluster.toml names; take the latest cluster.toml, or " +
                     "remove this key to get a new one. Then import again");
@@ -146,7 +143,8 @@ void renew_key(ReplicaId id, SequenceNumber checkpoint, Harbor& harbor, std::ost
   const std::filesystem::path key = harbor.replica_dir(id) / "key";
   const std::filesystem::path kept = key.string() + "." + std::to_string(replica.incarnation.value);
   // After a restore that was given up, either file may hold a key that cluster.toml does not know.
-  const bool is_known = is_known_key(key, replica);
+  const auto present = load_secret_keys(key);
+  const bool is_known = present && is_known_key(*present, replica);
   if (std::filesystem::exists(key) && (is_known || !std::filesystem::exists(kept))) std::filesystem::rename(key, kept);
   std::filesystem::remove(key);  // rename() does nothing if both names are links to one file
   const NewKeys keys = new_keys();

@@ -18,16 +18,6 @@ namespace breakwater {
 
 namespace {
 
-bool is_free(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool is_bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-  ::close(fd);
-  return is_bound;
-}
-
 // Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
 // replica is down. The order is random, so that two harbors that have not started yet rarely choose the same ports.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
@@ -42,7 +32,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
   std::ranges::shuffle(of_kernel, random);
   std::vector<std::uint16_t> ports;
   for (const std::uint16_t port : all) {
-    if (is_free(port)) ports.push_back(port);
+    if (is_free_port(port)) ports.push_back(port);
     if (ports.size() == count) return ports;
   }
   throw UserError("no free ports on this machine; choose them with --base-port");
@@ -119,6 +109,16 @@ void check(const InitArguments& a, const EngineKind& kind) {
 }
 
 }  // namespace
+
+bool is_free_port(std::uint16_t port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const bool is_bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  ::close(fd);
+  return is_bound;
+}
 
 NewKeys new_keys() {
   const CurveKeyPair curve = new_curve_key_pair();

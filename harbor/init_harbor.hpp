@@ -25,6 +25,9 @@ struct NewKeys {
 };
 NewKeys new_keys();
 
+// Whether a TCP socket can be bound to the port now.
+bool is_free_port(std::uint16_t port);
+
 // Returns the options that contradict the existing harbor, such as "--desks, --hosts".
 std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);
 // Creates the keys, cluster.toml and the directories atomically, and returns the configuration. Refuses to overwrite a

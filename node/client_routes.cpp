@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "replication/shares.hpp"
+
 namespace breakwater {
 
 void ClientRoutes::heard(ClientId client, const ClientRoute& route) {

@@ -15,9 +15,6 @@ class ClientRoutes {
   static constexpr std::size_t kRecentRoutes = 4;   // per client; a new route replaces the least recently heard
   static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per client; drops the lowest first
 
-  // A longer answer goes to one route only. Otherwise a client could multiply its cost by opening connections.
-  static constexpr std::size_t kMostCopiedBytes = 4 * 1024;
-
   // Records a frame from `client` on `route`. Unrequested answers may go there, unless the route asked for silence.
   void heard(ClientId client, const ClientRoute& route);
   void wants_silence(ClientId client, const ClientRoute& route, bool silence);

@@ -75,6 +75,15 @@ Node::Node(NodeParts parts)
 std::expected<int, ConfigError> Node::run() {
   const auto mark = not_begun(parts_.store);
   if (!mark) return stop_after(mark.error());
+  // Either the store or cluster.toml is wrong, and only the operator knows which.
+  if (const auto checkpoint = parts_.kit.given_up_checkpoint(parts_.store)) {
+    return std::unexpected(ConfigError{parts_.store.where() + " holds checkpoint " +
+                                       std::to_string(checkpoint->held.value) +
+                                       ", but cluster.toml comes from a restore that went back to checkpoint " +
+                                       std::to_string(checkpoint->restored_from.value) +
+                                       "; delete nothing, and follow 'If a replica refuses cluster.toml' in "
+                                       "docs/operations.md"});
+  }
   if (parts_.store.was_empty() && parts_.store.identity().incarnation > Incarnation(0)) {
     parts_.log.info(
         "the store is empty, and incarnation {} was readmitted: following the group, silent until it counts",
@@ -84,15 +93,6 @@ std::expected<int, ConfigError> Node::run() {
                                         parts_.outlet, mend_of_a_lost_store(parts_)},
                        **mark);
     const std::uint64_t given = (*mark)->given.sequence.value;
-    // An import of an earlier file makes new keys count from there on. Peers would then refuse our view-changes.
-    if (given > 0 && !parts_.kit.has_keys_of_checkpoint(parts_.store)) {
-      return std::unexpected(
-          ConfigError{parts_.store.where() + " was imported at slot " + std::to_string(given) +
-                      ", but cluster.toml comes from a host that imported an earlier file. If the group works, keep "
-                      "its bookings and " +
-                      mend_of_a_lost_store(parts_) +
-                      ". If it has never worked, see docs/operations.md, 'If you imported the wrong checkpoint'"});
-    }
     parts_.log.info("the store {}: asking the other replicas whether the group has {} history",
                     given > 0 ? "was imported at slot " + std::to_string(given) : "is new", given > 0 ? "more" : "a");
   }

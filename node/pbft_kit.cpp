@@ -8,6 +8,7 @@
 #include "node/engine_kits.hpp"
 #include "pbft/factory.hpp"
 #include "pbft/rules.hpp"
+#include "pbft/stable_record.hpp"
 
 namespace breakwater {
 
@@ -63,11 +64,19 @@ class PbftKit final : public EngineKit {
     return PeerReport{status->sender(), has_history, !status->joining, status->stable_checkpoint < given.sequence};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
-  bool has_keys_of_checkpoint(const Store& store) const override {
-    const std::optional<Bytes> record = store.get(Table::journal, to_bytes("S")).value_or(std::nullopt);
-    if (!record) return true;  // recovery reports a record that cannot be read
-    Reader in(*record);
-    return pbft::is_stable_certificate(decode_certificate(in), config_);
+  // A readmission may replace a signer's key too, but then the engine renews its certificate.
+  std::optional<GivenUpCheckpoint> given_up_checkpoint(const Store& store) const override {
+    const std::optional<Bytes> record = store.get(Table::journal, pbft::stable_record_key()).value_or(std::nullopt);
+    const std::optional<Certificate> stable = record ? pbft::read_stable_record(*record) : std::nullopt;
+    if (!stable) return std::nullopt;  // recovery reports a record that cannot be read
+    const SequenceNumber held = stable->statement.sequence;
+    for (const Certificate::Entry& entry : stable->entries) {
+      for (const Era& era : config_.incarnations->eras_of(entry.signer)) {
+        const bool replaces_key = era.incarnation > entry.incarnation && era.effective < held;
+        if (replaces_key && era.readmitted == kBeforeAnyCheckpoint) return GivenUpCheckpoint{held, era.effective};
+      }
+    }
+    return std::nullopt;
   }
 
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {

@@ -13,6 +13,7 @@
 
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
+#include "pbft/stable_record.hpp"
 #include "replication/mutant.hpp"
 
 namespace breakwater::pbft {
@@ -124,11 +125,7 @@ Record PbftEngine::checkpoint_record(const SignedStatement& vote) {
 
 void PbftEngine::journal_own_checkpoint(const SignedStatement& vote) { outbox_.persist(checkpoint_record(vote)); }
 
-void PbftEngine::journal_stable() {
-  Writer out;
-  encode(out, *stable_certificate_);
-  outbox_.put(Table::journal, to_bytes("S"), out.take());
-}
+void PbftEngine::journal_stable() { outbox_.persist(stable_record(*stable_certificate_)); }
 
 // Archives the slot that was just delivered. Drops the oldest slots, including those from before a state transfer.
 void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {

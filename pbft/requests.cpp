@@ -3,12 +3,11 @@
 
 #include "pbft/engine.hpp"
 #include "replication/mutant.hpp"
+#include "replication/shares.hpp"
 
 namespace breakwater::pbft {
 
 namespace {
-
-constexpr std::size_t kLowestRelays = 16;
 
 bool other_timers_run_on() { return !mutant(Mutant::timer_reset_by_any); }
 
@@ -21,9 +20,7 @@ void PbftEngine::submit(Verified<RequestPtr> request, bool relayed) {
 
 // A relay into a full window displaces a request whose signature was checked too. We cannot charge the backup for that,
 // because the client may have filled the window. So each backup gets one such relay for each window in a tick.
-//
-// It gets kLowestRelays more for numbers below all others there. To crowd out its own lowest number, a client must send
-// so many decoys to two backups just before each relay of that number, for a whole timeout.
+// It gets kLowestRelays more for numbers below all others there.
 std::optional<PbftEngine::RelayPlace> PbftEngine::scarce_place_of(const RelayedRequest& m) const {
   const Request& request = *m.request;
   if (!requests_.is_window_full(request)) return std::nullopt;

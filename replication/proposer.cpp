@@ -8,16 +8,22 @@ namespace {
 constexpr std::uint64_t kShortWay = 5;  // ticks, as SlotTimes measures them
 }
 
+bool Proposer::is_way_short() const { return slot_times_.quickest().value_or(0) < kShortWay; }
+
 // Small clients wait for each answer, while large clients always have more requests. Small clients need no help in two
 // cases. If votes travel slowly, the large clients are not the cause of the delay. If the small clients alone fill a
 // batch, their normal turns are enough.
 bool Proposer::do_small_clients_compete(const RequestQueue& requests) const {
-  return small_clients_.lately() > 0 && requests.do_others_have_many() &&
-         slot_times_.quickest().value_or(0) < kShortWay && requests.unproposed_of_few() < max_batch_requests_;
+  return small_clients_.lately() > 0 && requests.do_others_have_many() && is_way_short() &&
+         requests.unproposed_of_few() < max_batch_requests_;
 }
 
 // While slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of votes. While
 // small clients compete, no further slot opens, because an open slot delays every request behind it.
+//
+// Clients take turns only while their requests wait here. If every request went straight into a slot, a client with
+// four times as many in flight would get four times the share. So one client's surplus opens no further slot, unless
+// the group would otherwise idle while votes travel.
 bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight) const {
   const std::size_t waiting = requests.unproposed() - (sight.recess ? requests.unproposed_large() : 0);
   if (waiting == 0) return false;
@@ -26,7 +32,8 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
   }
   if (sight.open == 0) return true;
   const std::size_t in_flight = requests.size() - requests.unproposed();
-  return sight.open < pipeline_ && waiting >= std::min(max_batch_requests_, in_flight);
+  const std::size_t enough = std::min(max_batch_requests_, in_flight);
+  return sight.open < pipeline_ && waiting >= enough && (!is_way_short() || requests.has_from_several(enough));
 }
 
 // While small clients compete, slots are short and the small clients get the first half of each. So they wait about

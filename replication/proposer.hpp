@@ -42,6 +42,7 @@ class Proposer {
   }
 
  private:
+  bool is_way_short() const;
   bool do_small_clients_compete(const RequestQueue& requests) const;
   bool is_next_slot_due(const RequestQueue& requests, const Sight& sight) const;
 

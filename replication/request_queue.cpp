@@ -383,6 +383,16 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   return batch;
 }
 
+bool RequestQueue::has_from_several(std::size_t enough) const {
+  std::size_t counted = 0;
+  for (const auto& [client, held] : per_client_) {
+    const std::size_t most = (2 * enough + per_client_.size() - 1) / per_client_.size();
+    counted += std::min(held.usual.to_propose.size() + held.large.to_propose.size(), most);
+    if (counted >= enough) return true;
+  }
+  return false;
+}
+
 bool RequestQueue::is_unproposed(const Key& key) const {
   const auto held = waiting_.find(key);
   return held != waiting_.end() &&

@@ -96,6 +96,8 @@ class RequestQueue {
   std::size_t unproposed() const { return sums_.unproposed; }
   std::size_t unproposed_large() const { return sums_.unproposed_large; }    // all in the line for large requests
   std::size_t unproposed_of_few() const { return sums_.unproposed_of_few; }  // small requests of small clients
+  // Whether `enough` requests are unproposed, if no client counts with more than twice its equal part of `enough`.
+  bool has_from_several(std::size_t enough) const;
   bool is_unproposed(const Key& key) const;
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view

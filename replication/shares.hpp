@@ -74,6 +74,17 @@ inline constexpr std::size_t kAnswerCost = 2 * 1024;
 // An honest peer has a handful of questions waiting, of 40 KB at most.
 inline constexpr std::size_t kMaxWaitingQuestions = 256;
 
+// --- what backups relay (pbft/requests.cpp)
+
+// Relays in a tick, from one backup into one full window, of numbers below all others there. To crowd out its own
+// lowest number, a client must send so many decoys to two backups just before each relay of it, for a whole timeout.
+inline constexpr std::size_t kLowestRelays = 16;
+
+// --- answers that nobody asked this replica for (node/client_routes.hpp)
+
+// A longer answer goes to one connection only. Otherwise a client could multiply its cost by opening connections.
+inline constexpr std::size_t kMostCopiedBytes = 4 * 1024;
+
 // --- answers that clients ask for again (replica/repeated_requests.hpp)
 
 // An answer up to this size is sent again at once: that costs no more than to check its request.

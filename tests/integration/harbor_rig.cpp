@@ -1,6 +1,5 @@
 #include "tests/integration/harbor_rig.hpp"
 
-#include <netinet/in.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -16,6 +15,8 @@
 #include <ranges>
 #include <sstream>
 #include <stdexcept>
+
+#include "harbor/init_harbor.hpp"
 
 namespace breakwater::testing {
 
@@ -37,16 +38,6 @@ std::string last_lines(const std::string& text, std::size_t count) {
   std::size_t at = text.size();
   for (; count > 0 && at != std::string::npos && at > 0; --count) at = text.rfind('\n', at - 1);
   return at == std::string::npos ? text : text.substr(at);
-}
-
-bool is_free_port(int port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  const int probe = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool is_bound = ::bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-  ::close(probe);
-  return is_bound;
 }
 
 }  // namespace

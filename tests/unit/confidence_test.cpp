@@ -6,11 +6,13 @@
 namespace breakwater::confidence_test {
 namespace {
 
+using enum Confidence::Help;
+
 // Counts how many of the next `requests` go to only one replica. One in `good` of those, or none, is answered in time.
 int told_one(Confidence& confidence, int requests, int good) {
   int alone = 0;
   for (int i = 0; i < requests; ++i) {
-    if (confidence.is_given()) confidence.judge(good != 0 && ++alone % good == 0);
+    if (confidence.is_given()) confidence.judge(good != 0 && ++alone % good == 0 ? none : needed);
   }
   return alone;
 }
@@ -21,7 +23,7 @@ BOOST_AUTO_TEST_CASE(a_late_answer_now_and_then_changes_nothing) {
   Confidence confidence;
   for (int i = 0; i < 10'000; ++i) {
     BOOST_REQUIRE(confidence.is_given());
-    confidence.judge(i % 40 != 0);
+    confidence.judge(i % 40 != 0 ? unclear : needed);
   }
 }
 
@@ -39,12 +41,12 @@ BOOST_AUTO_TEST_CASE(a_replica_that_is_not_enough_is_seldom_tried) {
 BOOST_AUTO_TEST_CASE(what_was_under_way_before_counts_once) {
   Confidence confidence;
   for (int i = 0; i < 200; ++i) BOOST_TEST(confidence.is_given());
-  for (int i = 0; i < 200; ++i) confidence.judge(false);
+  for (int i = 0; i < 200; ++i) confidence.judge(needed);
   BOOST_TEST(told_one(confidence, Confidence::kShortest, 1) == 0);
   // The client tries a single replica again with only one request.
   BOOST_TEST(confidence.is_given());
   for (int i = 0; i < 10; ++i) BOOST_TEST(!confidence.is_given());
-  confidence.judge(true);
+  confidence.judge(none);
   BOOST_TEST((confidence.is_given() && confidence.is_given()));
 }
 
@@ -52,9 +54,19 @@ BOOST_AUTO_TEST_CASE(what_was_under_way_before_counts_once) {
 BOOST_AUTO_TEST_CASE(what_was_under_way_before_restores_no_confidence) {
   Confidence confidence;
   for (int i = 0; i < 64; ++i) BOOST_TEST(confidence.is_given());
-  for (int i = 0; i < 64; ++i) confidence.judge(i >= 60);
+  for (int i = 0; i < 64; ++i) confidence.judge(i >= 60 ? none : needed);
   BOOST_TEST(told_one(confidence, Confidence::kShortest, 1) == 0);
   BOOST_TEST((confidence.is_given() && !confidence.is_given()));
+}
+
+BOOST_AUTO_TEST_CASE(a_test_that_went_to_all_replicas_has_failed) {
+  Confidence confidence;
+  for (int i = 0; i < 64; ++i) BOOST_TEST(confidence.is_given());
+  for (int i = 0; i < 64; ++i) confidence.judge(needed);
+  BOOST_TEST(told_one(confidence, Confidence::kShortest, 1) == 0);
+  BOOST_TEST(confidence.is_given());
+  confidence.judge(unclear);
+  BOOST_TEST(told_one(confidence, 2 * Confidence::kShortest, 1) == 0);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

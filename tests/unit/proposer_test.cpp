@@ -50,6 +50,24 @@ BOOST_AUTO_TEST_CASE(a_slot_beside_others_is_worth_its_votes) {
   BOOST_TEST(primary.proposer.next_requests(primary.next, primary.queue, {1, false, false}).empty());
 }
 
+// Four clients have 64 requests each in open slots. If the fifth filled the pipeline, it would get half of the group.
+BOOST_AUTO_TEST_CASE(the_surplus_of_one_client_opens_no_further_slot) {
+  Primary primary;
+  for (std::uint32_t client = 1; client <= 4; ++client) primary.ask(client, 1, 64);
+  BOOST_TEST(primary.open_all() == 4u);
+  const auto next = [&] { return primary.proposer.next_requests(primary.next, primary.queue, {4, false, false}); };
+  primary.ask(5, 1, 256);
+  BOOST_TEST(next().empty());
+  for (std::uint32_t client = 1; client <= 4; ++client) primary.ask(client, 65, 80);
+  BOOST_TEST(std::ranges::count(next(), ClientId(5), &Request::client) <= 16);
+}
+
+BOOST_AUTO_TEST_CASE(a_client_alone_may_fill_the_pipeline) {
+  Primary primary;
+  primary.ask(1, 1, 256);
+  BOOST_TEST(primary.open_all() == 4u);
+}
+
 // Every open slot delays the clients that wait for each answer.
 BOOST_AUTO_TEST_CASE(beside_small_clients_one_slot_is_open) {
   Primary primary;

@@ -1,0 +1,28 @@
+// The journal's record of the stable checkpoint. The tools that read or import a store use it too.
+#pragma once
+
+#include <optional>
+
+#include "pbft/messages.hpp"
+#include "replication/engine.hpp"
+
+namespace breakwater::pbft {
+
+// In Table::journal.
+inline Bytes stable_record_key() { return to_bytes("S"); }
+
+inline Record stable_record(const Certificate& certificate) {
+  Writer out;
+  encode(out, certificate);
+  return {Table::journal, stable_record_key(), out.take()};
+}
+
+// Returns nothing if `value` is malformed. Does not verify the certificate.
+inline std::optional<Certificate> read_stable_record(ByteView value) {
+  Reader in(value);
+  Certificate certificate = decode_certificate(in);
+  if (!in.finished()) return std::nullopt;
+  return certificate;
+}
+
+}  // namespace breakwater::pbft
