@@ -5,7 +5,7 @@
 #include "audit/store_report.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/merkle.hpp"
-#include "pbft/stable_record.hpp"
+#include "pbft/journal_records.hpp"
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/past_history.hpp"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "crypto/merkle.hpp"
+#include "pbft/journal_records.hpp"
 #include "pbft/rules.hpp"
-#include "pbft/stable_record.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/repair.hpp"
 

@@ -18,9 +18,11 @@ constexpr auto kFirstLook = std::chrono::milliseconds(300);  // without an answe
 
 // The state of a request.
 struct Answer {
-  bool is_sent = false;
+  RequestNumber sent;                     // 0 if nothing was sent
   std::optional<Outcome> outcome;         // empty if the wait was cut short
   std::optional<booking::Result> result;  // what the group decided, if that is known
+
+  bool is_sent() const { return sent.value != 0; }
 };
 
 std::optional<booking::Result> result_of(const Outcome& outcome) {
@@ -37,13 +39,13 @@ Answer ask(const Harbor& harbor, HarborClient& client, const booking::Command& c
   bool has_looked = false;
   while (!answer.outcome && !was_interrupted()) {
     pump({&client});
-    answer.is_sent |= client.client().outstanding() > 0;
+    answer.sent = std::max(answer.sent, client.client().first_outstanding());
     if (has_looked || Client::Clock::now() < look) continue;
     has_looked = true;
-    if (!answer.is_sent && client.client().greeted() == 0 && is_stopped(harbor)) break;
+    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(harbor)) break;
   }
   if (answer.outcome) {
-    answer.is_sent |= answer.outcome->number.value != 0;
+    answer.sent = std::max(answer.sent, answer.outcome->number);
     answer.result = result_of(*answer.outcome);
   }
   return answer;
@@ -83,7 +85,7 @@ std::string why_unknown(const Answer& answer, const Quorums& quorums) {
 // Tells the user what is known and what to do next, in at most two lines.
 std::string tell_unknown(const Harbor& harbor, const std::string& as, const Answer& answer, std::size_t answering,
                          const booking::Command& command) {
-  if (!answer.is_sent) {
+  if (!answer.is_sent()) {
     const std::string why = was_interrupted() ? "interrupted" : why_not_sent(harbor, as, answering);
     return "not sent, nothing has happened: " + why;
   }
@@ -104,10 +106,10 @@ Json answer_json(const Answer& answer, const std::string& client) {
           {"sequence", result == nullptr ? Json(nullptr) : Json(outcome.sequence.value)},
           {"view", outcome.view.value},
           {"client", client},
-          {"request", outcome.number.value},
+          {"request", answer.sent.value},
           {"result", result == nullptr ? Json(nullptr) : result_json(*result)},
           {"replies", std::move(replies)},
-          {"sent", answer.is_sent}};
+          {"sent", answer.is_sent()}};
 }
 
 // Agreed time, to the second: "2030-01-31 12:00:00 UTC".

@@ -91,7 +91,7 @@ std::string what_is_known(const Harbor& harbor, const ReplicaEntry& replica) {
   return "no answer from " + replica.host;
 }
 
-void print_replica(const StatusReport& r, const GroupStatus& group) {
+void print_replica(const Harbor& harbor, const StatusReport& r, const GroupStatus& group) {
   std::cout << std::left << std::setw(13) << r.role << std::right << std::setw(6) << r.view.value << std::setw(10)
             << r.chosen.value << std::setw(10) << r.executed.value << std::setw(10) << r.stable_checkpoint.value << "  "
             << to_hex(r.state_digest.view()).substr(0, 8) << "\n";
@@ -110,7 +110,15 @@ void print_replica(const StatusReport& r, const GroupStatus& group) {
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + listed(r.cut_off));
-  if (!r.suspects.empty()) note("convicted: " + listed(r.suspects));
+  if (group.voting().contains(r.replica) && group.changes_keys(r.replica, harbor.quorums())) {
+    note("its new keys do not count yet, so it is no spare; if no rejoin is running, run on its host: " +
+         command_for(harbor.dir, "rejoin --id " + std::to_string(r.replica.value)));
+  }
+  const std::set<ReplicaId> liars = group.liars(harbor.quorums());
+  std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
+  for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);
+  if (!convicted.empty()) note("convicted: " + listed(convicted));
+  if (!claimed.empty()) note("claims that replica " + listed(claimed) + " lied; 'breakwater audit' checks that");
   if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
   const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
   constexpr std::uint64_t kWorthTelling = 60'000;
@@ -151,7 +159,7 @@ void print_table(const Harbor& harbor, const GroupStatus& group) {
   for (const auto& [id, replica] : harbor.config.replicas) {
     std::cout << std::setw(4) << id.value << "  ";
     const auto it = group.reports.find(id);
-    if (it != group.reports.end()) print_replica(it->second, group);
+    if (it != group.reports.end()) print_replica(harbor, it->second, group);
     else std::cout << what_is_known(harbor, replica) << "\n";
   }
   for (const auto& [id, report] : group.reports) {
@@ -175,6 +183,8 @@ Json status_json(const Harbor& harbor, const GroupStatus& group) {
   const std::optional<std::uint32_t> spare = group.spare(q);
   Json replicas = Json::array();
   for (const auto& [id, replica] : harbor.config.replicas) replicas.push_back(replica_json(harbor, replica, group));
+  Json convicted = Json::array();
+  for (const ReplicaId id : group.liars(q)) convicted.push_back(id.value);
   return {{"engine", harbor.config.engine},
           {"n", q.n},
           {"f", q.f},
@@ -185,6 +195,7 @@ Json status_json(const Harbor& harbor, const GroupStatus& group) {
           {"voting", group.voting().size()},
           {"absent", group.absent(q)},
           {"spare", spare ? Json(*spare) : Json(nullptr)},
+          {"convicted", std::move(convicted)},
           {"insecure", warning.empty() ? Json(nullptr) : Json(warning)},
           {"replicas", std::move(replicas)}};
 }

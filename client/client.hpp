@@ -75,6 +75,8 @@ class Client {
   void drive(Clock::time_point now);
 
   std::size_t outstanding() const { return pending_.size(); }
+  // The lowest number among them, or 0.
+  RequestNumber first_outstanding() const { return pending_.empty() ? RequestNumber() : pending_.begin()->first; }
   ClientTransport& transport() { return transport_; }
 
  private:

@@ -298,7 +298,8 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
   const bool is_renewed = harbor.config.kind().readmits && whole_group;
   if (is_renewed) {
-    keep_former_config(before, id, file.sequence);
+    const std::filesystem::path former = keep_former_config(before, id, file.sequence);
+    advice << "breakwater: the former cluster.toml is kept as " << former.string() << "\n";
     retire_request_numbers(id, harbor, advice);
     renew_key(id, file.sequence, harbor, advice);
   }

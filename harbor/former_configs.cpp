@@ -35,13 +35,14 @@ std::vector<FormerConfig> former_configs(const Harbor& harbor) {
   return found;
 }
 
-void keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber checkpoint) {
+std::filesystem::path keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber checkpoint) {
   const Incarnation present = harbor.config.replicas.at(id).incarnation;
   for (const FormerConfig& former : former_configs(harbor)) {
-    if (former.given_up_at == checkpoint && former.config.replicas.at(id).incarnation == present) return;
+    if (former.given_up_at == checkpoint && former.config.replicas.at(id).incarnation == present) return former.file;
   }
   const std::filesystem::path file = unused(place(harbor, checkpoint, 0));
   if (const auto saved = save_cluster_config(file, harbor.config); !saved) throw UserError(saved.error().message);
+  return file;
 }
 
 }  // namespace breakwater

@@ -21,7 +21,7 @@ struct FormerConfig {
 std::vector<FormerConfig> former_configs(const Harbor& harbor);
 
 // Saves a copy before this replica is restored from the checkpoint. The group needs only one copy, so this does nothing
-// if another replica's restore has saved it. Throws UserError.
-void keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber checkpoint);
+// if another replica's restore has saved it. Returns the copy. Throws UserError.
+std::filesystem::path keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber checkpoint);
 
 }  // namespace breakwater

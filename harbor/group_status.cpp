@@ -175,6 +175,11 @@ std::vector<Readmitted> GroupStatus::readmissions(ReplicaId id, const Quorums& q
   return known;
 }
 
+bool GroupStatus::changes_keys(ReplicaId id, const Quorums& quorums) const {
+  const std::vector<Readmitted> known = readmissions(id, quorums);
+  return !known.empty() && reports.at(id).stable_checkpoint < known.back().era.effective;
+}
+
 std::set<ReplicaId> GroupStatus::liars(const Quorums& quorums) const {
   std::map<ReplicaId, std::uint32_t> accusers;
   for (const auto& [id, report] : reports) {
@@ -212,7 +217,9 @@ std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
   const std::set<ReplicaId> here = voting(), lying = liars(quorums), lagging = behind(quorums);
   if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
   std::set<ReplicaId> sound = here;
-  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || lagging.contains(id) || astray.contains(id); });
+  std::erase_if(sound, [&](ReplicaId id) {
+    return lying.contains(id) || lagging.contains(id) || astray.contains(id) || changes_keys(id, quorums);
+  });
   const auto reliable = static_cast<std::uint32_t>(in_touch(sound, quorums).size());
   return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
 }

@@ -55,6 +55,9 @@ struct GroupStatus {
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
   // Returns the replica's incarnations after the first, in ascending order, as a weak quorum reports them.
   std::vector<Readmitted> readmissions(ReplicaId id, const Quorums& quorums) const;
+  // Whether the replica's latest keys do not count yet. It may vote on slots, but it cannot help to replace a primary.
+  // The caller guarantees that the replica answered.
+  bool changes_keys(ReplicaId id, const Quorums& quorums) const;
   // Returns the replicas that a weak quorum reports as proven liars. They may stop voting at any time.
   std::set<ReplicaId> liars(const Quorums& quorums) const;
   // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
@@ -63,7 +66,7 @@ struct GroupStatus {
   // Returns the replicas that are far behind a weak quorum. They vote, but the group would have to wait for them.
   std::set<ReplicaId> behind(const Quorums& quorums) const;
   // Returns how many more replicas may stop while the group still decides, without relying on liars or on replicas that
-  // are behind. Returns nothing if the group already cannot decide.
+  // are behind or change their keys. Returns nothing if the group already cannot decide.
   std::optional<std::uint32_t> spare(const Quorums& quorums) const;
 };
 

@@ -148,6 +148,10 @@ void Rejoin::begin() {
     throw UserError(name() + " is suspended, and its store may be sound; run 'kill -CONT " + std::to_string(*pid) +
                     "' or stop it, and run this again");
   }
+  if (process_of(harbor_, entry()) == ReplicaProcess::hidden) {
+    throw UserError(name() + "'s port is open, but its process cannot be found from here, so it cannot get new keys; " +
+                    "end that process, run '" + start_command(harbor_) + "', and then this again");
+  }
   const fs::path under_way = home() / "rejoin";
   fs::create_directories(home());
   outcome_.resumed = fs::exists(under_way);

@@ -39,12 +39,12 @@ class EngineKit {
   virtual std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const = 0;
   // How long a replica with an empty store waits for its last peer. No value means forever.
   virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
-  // Returns the store's stable checkpoint if a restore has replaced a key that signed it, according to cluster.toml.
-  // The peers would refuse every view-change that carries this checkpoint.
-  struct GivenUpCheckpoint {
-    SequenceNumber held, restored_from;
+  // Finds a slot for which the store holds a vote that no longer counts, because cluster.toml records a restore from an
+  // earlier checkpoint. The peers would refuse this replica's view-changes.
+  struct GivenUpSlot {
+    SequenceNumber slot, restored_from;
   };
-  virtual std::optional<GivenUpCheckpoint> given_up_checkpoint(const Store&) const { return std::nullopt; }
+  virtual std::expected<std::optional<GivenUpSlot>, StoreError> given_up_slot(const Store&) const { return {}; }
 
   // Fault injection: wraps the engine so that it lies. The caller guarantees that parse_strategy() accepted `strategy`.
   virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) = 0;

@@ -75,14 +75,14 @@ Node::Node(NodeParts parts)
 std::expected<int, ConfigError> Node::run() {
   const auto mark = not_begun(parts_.store);
   if (!mark) return stop_after(mark.error());
-  // Either the store or cluster.toml is wrong, and only the operator knows which.
-  if (const auto checkpoint = parts_.kit.given_up_checkpoint(parts_.store)) {
-    return std::unexpected(ConfigError{parts_.store.where() + " holds checkpoint " +
-                                       std::to_string(checkpoint->held.value) +
-                                       ", but cluster.toml comes from a restore that went back to checkpoint " +
-                                       std::to_string(checkpoint->restored_from.value) +
-                                       "; delete nothing, and follow 'If a replica refuses cluster.toml' in "
-                                       "docs/operations.md"});
+  const auto given_up = parts_.kit.given_up_slot(parts_.store);
+  if (!given_up) return stop_after(given_up.error());
+  if (*given_up) {  // either the store or cluster.toml is wrong, and only the operator knows which
+    return std::unexpected(
+        ConfigError{parts_.store.where() + " holds slot " + std::to_string((*given_up)->slot.value) +
+                    ", but cluster.toml comes from a restore that went back to checkpoint " +
+                    std::to_string((*given_up)->restored_from.value) +
+                    "; delete nothing, and follow 'If a replica refuses cluster.toml' in docs/operations.md"});
   }
   if (parts_.store.was_empty() && parts_.store.identity().incarnation > Incarnation(0)) {
     parts_.log.info(

@@ -7,8 +7,8 @@
 #include "node/engine_config.hpp"
 #include "node/engine_kits.hpp"
 #include "pbft/factory.hpp"
+#include "pbft/journal_records.hpp"
 #include "pbft/rules.hpp"
-#include "pbft/stable_record.hpp"
 
 namespace breakwater {
 
@@ -64,19 +64,16 @@ class PbftKit final : public EngineKit {
     return PeerReport{status->sender(), has_history, !status->joining, status->stable_checkpoint < given.sequence};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
-  // A readmission may replace a signer's key too, but then the engine renews its certificate.
-  std::optional<GivenUpCheckpoint> given_up_checkpoint(const Store& store) const override {
-    const std::optional<Bytes> record = store.get(Table::journal, pbft::stable_record_key()).value_or(std::nullopt);
-    const std::optional<Certificate> stable = record ? pbft::read_stable_record(*record) : std::nullopt;
-    if (!stable) return std::nullopt;  // recovery reports a record that cannot be read
-    const SequenceNumber held = stable->statement.sequence;
-    for (const Certificate::Entry& entry : stable->entries) {
-      for (const Era& era : config_.incarnations->eras_of(entry.signer)) {
-        const bool replaces_key = era.incarnation > entry.incarnation && era.effective < held;
-        if (replaces_key && era.readmitted == kBeforeAnyCheckpoint) return GivenUpCheckpoint{held, era.effective};
+  std::expected<std::optional<GivenUpSlot>, StoreError> given_up_slot(const Store& store) const override {
+    std::optional<GivenUpSlot> found;
+    const auto read = store.scan(Table::journal, {}, [&](ByteView key, ByteView value) {
+      for (const Statement& statement : pbft::statements_for_view_changes(key, value)) {
+        if (const auto restore = restore_against(statement)) found = {statement.sequence, *restore};
       }
-    }
-    return std::nullopt;
+      return !found;
+    });
+    if (!read) return std::unexpected(read.error());
+    return found;
   }
 
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
@@ -87,6 +84,16 @@ class PbftKit final : public EngineKit {
   }
 
  private:
+  // Returns the checkpoint of a restore that replaced the statement's key before its slot. A readmission may do that
+  // too, but then the engine renews its certificate.
+  std::optional<SequenceNumber> restore_against(const Statement& statement) const {
+    for (const Era& era : config_.incarnations->eras_of(ReplicaId(statement.signer.id))) {
+      const bool replaces_key = era.incarnation > statement.signer.incarnation && era.effective < statement.sequence;
+      if (replaces_key && era.readmitted == kBeforeAnyCheckpoint) return era.effective;
+    }
+    return std::nullopt;
+  }
+
   Bytes encode_own(const Message& message) const override {
     return encode_frame(dynamic_cast<const pbft::PbftMessage&>(message));
   }

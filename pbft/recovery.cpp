@@ -12,8 +12,8 @@
 #include <algorithm>
 
 #include "pbft/engine.hpp"
+#include "pbft/journal_records.hpp"
 #include "pbft/limits.hpp"
-#include "pbft/stable_record.hpp"
 #include "replication/mutant.hpp"
 
 namespace breakwater::pbft {
@@ -257,6 +257,26 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
   }
   if (!in.finished()) return "the journal's record '" + to_hex(key) + "' does not decode";
   return std::nullopt;
+}
+
+std::vector<Statement> statements_for_view_changes(ByteView key, ByteView value) {
+  std::vector<Statement> found;
+  const auto add_votes = [&](const Certificate& votes) {
+    for (const Certificate::Entry& entry : votes.entries) found.push_back(votes.signed_by(entry).statement);
+  };
+  Reader in(value);
+  const char kind = read_key(key).kind;
+  if (kind == 'S') {
+    add_votes(decode_certificate(in));
+  } else if (kind == 'a') {
+    found.push_back(decode_signed_statement(in).statement);
+  } else if (kind == 'c') {
+    const PreparedCertificate prepared = decode_prepared_certificate(in);
+    found.push_back(prepared.pre_prepare.statement);
+    add_votes(prepared.prepares);
+  }
+  if (in.failed()) found.clear();
+  return found;
 }
 
 }  // namespace breakwater::pbft

@@ -34,7 +34,7 @@ enum class GroupReason : std::uint8_t {
   not_supported,  // this engine does not support readmission
   unknown_replica,
   wrong_incarnation,  // not the one after the latest
-  not_in_effect_yet,  // an earlier readmission of that replica is still pending
+  not_in_effect_yet,  // a readmission of that replica, or of f others, is still pending
   key_taken,          // a client or any incarnation of any replica has this key
 };
 inline constexpr std::size_t kGroupReasonCount = 8;

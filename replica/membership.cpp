@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replication/assert.hpp"
+#include "replication/quorum.hpp"
 
 namespace breakwater {
 
@@ -45,7 +46,7 @@ GroupResult Membership::readmit(const Readmit& command, SequenceNumber slot) {
   if (command.incarnation <= latest || past.size() >= kMaxReadmissions) {
     return refused(GroupReason::wrong_incarnation);
   }
-  if (!past.empty() && slot <= past.back().era.effective) return refused(GroupReason::not_in_effect_yet);
+  if (must_wait(command.replica, slot)) return refused(GroupReason::not_in_effect_yet);
   if (is_taken(command)) return refused(GroupReason::key_taken);
 
   // A replica that votes beyond E has a stable checkpoint beyond `slot`, because they are a log window apart.
@@ -57,6 +58,18 @@ GroupResult Membership::readmit(const Readmit& command, SequenceNumber slot) {
   changed_.insert(key_of(command.replica));
   announce(readmission);
   return {GroupReason::none, readmission.era};
+}
+
+// While its readmission is pending, a replica cannot ask for views. With more than f such replicas, the group could not
+// replace a primary, and would stop for good at the first slot that needs a view change.
+bool Membership::must_wait(ReplicaId id, SequenceNumber slot) const {
+  std::uint32_t pending = 0;
+  for (const auto& [replica, past] : readmitted_) {
+    if (past.empty() || slot > past.back().era.effective) continue;
+    if (replica == id) return true;
+    ++pending;
+  }
+  return pending > 0 && pending >= Quorums::byzantine(roster_.incarnations()->replicas()).f;
 }
 
 bool Membership::is_taken(const Readmit& command) const {

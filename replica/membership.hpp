@@ -52,6 +52,7 @@ class Membership {
 
  private:
   GroupResult readmit(const Readmit& command, SequenceNumber slot);
+  bool must_wait(ReplicaId id, SequenceNumber slot) const;
   bool is_taken(const Readmit& command) const;
   void announce(const Readmission& readmission) const;
 

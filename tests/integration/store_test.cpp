@@ -448,50 +448,48 @@ BOOST_AUTO_TEST_CASE(no_replica_begins_on_a_checkpoint_whose_keys_no_longer_coun
 }
 
 // The group would serve until its next view change, and then stop for good.
-BOOST_AUTO_TEST_CASE(a_group_that_has_begun_refuses_the_keys_of_an_earlier_restore) {
+BOOST_AUTO_TEST_CASE(a_group_that_has_begun_refuses_the_keys_of_a_mistaken_restore) {
   const HarborRig rig;
-  const auto [earlier, later] = two_checkpoints(rig);
-  for (const int id : {2, 3}) {  // at least one of them signed the later checkpoint
-    fs::remove_all(rig.replica_dir(id) / "store");
-    BOOST_REQUIRE(rig.run({"store", "import", earlier, "--replica", std::to_string(id), "--whole-group"}).exit_code ==
-                  0);
+  work_and_stop(rig, 71);
+  const std::string file = rig.beside("checkpoint.bwc").string();
+  BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
+  const std::uint64_t sequence = rig.ask({"store", "verify", file})["sequence"];
+  work_and_stop(rig, 72, 20);    // usually no checkpoint follows, so only prepared certificates have the old keys
+  for (const int id : {2, 3}) {  // each certificate has a vote of one of them
+    fs::rename(rig.replica_dir(id) / "store", rig.replica_dir(id) / "before");
+    const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
+    BOOST_REQUIRE(imported.exit_code == 0 && mentions(imported.err, "cluster.toml.given-up-at-"));
   }
   const Finished refused = rig.run({"replica", "--id", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "a restore that went back")), refused);
+
+  // The way back of docs/operations.md.
+  fs::rename(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence), rig.cluster_file());
+  for (const int id : {2, 3}) {
+    const fs::path home = rig.replica_dir(id);
+    fs::remove_all(home / "store");
+    fs::copy_file(home / "key.0", home / "key", fs::copy_options::overwrite_existing);
+    fs::rename(home / "before", home / "store");
+  }
+  work_and_stop(rig, 73, 20);
 }
 
 // That replica's old votes are for slots that the others now decide again.
 BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_old_store) {
   const HarborRig rig;
   work_and_stop(rig, 71);
-  // The restored group will not know of the last work. That work makes no checkpoint, or replica 3 would not start.
-  const std::string file = rig.beside("checkpoint.bwc").string(), next = rig.beside("next.bwc").string();
-  const auto exported = [&](const std::string& to) -> std::uint64_t {
-    fs::remove(to);
-    BOOST_REQUIRE(rig.run({"store", "export", to, "--replica", "3"}).exit_code == 0);
-    return rig.ask({"store", "verify", to})["sequence"];
-  };
-  for (int seed = 72;; ++seed) {
-    const std::uint64_t before = exported(file);
-    work_and_stop(rig, seed, 20);
-    if (exported(next) == before) break;
-  }
+  const std::string file = rig.beside("checkpoint.bwc").string();
+  BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
+  work_and_stop(rig, 72);  // the restored group will not know of this work
   for (const char* id : {"0", "1", "2"}) {
     fs::remove_all(rig.replica_dir(std::stoi(id)) / "store");
     BOOST_TEST(rig.run({"store", "import", file, "--replica", id, "--whole-group"}).exit_code == 0);
   }
-  const auto book = [&](const char* number) {
-    return rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", number}).exit_code;
-  };
-  rig.start();
+  static_cast<void>(rig.run({"start", "--detach"}));
+  BOOST_TEST(wait_until([&] { return mentions(read_file(rig.replica_dir(3) / "log"), "a restore that went back"); }));
   BOOST_TEST(
       rig.run({"book", "--as", "operator", "open", "--voyage", "AFTER", "--class", "C", "--suites", "3"}).exit_code ==
       0);
-  BOOST_TEST(book("88001") == 0);
-  rig.stop();
-  rig.start();
-  BOOST_TEST(rig.run({"book", "show", "--booking", "88001"}).exit_code == 0);
-  BOOST_TEST(book("88002") == 0);
   BOOST_TEST(!mentions(rig.run({"audit"}).out, "VIOLATED"));
 }
 

@@ -101,6 +101,14 @@ BOOST_AUTO_TEST_CASE(once_it_counts_the_next_may_follow) {
   BOOST_TEST((apply(membership, command_for(2, 2, 101), 641).era->effective == SequenceNumber(1280)));
 }
 
+// Two of four replicas could not ask for a view.
+BOOST_AUTO_TEST_CASE(no_more_than_f_readmissions_are_pending) {
+  Membership membership(four_replicas(), kRules);
+  apply(membership, command_for(2, 1, 100), 100);
+  BOOST_TEST((apply(membership, command_for(1, 1, 101), 640).reason == GroupReason::not_in_effect_yet));
+  BOOST_TEST(apply(membership, command_for(1, 1, 101), 641).era.has_value());
+}
+
 BOOST_AUTO_TEST_CASE(asked_again_it_answers_as_before) {
   Membership membership(four_replicas(), kRules);
   const GroupResult first = apply(membership, command_for(2, 1, 100), 100);

@@ -1,7 +1,8 @@
-// The journal's record of the stable checkpoint. The tools that read or import a store use it too.
+// What others may know of the journal's records. pbft/recovery.cpp describes the layout.
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "pbft/messages.hpp"
 #include "replication/engine.hpp"
@@ -24,5 +25,8 @@ inline std::optional<Certificate> read_stable_record(ByteView value) {
   if (!in.finished()) return std::nullopt;
   return certificate;
 }
+
+// Returns the statements in a record that the replica may later put into a view-change. A malformed record has none.
+std::vector<Statement> statements_for_view_changes(ByteView key, ByteView value);
 
 }  // namespace breakwater::pbft
