@@ -58,7 +58,7 @@ class PbftEngine final : public Engine {
   PbftEngine(Config config, Signer& signer)
       : config_(std::move(config)),
         signer_(signer),
-        proposer_(config_.max_batch_requests, config_.pipeline),
+        proposer_(config_.max_batch_requests, config_.pipeline, kSignedPerTick),
         judge_(config_) {}
 
   // --- admission.cpp: cheap checks, one per kind

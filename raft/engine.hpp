@@ -76,7 +76,8 @@ class RaftEngine final : public Engine {
     bool probed = false;           // a probe is on its way
   };
 
-  explicit RaftEngine(const Config& config) : config_(config), proposer_(config.max_batch_requests, config.pipeline) {}
+  explicit RaftEngine(const Config& config)
+      : config_(config), proposer_(config.max_batch_requests, config.pipeline, kUnsignedPerTick) {}
 
   // --- election.cpp
   void on_request_vote(const RequestVote& m);

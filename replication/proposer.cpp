@@ -5,8 +5,9 @@
 namespace breakwater {
 
 namespace {
-constexpr std::uint64_t kShortWay = 5;  // ticks, as SlotTimes measures them
-}
+// In ticks, as SlotTimes measures them. With a longer way, a group that opens one slot at a time would mostly be idle.
+constexpr std::uint64_t kShortWay = 1;
+}  // namespace
 
 bool Proposer::is_way_short() const { return slot_times_.quickest().value_or(0) < kShortWay; }
 

@@ -15,6 +15,9 @@ namespace breakwater {
 // exists because later requests wait for the whole slot.
 inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 
+// Low estimates of how many requests a group orders in a tick. Signatures make most of the cost.
+inline constexpr std::size_t kSignedPerTick = 16, kUnsignedPerTick = 64;
+
 // Both engines use it, because clients compete in the same way under both. Time is in ticks. One thread.
 class Proposer {
  public:
@@ -24,8 +27,9 @@ class Proposer {
     bool is_behind;      // some decided slots have not executed yet
     bool recess;         // replication/recess.hpp
   };
-  Proposer(std::size_t max_batch_requests, std::uint64_t pipeline)
-      : max_batch_requests_(max_batch_requests), pipeline_(pipeline) {}
+  // For `requests_per_tick`, see SlotTimes.
+  Proposer(std::size_t max_batch_requests, std::uint64_t pipeline, std::size_t requests_per_tick)
+      : max_batch_requests_(max_batch_requests), pipeline_(pipeline), slot_times_(requests_per_tick) {}
 
   // Returns the requests for `n`, the next slot, or nothing if that slot should not open yet.
   std::vector<RequestPtr> next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight);

@@ -15,7 +15,12 @@ namespace breakwater {
 // One thread.
 class SlotTimes {
  public:
-  void opened_alone(SequenceNumber slot, std::size_t requests) { timed_ = {slot, now_ + requests / kRequestsPerTick}; }
+  // `requests_per_tick` is a low estimate of what the engine orders when the network takes no time.
+  explicit SlotTimes(std::size_t requests_per_tick) : requests_per_tick_(requests_per_tick) {}
+
+  void opened_alone(SequenceNumber slot, std::size_t requests) {
+    timed_ = {slot, now_ + requests / requests_per_tick_};
+  }
   void decided(SequenceNumber slot) {
     if (!timed_ || slot < timed_->slot) return;
     const std::uint64_t took = now_ - std::min(now_, timed_->begins);
@@ -32,11 +37,11 @@ class SlotTimes {
 
  private:
   static constexpr std::uint64_t kPeriod = 256;
-  static constexpr std::size_t kRequestsPerTick = 8;  // a low estimate
   struct Timed {
     SequenceNumber slot;
     std::uint64_t begins;
   };
+  std::size_t requests_per_tick_;
   std::uint64_t now_ = 0;
   std::optional<Timed> timed_;
   std::optional<std::uint64_t> current_, last_;  // of this period, and of the one before

@@ -28,7 +28,7 @@ struct Primary {
     return opened;
   }
 
-  Proposer proposer{kBatch, kPipeline};
+  Proposer proposer{kBatch, kPipeline, kUnsignedPerTick};
   RequestQueue queue;
   SequenceNumber next{1};
 };
@@ -74,6 +74,17 @@ BOOST_AUTO_TEST_CASE(beside_small_clients_one_slot_is_open) {
   for (std::uint32_t client = 1; client <= 8; ++client) primary.ask(client, 1, 128);
   primary.ask(9, 1, 1);
   BOOST_TEST(primary.open_all() == 1u);
+}
+
+// One short slot for each round trip would leave the others a sixteenth, and the small client would gain little.
+BOOST_AUTO_TEST_CASE(while_votes_travel_the_pipeline_is_used_beside_small_clients_too) {
+  Primary primary;
+  for (std::uint32_t client = 1; client <= 8; ++client) primary.ask(client, 1, 128);
+  primary.ask(9, 1, 1);
+  BOOST_TEST(primary.open_all() == 1u);
+  for (int tick = 0; tick < 2; ++tick) primary.proposer.tick();
+  primary.proposer.decided(SequenceNumber(1));
+  BOOST_TEST(primary.open_all() == kPipeline);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -16,7 +16,7 @@ void decide_one_that_takes(SlotTimes& times, std::uint64_t ticks, std::size_t re
 
 // A busy machine makes slots slow, but the network delay to the others stays the same.
 BOOST_AUTO_TEST_CASE(the_quickest_of_the_last_slots_counts) {
-  SlotTimes times;
+  SlotTimes times(8);
   BOOST_TEST(!times.quickest().has_value());
   decide_one_that_takes(times, 2);
   for (int i = 0; i < 15; ++i) decide_one_that_takes(times, 20);
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(the_quickest_of_the_last_slots_counts) {
 }
 
 BOOST_AUTO_TEST_CASE(what_many_requests_cost_is_no_way) {
-  SlotTimes times;
+  SlotTimes times(8);
   decide_one_that_takes(times, 12, 64);
   BOOST_TEST(times.quickest().value() == 4u);
   decide_one_that_takes(times, 3, 64);
@@ -37,7 +37,7 @@ BOOST_AUTO_TEST_CASE(what_many_requests_cost_is_no_way) {
 
 // While several slots are always open, no slot measures the network delay. So after a while the delay is unknown.
 BOOST_AUTO_TEST_CASE(what_was_measured_is_forgotten) {
-  SlotTimes times;
+  SlotTimes times(8);
   decide_one_that_takes(times, 12);
   for (int i = 0; i < 512; ++i) times.tick();
   BOOST_TEST(!times.quickest().has_value());
