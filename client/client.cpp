@@ -154,11 +154,10 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
   outcome.sequence = last.sequence;
   outcome.results = last.results;
   outcome.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
-  const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
-  learn_from(pending, now, waited_for_one);
+  learn_from(pending, now);
   pending.outcome = std::move(outcome);
   pending.agreed = last;
-  judge_respondents(pending, waited_for_one);
+  judge_respondents(pending, now);
   if (receipts_wanted_) {
     pending.deadline = std::min(pending.deadline, now + receipts_wanted_->patience);
     pending.pause = kReceiptPause;
@@ -170,23 +169,25 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
 
 // Sending to all replicas helped if the answer then took about its usual time. If the answer came much sooner, it was
 // already on its way and the group is just busy.
-void Client::learn_from(const Pending& pending, Clock::time_point now, bool waited_for_one) {
+void Client::learn_from(const Pending& pending, Clock::time_point now) {
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
   using enum Confidence::Help;
   if (pending.was_for_one) confidence_.judge(has_helped ? needed : pending.told_all ? unclear : none);
   if (pending.was_for_one && !pending.told_all) last_served_ = {pending.request.number, now};
+  const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
   if (has_helped || waited_for_one) return;  // not a usual latency: our own pause, a new view or a liar caused it
   const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }
 
 // One of the agreeing replicas is correct, so a replica that answered differently is wrong.
-void Client::judge_respondents(const Pending& pending, bool waited_for_one) {
+void Client::judge_respondents(const Pending& pending, Clock::time_point now) {
   for (const auto& [replica, reply] : pending.replies) {
     if (!agree(reply, pending.agreed)) respondents_.doubt(replica);
   }
-  const bool wants_all = respondents_.completed(pending.agreed.replica, waited_for_one);
+  const bool wants_all = respondents_.completed(pending.agreed.replica, *pending.first_reply - pending.started,
+                                                now - *pending.first_reply);
   if (respondents_.agreed(guide_->first_choice(believed_view())) || wants_all) tell_respondents();
 }
 

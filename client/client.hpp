@@ -103,10 +103,10 @@ class Client {
   void send_to_first_choice(const Bytes& frame);
   void redirect();
   Clock::duration first_pause() const;
-  void learn_from(const Pending& pending, Clock::time_point now, bool waited_for_one);
+  void learn_from(const Pending& pending, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void look_for_receipt(Pending& pending) const;
-  void judge_respondents(const Pending& pending, bool waited_for_one);
+  void judge_respondents(const Pending& pending, Clock::time_point now);
   void ask_everybody(Pending& pending, Clock::time_point now);
   void wait_while_line_moves(Pending& pending) const;
   void note_due(const Pending& pending);

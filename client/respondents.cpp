@@ -30,17 +30,21 @@ bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
   return true;
 }
 
-bool Respondents::completed(ReplicaId last, bool was_late) {
+// This counts time, not late outcomes: a liar would make half of them very late, and the others almost late. It may add
+// three quarters to the time of an outcome, so the client keeps more than half of its throughput. A correct replica
+// sometimes stalls, and then delays a whole window of requests; the limit allows for that.
+bool Respondents::completed(ReplicaId last, Duration first, Duration more) {
   if (!chosen_) return false;
-  late_ = was_late ? late_ + 1 : late_ - std::min(late_, 1u);
-  if (late_ < kOftenLate) return false;
+  lost_ = std::max(lost_ + more - first * 3 / 4, Duration());
+  if (more <= first * 3 / 4 || lost_ < 32 * first + std::chrono::milliseconds(200)) return false;
   doubt(last);
   want_all();
   return true;
 }
 
 void Respondents::want_all() {
-  outcomes_ = late_ = 0;
+  outcomes_ = 0;
+  lost_ = {};
   heard_.clear();
   if (chosen_) trial_ = std::min(2 * trial_, kLongestTrial);
   chosen_.reset();

@@ -1,6 +1,7 @@
 // Chooses which replicas answer a request that the client did not send to them directly.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -22,8 +23,7 @@ class Respondents {
   static constexpr std::uint32_t kFirstTrial = 32;
   static constexpr std::uint32_t kLongestTrial = 4096;
 
-  // The choice is dropped when outcomes that waited long for one answer outnumber the other outcomes by this many.
-  static constexpr std::uint32_t kOftenLate = 16;
+  using Duration = std::chrono::steady_clock::duration;
 
   explicit Respondents(Quorums quorums) : quorums_(quorums) {}
 
@@ -32,9 +32,10 @@ class Respondents {
   // Records that a weak quorum agreed. `first_choice` orders requests and is asked directly. Returns true if the choice
   // has changed; see is_wanted().
   bool agreed(std::optional<ReplicaId> first_choice);
-  // Records that the answer of `last` completed an outcome. `was_late` means that the outcome waited only for that
-  // answer. A replica that is often late is no longer chosen. Returns true if all replicas should answer again.
-  bool completed(ReplicaId last, bool was_late);
+  // Records that the answer of `last` completed an outcome. The first answer came after `first`, and the last one
+  // `more` later. A replica that makes outcomes much longer on average is no longer chosen. Returns true if all
+  // replicas should answer again.
+  bool completed(ReplicaId last, Duration first, Duration more);
   // Records that `replica` contradicted a weak quorum, or stayed silent when it should have answered.
   void doubt(ReplicaId replica) { doubted_.insert(replica); }
   // Makes all replicas answer again.
@@ -52,7 +53,7 @@ class Respondents {
   std::optional<std::set<ReplicaId>> chosen_;  // a weak quorum without the first choice; unset means all
   std::uint32_t trial_ = kFirstTrial;
   std::uint32_t outcomes_ = 0;  // of this trial
-  std::uint32_t late_ = 0;      // late outcomes minus timely outcomes since the choice
+  Duration lost_{};             // the time spent waiting for last answers, beyond what is allowed
 };
 
 }  // namespace breakwater

@@ -63,6 +63,7 @@ GroupResult Membership::readmit(const Readmit& command, SequenceNumber slot) {
 // While its readmission is pending, a replica cannot ask for views. With more than f such replicas, the group could not
 // replace a primary, and would stop for good at the first slot that needs a view change.
 bool Membership::must_wait(ReplicaId id, SequenceNumber slot) const {
+  if (slot == kBeforeAnyCheckpoint) return true;  // this slot marks the keys of a restore
   std::uint32_t pending = 0;
   for (const auto& [replica, past] : readmitted_) {
     if (past.empty() || slot > past.back().era.effective) continue;

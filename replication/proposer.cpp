@@ -4,18 +4,11 @@
 
 namespace breakwater {
 
-namespace {
-// In ticks, as SlotTimes measures them. With a longer way, a group that opens one slot at a time would mostly be idle.
-constexpr std::uint64_t kShortWay = 1;
-}  // namespace
-
-bool Proposer::is_way_short() const { return slot_times_.quickest().value_or(0) < kShortWay; }
-
 // Small clients wait for each answer, while large clients always have more requests. Small clients need no help in two
 // cases. If votes travel slowly, the large clients are not the cause of the delay. If the small clients alone fill a
 // batch, their normal turns are enough.
 bool Proposer::do_small_clients_compete(const RequestQueue& requests) const {
-  return small_clients_.lately() > 0 && requests.do_others_have_many() && is_way_short() &&
+  return small_clients_.lately() > 0 && requests.do_others_have_many() && !slot_times_.is_way_long() &&
          requests.unproposed_of_few() < max_batch_requests_;
 }
 
@@ -34,7 +27,8 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
   if (sight.open == 0) return true;
   const std::size_t in_flight = requests.size() - requests.unproposed();
   const std::size_t enough = std::min(max_batch_requests_, in_flight);
-  return sight.open < pipeline_ && waiting >= enough && (!is_way_short() || requests.has_from_several(enough));
+  return sight.open < pipeline_ && waiting >= enough &&
+         (slot_times_.is_way_long() || requests.has_from_several(enough));
 }
 
 // While small clients compete, slots are short and the small clients get the first half of each. So they wait about

@@ -16,7 +16,7 @@ namespace breakwater {
 inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 
 // Low estimates of how many requests a group orders in a tick. Signatures make most of the cost.
-inline constexpr std::size_t kSignedPerTick = 16, kUnsignedPerTick = 64;
+inline constexpr std::size_t kSignedPerTick = 8, kUnsignedPerTick = 128;
 
 // Both engines use it, because clients compete in the same way under both. Time is in ticks. One thread.
 class Proposer {
@@ -46,7 +46,6 @@ class Proposer {
   }
 
  private:
-  bool is_way_short() const;
   bool do_small_clients_compete(const RequestQueue& requests) const;
   bool is_next_slot_due(const RequestQueue& requests, const Sight& sight) const;
 

@@ -23,20 +23,25 @@ class SlotTimes {
   }
   void decided(SequenceNumber slot) {
     if (!timed_ || slot < timed_->slot) return;
-    const std::uint64_t took = now_ - std::min(now_, timed_->begins);
-    current_ = std::min(took, current_.value_or(took));
+    current_.quickest = std::min(current_.quickest, now_ - std::min(now_, timed_->begins));
+    ++current_.slots;
     timed_.reset();
   }
   void tick() {
-    if (++now_ % kPeriod == 0) last_ = std::exchange(current_, std::nullopt);
+    if (++now_ % kPeriod == 0) last_ = std::exchange(current_, {});
   }
-  // Returns nothing if there is no measurement.
-  std::optional<std::uint64_t> quickest() const {
-    return last_ && current_ ? std::min(*last_, *current_) : last_ ? last_ : current_;
+  // Whether the group would mostly be idle if it opened one slot at a time. One slow slot may be chance, so it takes
+  // several, or a very slow one. While several slots are always open, nothing is measured, and this becomes false.
+  bool is_way_long() const {
+    const std::uint64_t quickest = std::min(last_.quickest, current_.quickest), slots = last_.slots + current_.slots;
+    return (slots > 0 && quickest >= kVeryLong) || (slots >= kSeveral && quickest > 0);
   }
 
  private:
-  static constexpr std::uint64_t kPeriod = 256;
+  static constexpr std::uint64_t kPeriod = 256, kVeryLong = 5, kSeveral = 8;
+  struct Period {
+    std::uint64_t slots = 0, quickest = UINT64_MAX;
+  };
   struct Timed {
     SequenceNumber slot;
     std::uint64_t begins;
@@ -44,7 +49,7 @@ class SlotTimes {
   std::size_t requests_per_tick_;
   std::uint64_t now_ = 0;
   std::optional<Timed> timed_;
-  std::optional<std::uint64_t> current_, last_;  // of this period, and of the one before
+  Period current_, last_;
 };
 
 }  // namespace breakwater

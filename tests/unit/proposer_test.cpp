@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(while_votes_travel_the_pipeline_is_used_beside_small_client
   for (std::uint32_t client = 1; client <= 8; ++client) primary.ask(client, 1, 128);
   primary.ask(9, 1, 1);
   BOOST_TEST(primary.open_all() == 1u);
-  for (int tick = 0; tick < 2; ++tick) primary.proposer.tick();
+  for (int tick = 0; tick < 5; ++tick) primary.proposer.tick();
   primary.proposer.decided(SequenceNumber(1));
   BOOST_TEST(primary.open_all() == kPipeline);
 }

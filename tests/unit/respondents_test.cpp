@@ -102,6 +102,22 @@ BOOST_AUTO_TEST_CASE(another_first_choice_ends_the_choice) {
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
 }
 
+BOOST_AUTO_TEST_CASE(a_replica_is_judged_by_the_time_that_it_costs) {
+  using std::chrono::milliseconds;
+  // Each outcome takes 4 ms until the first answer. The delays of the last answer alternate.
+  const auto is_dropped = [](int one, int other) {
+    Fixture f;
+    BOOST_REQUIRE(f.until_chosen());
+    for (int i = 0; i < 1000 && f.respondents.has_choice(); ++i) {
+      f.respondents.completed(ReplicaId(1), milliseconds(4), milliseconds(i % 2 == 0 ? one : other));
+    }
+    return !f.respondents.has_choice() && f.until_chosen() && f.wanted() == "2 ";
+  };
+  BOOST_TEST(is_dropped(0, 45));
+  BOOST_TEST(is_dropped(4, 4));
+  BOOST_TEST(!is_dropped(0, 5));
+}
+
 BOOST_AUTO_TEST_CASE(where_one_answer_is_enough_nobody_is_told_anything) {
   Respondents respondents(Quorums::crash(3));
   for (std::uint32_t i = 0; i < 10'000; ++i) {
