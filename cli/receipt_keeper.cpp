@@ -22,7 +22,7 @@ ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file)
     throw UserError("no receipt from this group (" + harbor.cluster_file().string() + "): it is " + warning +
                     "; leave --receipt out");
   }
-  if (file_.starts_with("--")) throw UserError("--receipt must name a file, and " + file_ + " looks like an option");
+  if (file_.starts_with('-')) throw UserError("--receipt must name a file, and " + file_ + " looks like an option");
   if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
 }
 

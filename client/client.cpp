@@ -186,8 +186,7 @@ void Client::judge_respondents(const Pending& pending, Clock::time_point now) {
   for (const auto& [replica, reply] : pending.replies) {
     if (!agree(reply, pending.agreed)) respondents_.doubt(replica);
   }
-  const bool wants_all = respondents_.completed(pending.agreed.replica, *pending.first_reply - pending.started,
-                                                now - *pending.first_reply);
+  const bool wants_all = respondents_.completed(pending.agreed.replica, {pending.started, *pending.first_reply, now});
   if (respondents_.agreed(guide_->first_choice(believed_view())) || wants_all) tell_respondents();
 }
 

@@ -1,6 +1,7 @@
 #include "client/respondents.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace breakwater {
 
@@ -30,13 +31,17 @@ bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
   return true;
 }
 
-// This counts time, not late outcomes: a liar would make half of them very late, and the others almost late. It may add
-// three quarters to the time of an outcome, so the client keeps more than half of its throughput. A correct replica
-// sometimes stalls, and then delays a whole window of requests; the limit allows for that.
-bool Respondents::completed(ReplicaId last, Duration first, Duration more) {
+// This counts the time on the clock, not late outcomes: one very late answer may hold up a whole window of requests. An
+// answer may add half to the time of the first answer. Waiting for later ones may add a quarter to the client's other
+// time. So the client keeps more than half of its throughput. The limit allows for a correct replica that stalls once.
+bool Respondents::completed(ReplicaId last, const Times& times) {
+  const Clock::duration passed = times.outcome - std::max(times.sent, std::exchange(last_outcome_, times.outcome));
   if (!chosen_) return false;
-  lost_ = std::max(lost_ + more - first * 3 / 4, Duration());
-  if (more <= first * 3 / 4 || lost_ < 32 * first + std::chrono::milliseconds(200)) return false;
+  const Clock::duration first = times.first_answer - times.sent;
+  const Clock::duration late =
+      std::min(passed, std::max(times.outcome - times.first_answer - first / 2, Clock::duration()));
+  lost_ = std::max(lost_ + late - (passed - late) / 4, Clock::duration());
+  if (late == Clock::duration() || lost_ < 4 * first + std::chrono::milliseconds(200)) return false;
   doubt(last);
   want_all();
   return true;

@@ -23,7 +23,10 @@ class Respondents {
   static constexpr std::uint32_t kFirstTrial = 32;
   static constexpr std::uint32_t kLongestTrial = 4096;
 
-  using Duration = std::chrono::steady_clock::duration;
+  using Clock = std::chrono::steady_clock;
+  struct Times {
+    Clock::time_point sent, first_answer, outcome;
+  };
 
   explicit Respondents(Quorums quorums) : quorums_(quorums) {}
 
@@ -32,10 +35,9 @@ class Respondents {
   // Records that a weak quorum agreed. `first_choice` orders requests and is asked directly. Returns true if the choice
   // has changed; see is_wanted().
   bool agreed(std::optional<ReplicaId> first_choice);
-  // Records that the answer of `last` completed an outcome. The first answer came after `first`, and the last one
-  // `more` later. A replica that makes outcomes much longer on average is no longer chosen. Returns true if all
-  // replicas should answer again.
-  bool completed(ReplicaId last, Duration first, Duration more);
+  // Records that the answer of `last` completed an outcome. A replica that keeps the client waiting much of the time is
+  // no longer chosen. Returns true if all replicas should answer again.
+  bool completed(ReplicaId last, const Times& times);
   // Records that `replica` contradicted a weak quorum, or stayed silent when it should have answered.
   void doubt(ReplicaId replica) { doubted_.insert(replica); }
   // Makes all replicas answer again.
@@ -53,7 +55,8 @@ class Respondents {
   std::optional<std::set<ReplicaId>> chosen_;  // a weak quorum without the first choice; unset means all
   std::uint32_t trial_ = kFirstTrial;
   std::uint32_t outcomes_ = 0;  // of this trial
-  Duration lost_{};             // the time spent waiting for last answers, beyond what is allowed
+  Clock::time_point last_outcome_;
+  Clock::duration lost_{};  // the time spent waiting for late answers, beyond what is allowed
 };
 
 }  // namespace breakwater

@@ -299,7 +299,8 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   const bool is_renewed = harbor.config.kind().readmits && whole_group;
   if (is_renewed) {
     const std::filesystem::path former = keep_former_config(before, id, file.sequence);
-    advice << "breakwater: the former cluster.toml is kept as " << former.string() << "\n";
+    advice << "breakwater: if this host is the first to import, " << former.string()
+           << " is the group's former cluster.toml\n";
     retire_request_numbers(id, harbor, advice);
     renew_key(id, file.sequence, harbor, advice);
   }

@@ -36,9 +36,14 @@ std::vector<FormerConfig> former_configs(const Harbor& harbor) {
 }
 
 std::filesystem::path keep_former_config(const Harbor& harbor, ReplicaId id, SequenceNumber checkpoint) {
-  const Incarnation present = harbor.config.replicas.at(id).incarnation;
   for (const FormerConfig& former : former_configs(harbor)) {
-    if (former.given_up_at == checkpoint && former.config.replicas.at(id).incarnation == present) return former.file;
+    // Since that copy was saved, only other replicas may have got new keys, and only by this restore.
+    const auto is_covered = [&](const auto& entry) {
+      const auto& [other, now] = entry;
+      const bool was_restored = other != id && now.readmitted == kBeforeAnyCheckpoint && now.effective == checkpoint;
+      return was_restored || former.config.replicas.at(other).incarnation == now.incarnation;
+    };
+    if (former.given_up_at == checkpoint && std::ranges::all_of(harbor.config.replicas, is_covered)) return former.file;
   }
   const std::filesystem::path file = unused(place(harbor, checkpoint, 0));
   if (const auto saved = save_cluster_config(file, harbor.config); !saved) throw UserError(saved.error().message);

@@ -311,8 +311,9 @@ std::optional<Era> Rejoin::readmit(const PublicHalf& half) {
     const auto result = decode_group_result(answer->results[0]);
     if (result && result->reason == GroupReason::not_in_effect_yet) {
       // An earlier readmission is pending. The group must first reach its checkpoint, with or without other work.
-      if (!waits_for_earlier) say_("an earlier readmission does not count yet: carrying the group to its checkpoint");
-      waits_for_earlier = true;
+      if (answer->sequence > kBeforeAnyCheckpoint && !std::exchange(waits_for_earlier, true)) {
+        say_("an earlier readmission does not count yet: carrying the group to its checkpoint");
+      }
       ++outcome_.advances;
       if (!order(client, Advance{}, kAnswerTimeout)) break;
       continue;
@@ -391,7 +392,7 @@ bool Rejoin::carry() {
           fs::remove(home() / "rejoin");  // it may have lost its store again, so the next run starts over
           throw UserError(name() + " ended: " + last_log_line(harbor_, id_) + "; fix that, and run this again");
         }
-        outcome_.waits_for = name() + " to start; see " + (home() / "log").string();
+        outcome_.waits_for = name() + " to answer; see " + (home() / "log").string();
       }
       if (reached.value >= told.value + 100 && reached < entry().effective) {
         say_("slot " + text_of(reached) + " of " + text_of(entry().effective));

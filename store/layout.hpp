@@ -8,7 +8,8 @@
 
 namespace breakwater {
 
-inline constexpr std::uint32_t kStoreFormat = 5;
+// Increase this when a record changes, and also when stored slots would execute differently.
+inline constexpr std::uint32_t kStoreFormat = 6;
 std::string_view name_of(Table table);
 std::optional<Table> table_of(std::string_view name);
 

@@ -104,18 +104,25 @@ BOOST_AUTO_TEST_CASE(another_first_choice_ends_the_choice) {
 
 BOOST_AUTO_TEST_CASE(a_replica_is_judged_by_the_time_that_it_costs) {
   using std::chrono::milliseconds;
-  // Each outcome takes 4 ms until the first answer. The delays of the last answer alternate.
-  const auto is_dropped = [](int one, int other) {
+  // The desk sends requests in bursts. Each first answer takes 4 ms. The last outcome of every `nth` burst comes
+  // `delay` after that.
+  const auto is_dropped = [](int burst, int nth, int delay) {
     Fixture f;
     BOOST_REQUIRE(f.until_chosen());
+    Respondents::Clock::time_point now;
     for (int i = 0; i < 1000 && f.respondents.has_choice(); ++i) {
-      f.respondents.completed(ReplicaId(1), milliseconds(4), milliseconds(i % 2 == 0 ? one : other));
+      const auto sent = now, first = sent + milliseconds(4);
+      for (int k = 1; k < burst; ++k) f.respondents.completed(ReplicaId(1), {sent, first, first});
+      now = first + milliseconds(i % nth == 0 ? delay : 0);
+      f.respondents.completed(ReplicaId(1), {sent, first, now});
     }
     return !f.respondents.has_choice() && f.until_chosen() && f.wanted() == "2 ";
   };
-  BOOST_TEST(is_dropped(0, 45));
-  BOOST_TEST(is_dropped(4, 4));
-  BOOST_TEST(!is_dropped(0, 5));
+  BOOST_TEST(is_dropped(1, 2, 45));
+  BOOST_TEST(is_dropped(1, 1, 4));
+  BOOST_TEST(is_dropped(64, 1, 4));
+  BOOST_TEST(!is_dropped(1, 1, 3));
+  BOOST_TEST(!is_dropped(64, 100, 45));
 }
 
 BOOST_AUTO_TEST_CASE(where_one_answer_is_enough_nobody_is_told_anything) {

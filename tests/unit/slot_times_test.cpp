@@ -14,16 +14,20 @@ void decide_one_that_takes(SlotTimes& times, std::uint64_t ticks, std::size_t re
   times.decided(SequenceNumber(7));
 }
 
-// A busy machine makes slots slow, but the network delay to the others stays the same.
-BOOST_AUTO_TEST_CASE(the_quickest_of_the_last_slots_counts) {
+// A busy machine makes some slots slow, but the network delay to the others stays the same.
+BOOST_AUTO_TEST_CASE(one_stall_is_no_way) {
   SlotTimes times(8);
-  decide_one_that_takes(times, 0);
-  for (int i = 0; i < 15; ++i) decide_one_that_takes(times, 20);
+  for (int i = 0; i < 50; ++i) decide_one_that_takes(times, 2, 32);
+  decide_one_that_takes(times, 150, 32);
   BOOST_TEST(!times.is_way_long());
-  for (int i = 0; i < 60; ++i) decide_one_that_takes(times, 10);  // the network delay has grown
+}
+
+// A liar votes at once now and then. Otherwise the group waits for a distant replica.
+BOOST_AUTO_TEST_CASE(a_few_quick_slots_do_not_make_the_way_short) {
+  SlotTimes times(8);
+  for (int i = 0; i < 20; ++i) decide_one_that_takes(times, 1, 32);
+  for (int i = 0; i < 20; ++i) decide_one_that_takes(times, 11, 32);
   BOOST_TEST(times.is_way_long());
-  decide_one_that_takes(times, 0);
-  BOOST_TEST(!times.is_way_long());
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_slot_may_be_chance) {
@@ -37,9 +41,9 @@ BOOST_AUTO_TEST_CASE(a_slow_slot_may_be_chance) {
 
 BOOST_AUTO_TEST_CASE(what_many_requests_cost_is_no_way) {
   SlotTimes times(8);
-  decide_one_that_takes(times, 13, 64);
+  decide_one_that_takes(times, 9, 32);
   BOOST_TEST(times.is_way_long());
-  decide_one_that_takes(times, 12, 64);
+  decide_one_that_takes(times, 8, 32);
   BOOST_TEST(!times.is_way_long());
 }
 
