@@ -49,7 +49,7 @@ void tell(const GlobalOptions& options, const CheckpointFile& file, const std::s
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
-  tell(options, export_checkpoint(open_harbor(options.harbor()), a.replica, a.file), a.file);
+  tell(options, export_checkpoint(open_harbor(options.harbor()), a.replica, a.file, std::cerr), a.file);
   return kDone;
 }
 

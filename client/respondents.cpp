@@ -31,16 +31,28 @@ bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
   return true;
 }
 
-// This counts the time on the clock, not late outcomes: one very late answer may hold up a whole window of requests. An
-// answer may add half to the time of the first answer. Waiting for later ones may add a quarter to the client's other
-// time. So the client keeps more than half of its throughput. The limit allows for a correct replica that stalls once.
+Respondents::Clock::duration Respondents::note_late(Stretch stretch) {
+  constexpr std::size_t kStretchesKept = 256;
+  if (stretch.from >= stretch.to) return {};
+  Clock::duration known{};
+  for (; !late_.empty() && late_.back().to > stretch.from; late_.pop_back()) {
+    known += late_.back().to - late_.back().from;
+    stretch.from = std::min(stretch.from, late_.back().from);
+  }
+  if (late_.size() == kStretchesKept) late_.pop_front();
+  late_.push_back(stretch);
+  return stretch.to - stretch.from - known;
+}
+
+// An answer is late after 1.5 times the time of the first answer. This counts the time on the clock in which any answer
+// is late, because one late answer may hold up a whole window of requests. That time may be a fifth of the time in
+// which the client waits. So the client keeps more than half of its throughput. The limit allows for a single stall.
 bool Respondents::completed(ReplicaId last, const Times& times) {
   const Clock::duration passed = times.outcome - std::max(times.sent, std::exchange(last_outcome_, times.outcome));
   if (!chosen_) return false;
   const Clock::duration first = times.first_answer - times.sent;
-  const Clock::duration late =
-      std::min(passed, std::max(times.outcome - times.first_answer - first / 2, Clock::duration()));
-  lost_ = std::max(lost_ + late - (passed - late) / 4, Clock::duration());
+  const Clock::duration late = note_late({times.first_answer + first / 2, times.outcome});
+  lost_ = std::max(lost_ + late - passed / 5, Clock::duration());
   if (late == Clock::duration() || lost_ < 4 * first + std::chrono::milliseconds(200)) return false;
   doubt(last);
   want_all();

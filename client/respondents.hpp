@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <set>
 
@@ -48,6 +49,12 @@ class Respondents {
   bool is_wanted(ReplicaId replica) const { return !chosen_ || chosen_->contains(replica); }
 
  private:
+  struct Stretch {
+    Clock::time_point from, to;
+  };
+  // Adds a time in which an answer was late. Returns how much of it was not known yet.
+  Clock::duration note_late(Stretch stretch);
+
   Quorums quorums_;
   std::set<ReplicaId> heard_;    // since the last want_all()
   std::set<ReplicaId> doubted_;  // not chosen while there are others
@@ -56,7 +63,8 @@ class Respondents {
   std::uint32_t trial_ = kFirstTrial;
   std::uint32_t outcomes_ = 0;  // of this trial
   Clock::time_point last_outcome_;
-  Clock::duration lost_{};  // the time spent waiting for late answers, beyond what is allowed
+  std::deque<Stretch> late_;  // the latest times in which any answer was late, in order
+  Clock::duration lost_{};    // the time spent waiting for late answers, beyond what is allowed
 };
 
 }  // namespace breakwater

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "audit/store_report.hpp"
 #include "crypto/authenticator.hpp"
 #include "harbor/engine_tools.hpp"
 #include "harbor/file_lock.hpp"
@@ -234,10 +235,13 @@ CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, cons
 }  // namespace
 
 CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor) {
-  return verified_checkpoint(path, read_checkpoint_bytes(path), harbor);
+  CheckpointFile file = verified_checkpoint(path, read_checkpoint_bytes(path), harbor);
+  expect_whole_membership(file, harbor);
+  return file;
 }
 
-CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path) {
+CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
+                                 std::ostream& advice) {
   expect_secure(harbor.config);
   const ReplicaId id = stopped_replica(harbor, replica);
   if (auto possible = can_write_new_file(path); !possible) throw UserError(possible.error());
@@ -259,6 +263,10 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
   }
   expect_whole_membership(*file, harbor);
   if (auto written = write_new_file(path, audit::encode(*file), harbor.dir); !written) throw UserError(written.error());
+  if (const auto end = audit::end_of(store->store()); end && end->decided > file->sequence) {
+    advice << "breakwater: this store also holds slots " << file->sequence.next().value << " to " << end->decided.value
+           << ", which the file lacks; a restore from the file loses them\n";
+  }
   return *file;
 }
 

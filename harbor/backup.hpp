@@ -10,8 +10,9 @@ namespace breakwater {
 
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
 
-// The replica must be stopped, and `path` must be new.
-audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path);
+// The replica must be stopped, and `path` must be new. `advice` gets a line if the file lacks decided slots.
+audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
+                                        std::ostream& advice);
 
 // Fills the empty store of a stopped replica. This may change its key and cluster.toml; `advice` then gets lines that
 // tell the operator what to do next. A process of root belongs to the harbor's owner afterwards.

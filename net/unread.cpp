@@ -5,7 +5,9 @@
 namespace breakwater {
 
 bool Receiver::has_room(std::size_t bytes) const {
-  return may_wait(all_->room, bytes, bytes_, all_->bytes) || mutant(Mutant::unread_not_counted);
+  const std::size_t own = bytes_;
+  return (own + bytes <= all_->room_of_one && may_wait(all_->room, bytes, own, all_->bytes)) ||
+         mutant(Mutant::unread_not_counted);
 }
 
 }  // namespace breakwater

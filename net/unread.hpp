@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 
 #include "replication/shares.hpp"
@@ -11,8 +12,8 @@ namespace breakwater {
 
 // The total for all receivers of one kind. Everything here is thread-safe: one thread sends, and the I/O thread writes.
 struct Unread {
-  explicit Unread(std::size_t most) : room(most) {}
-  const std::size_t room;
+  explicit Unread(std::size_t most, std::size_t most_of_one = SIZE_MAX) : room(most), room_of_one(most_of_one) {}
+  const std::size_t room, room_of_one;
   std::atomic<std::size_t> bytes = 0;
 };
 

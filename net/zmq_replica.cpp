@@ -108,7 +108,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   Resolver resolver_;
   Door replica_door_;
   Door client_door_;
-  std::shared_ptr<Unread> unread_by_peers_ = std::make_shared<Unread>(kMaxUnreadByPeers);
+  std::shared_ptr<Unread> unread_by_peers_ = std::make_shared<Unread>(kMaxUnreadByPeers, kMaxUnreadByPeer);
   std::map<ReplicaId, Peer> peers_;
   std::map<Door::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
   int wake_fd_ = -1;

@@ -46,8 +46,8 @@ GroupResult Membership::readmit(const Readmit& command, SequenceNumber slot) {
   if (command.incarnation <= latest || past.size() >= kMaxReadmissions) {
     return refused(GroupReason::wrong_incarnation);
   }
-  if (must_wait(command.replica, slot)) return refused(GroupReason::not_in_effect_yet);
   if (is_taken(command)) return refused(GroupReason::key_taken);
+  if (must_wait(command.replica, slot)) return refused(GroupReason::not_in_effect_yet);
 
   // A replica that votes beyond E has a stable checkpoint beyond `slot`, because they are a log window apart.
   const std::uint64_t k = rules_.checkpoint_interval;

@@ -32,8 +32,9 @@ class Intake {
   // Returns why any input of this size would be refused, or nothing. Call it before copying the input.
   std::optional<RejectReason> refusal(const Payer& payer, std::size_t bytes, std::uint64_t now) const {
     if (penalties_.is_silenced(payer, now) || waste_.is_silenced(payer, now)) return RejectReason::throttled;
-    const std::size_t held = payer.is_replica ? 0 : waiting_.bytes_of(payer);
-    if (held > 0 && held + bytes > kMaxWaitingBytesOfClient) return RejectReason::overloaded;
+    const std::size_t held = waiting_.bytes_of(payer);
+    const std::size_t most = payer.is_replica ? kMaxWaitingBytesOfPeer : kMaxWaitingBytesOfClient;
+    if (held > 0 && held + bytes > most) return RejectReason::overloaded;
     return std::nullopt;
   }
   // Returns why an input was refused, or nothing. The refused input is either this one or the last input of the payer

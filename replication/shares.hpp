@@ -28,6 +28,9 @@ inline constexpr std::size_t kMaxWaitingInputBytes = std::size_t{64} << 20;
 // The limit for one client: sixteen of the largest requests, or many windows of usual ones. Refusing further input
 // costs almost nothing, and the client sends it again.
 inline constexpr std::size_t kMaxWaitingBytesOfClient = std::size_t{4} << 20;
+// The limit for one peer: its largest message, and a pipeline of usual slots beside it. One liar can fill this, its
+// unread answers, its unfinished messages and the mapped store at once. Together they must stay below 256 MiB.
+inline constexpr std::size_t kMaxWaitingBytesOfPeer = std::size_t{24} << 20;
 
 // All clients together weigh as much as one peer. While a peer floods, honest clients keep at least half of the
 // processor. While clients flood, votes keep as much. A payer that needs less than its share leaves the rest to others.
@@ -107,6 +110,8 @@ inline constexpr int kKernelBufferOfClient = 256 * 1024;
 inline constexpr int kKernelBufferOfStranger = 96 * 1024;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
+// For one peer: two of the largest messages, or more than a second of catching up.
+inline constexpr std::size_t kMaxUnreadByPeer = std::size_t{40} << 20;
 
 // Whether `bytes` more may wait for one receiver. A receiver never holds more than remains free for the others
 // (Choudhury & Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). One receiver that

@@ -31,6 +31,8 @@ constexpr std::size_t kRoomAhead = std::size_t{4} << 20;
 // How much of its store a process keeps mapped (store/mapped_pages.hpp), and how often it checks this.
 constexpr std::size_t kMostMappedBytes = std::size_t{64} << 20;
 constexpr std::size_t kCommitsBetweenLooks = 64;
+// An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
+constexpr std::size_t kReadBetweenLooks = std::size_t{8} << 20, kLeastRead = std::size_t{64} << 10;
 
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
@@ -84,6 +86,7 @@ struct LmdbDisk::Environment {
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
   std::size_t commits = 0;
+  mutable std::size_t read_since_look = 0;
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
   FileRoom room;           // for data.mdb: LMDB's pages and the space reserved after them
@@ -121,6 +124,7 @@ struct LmdbDisk::Environment {
   int write_nothing();
   int reap_readers() const;
   void look_around() const;
+  void note_read(std::size_t bytes) const;
 
   StoreError error(const std::string& doing, int status) const {
     std::string mend = "check the disk and its permissions";
@@ -289,6 +293,12 @@ int LmdbDisk::Environment::reap_readers() const {
 
 void LmdbDisk::Environment::look_around() const {
   reap_readers();
+  note_read(kReadBetweenLooks);
+}
+
+void LmdbDisk::Environment::note_read(std::size_t bytes) const {
+  if ((read_since_look += bytes) < kReadBetweenLooks) return;
+  read_since_look = 0;
   mdb_filehandle_t file;
   if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMostMappedBytes);
 }
@@ -530,7 +540,10 @@ std::expected<void, StoreError> LmdbDisk::Environment::scan(
   MDB_val key = view_of(from);
   MDB_val value{};
   int status = cursor.move(key, value, from.empty() ? MDB_FIRST : MDB_SET_RANGE);
-  while (status == 0 && visit(bytes_of(key), bytes_of(value))) {
+  note_read(kLeastRead);
+  while (status == 0) {
+    note_read(value.mv_size);
+    if (!visit(bytes_of(key), bytes_of(value))) break;
     const ByteView previous = bytes_of(key);
     status = cursor.move(key, value, MDB_NEXT);
     if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // prevents an endless scan

@@ -42,16 +42,13 @@ BOOST_AUTO_TEST_CASE(pages_that_were_read_are_let_go_of_and_read_again) {
     return done.has_value() && i == 80;
   };
   BOOST_TEST(read_all());
-  BOOST_TEST(mapped_kib(scratch.store() / "data.mdb") > 79u << 10);
+  BOOST_TEST(mapped_kib(scratch.store() / "data.mdb") < 72u << 10);  // although nothing was written meanwhile
   const auto frozen = (*disk)->freeze(Table::archive);
-  for (std::uint32_t n = 0; n < 64; ++n) {
-    BOOST_REQUIRE((*disk)->commit(std::vector<Record>{{Table::meta, Bytes{1}, Writer().u32(n).take()}}));
-  }
-  BOOST_TEST(mapped_kib(scratch.store() / "data.mdb") < 8u << 10);
   BOOST_TEST(read_all());
   std::size_t held = 0;
   BOOST_TEST((frozen && (*frozen)->scan({}, [&](ByteView, ByteView v) { return held += v.size(); })));
   BOOST_TEST(held == std::size_t{80} << 20);
+  BOOST_TEST(mapped_kib(scratch.store() / "data.mdb") < 72u << 10);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

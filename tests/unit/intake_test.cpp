@@ -76,6 +76,8 @@ BOOST_AUTO_TEST_CASE(a_client_has_few_large_ones_waiting) {
   BOOST_TEST((intake.refusal(client(1), kLarge, 0) == RejectReason::overloaded));
   BOOST_TEST(!intake.refusal(client(2), kLarge, 0));
   for (int i = 0; i < 100; ++i) BOOST_TEST(!intake.push(kPeer, 1, kLarge, 0));
+  BOOST_TEST((intake.refusal(kPeer, 16 << 20, 0) == RejectReason::overloaded));
+  BOOST_TEST(!intake.refusal(kOtherPeer, 16 << 20, 0));
 }
 
 BOOST_AUTO_TEST_CASE(faults_silence_their_channel_and_drop_what_waits) {

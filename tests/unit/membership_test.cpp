@@ -56,7 +56,7 @@ const Refusal kRefused[] = {
 BOOST_AUTO_TEST_SUITE(membership)
 
 BOOST_AUTO_TEST_CASE(it_takes_effect_at_the_first_checkpoint_one_log_window_later) {
-  for (const auto& [slot, effective] : {std::pair{1u, 640u}, {128u, 640u}, {129u, 768u}, {100u, 640u}}) {
+  for (const auto& [slot, effective] : {std::pair{2u, 640u}, {128u, 640u}, {129u, 768u}, {100u, 640u}}) {
     Membership membership(four_replicas(), kRules);
     const GroupResult result = apply(membership, command_for(2, 1, 100), slot);
     BOOST_TEST((result.reason == GroupReason::none));
@@ -107,6 +107,11 @@ BOOST_AUTO_TEST_CASE(no_more_than_f_readmissions_are_pending) {
   apply(membership, command_for(2, 1, 100), 100);
   BOOST_TEST((apply(membership, command_for(1, 1, 101), 640).reason == GroupReason::not_in_effect_yet));
   BOOST_TEST(apply(membership, command_for(1, 1, 101), 641).era.has_value());
+}
+
+BOOST_AUTO_TEST_CASE(no_readmission_looks_like_a_restore) {
+  Membership membership(four_replicas(), kRules);
+  BOOST_TEST(!apply(membership, command_for(2, 1, 100), kBeforeAnyCheckpoint.value).era.has_value());
 }
 
 BOOST_AUTO_TEST_CASE(asked_again_it_answers_as_before) {
@@ -168,7 +173,7 @@ ByteView value_of(const Record& sealed) { return unseal_value(sealed.table, seal
 
 BOOST_AUTO_TEST_CASE(a_readmission_is_under_the_root_and_survives_a_reload) {
   Copy first, untouched;
-  first.application.apply(slot_with(command_for(2, 1, 100), 1));
+  first.application.apply(slot_with(command_for(2, 1, 100), 2));
   untouched.application.apply(slot_with(Advance{}, 1));
   BOOST_TEST((first.application.root() != untouched.application.root()));
 
@@ -185,7 +190,7 @@ BOOST_AUTO_TEST_CASE(a_readmission_is_under_the_root_and_survives_a_reload) {
 
 BOOST_AUTO_TEST_CASE(a_damaged_leaf_does_not_load) {
   Copy first;
-  first.application.apply(slot_with(command_for(2, 1, 100), 1));
+  first.application.apply(slot_with(command_for(2, 1, 100), 2));
   for (const Record& record : first.application.take_unsaved()) {
     const ByteView key = leaf_key(record.key);
     if (!record.value || !Membership::owns(key)) continue;
@@ -206,9 +211,9 @@ BOOST_AUTO_TEST_CASE(a_damaged_leaf_does_not_load) {
 BOOST_AUTO_TEST_CASE(a_roster_that_knows_more_decides_the_same) {
   Copy plain, informed;
   informed.roster.add_replica(ReplicaId(2), {Incarnation(1), SequenceNumber(5), SequenceNumber(640)}, PublicKey{{100}});
-  for (Copy* copy : {&plain, &informed}) copy->application.apply(slot_with(command_for(2, 1, 100), 1));
+  for (Copy* copy : {&plain, &informed}) copy->application.apply(slot_with(command_for(2, 1, 100), 2));
   BOOST_TEST((plain.application.root() == informed.application.root()));
-  BOOST_TEST((informed.roster.incarnations()->eras_of(ReplicaId(2)).back().readmitted == SequenceNumber(1)));
+  BOOST_TEST((informed.roster.incarnations()->eras_of(ReplicaId(2)).back().readmitted == SequenceNumber(2)));
 }
 
 BOOST_AUTO_TEST_CASE(commands_of_the_group_are_no_reads) {

@@ -125,6 +125,19 @@ BOOST_AUTO_TEST_CASE(a_replica_is_judged_by_the_time_that_it_costs) {
   BOOST_TEST(!is_dropped(64, 100, 45));
 }
 
+BOOST_AUTO_TEST_CASE(a_timely_answer_does_not_hide_the_late_ones_behind_it) {
+  using std::chrono::milliseconds;
+  Fixture f;
+  BOOST_REQUIRE(f.until_chosen());
+  Respondents::Clock::time_point now;
+  for (int i = 0; i < 20 && f.respondents.has_choice(); ++i) {
+    const auto sent = std::exchange(now, now + milliseconds(40));
+    f.respondents.completed(ReplicaId(1), {now - milliseconds(7), now - milliseconds(3), now});
+    f.respondents.completed(ReplicaId(1), {sent, sent + milliseconds(4), now});
+  }
+  BOOST_TEST(!f.respondents.has_choice());
+}
+
 BOOST_AUTO_TEST_CASE(where_one_answer_is_enough_nobody_is_told_anything) {
   Respondents respondents(Quorums::crash(3));
   for (std::uint32_t i = 0; i < 10'000; ++i) {
