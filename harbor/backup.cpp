@@ -263,9 +263,10 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
   }
   expect_whole_membership(*file, harbor);
   if (auto written = write_new_file(path, audit::encode(*file), harbor.dir); !written) throw UserError(written.error());
-  if (const auto end = audit::end_of(store->store()); end && end->decided > file->sequence) {
-    advice << "breakwater: this store also holds slots " << file->sequence.next().value << " to " << end->decided.value
-           << ", which the file lacks; a restore from the file loses them\n";
+  const auto end = audit::end_of(store->store());
+  if (!end || end->known > file->sequence) {
+    advice << "breakwater: the file may lack slots that this store holds after checkpoint " << file->sequence.value
+           << "; a restore from the file loses them\n";
   }
   return *file;
 }

@@ -10,7 +10,7 @@ namespace breakwater {
 
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
 
-// The replica must be stopped, and `path` must be new. `advice` gets a line if the file lacks decided slots.
+// The replica must be stopped, and `path` must be new. `advice` gets a line if the file may lack decided slots.
 audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
                                         std::ostream& advice);
 

@@ -151,6 +151,9 @@ ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) 
   if (!a.replicas) a.replicas = kind->default_replicas;
   check(a, *kind);
   expect_cluster_file_of(wanted);
+  if (std::filesystem::exists(std::filesystem::symlink_status(wanted)) && !std::filesystem::is_directory(wanted)) {
+    throw UserError(wanted.string() + " exists and is not a directory; name another --dir, or remove it");
+  }
   if (std::filesystem::exists(wanted) && !std::filesystem::is_empty(wanted)) {
     throw UserError(wanted.string() + " exists and is not empty; name another --dir, or remove it");
   }

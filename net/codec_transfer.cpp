@@ -111,6 +111,7 @@ Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
     bytes += wire::size_of(given->digests()) * Digest::kSize;
     leaves += wire::size_of(given->leaves());
     if (bytes > frame_bytes || leaves > kMaxLeavesPerAnswer) return refused(RejectReason::oversized);
+    out.digests.reserve(wire::size_of(given->digests()));
     for (std::size_t d = 0; d < wire::size_of(given->digests()); ++d) {
       out.digests.push_back(wire::from_wire(wire::element(*given->digests(), d)));
     }

@@ -172,7 +172,7 @@ void Door::keep_pace(Connection& connection) {
 void Door::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
-  if (all <= kMaxUnfinished) return;
+  if (all <= kMaxUnfinishedOfOne) return;
   struct Holding {
     std::size_t bytes = 0;
     std::set<std::pair<std::size_t, Id>> connections;
@@ -182,8 +182,9 @@ void Door::bound_memory() {
     held[connection.owner].bytes += connection.channel.held_bytes();
     held[connection.owner].connections.emplace(connection.channel.held_bytes(), id);
   }
-  while (all > kMaxUnfinished) {
+  for (;;) {
     Holding& largest = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
+    if (all <= kMaxUnfinished && largest.bytes <= kMaxUnfinishedOfOne) return;
     const auto [bytes, id] = *largest.connections.rbegin();
     largest.connections.erase({bytes, id});
     largest.bytes -= bytes;

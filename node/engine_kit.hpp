@@ -39,12 +39,9 @@ class EngineKit {
   virtual std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const = 0;
   // How long a replica with an empty store waits for its last peer. No value means forever.
   virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
-  // Finds a slot for which the store holds a vote that no longer counts, because cluster.toml records a restore from an
-  // earlier checkpoint. The peers would refuse this replica's view-changes.
-  struct GivenUpSlot {
-    SequenceNumber slot, restored_from;
-  };
-  virtual std::expected<std::optional<GivenUpSlot>, StoreError> given_up_slot(const Store&) const { return {}; }
+  // Looks in the store for a vote whose key does not count, according to cluster.toml. The peers would refuse every
+  // view-change that carries it. Returns what is wrong, as words that follow the store's name.
+  virtual std::expected<std::optional<std::string>, StoreError> find_foreign_vote(const Store&) const { return {}; }
 
   // Fault injection: wraps the engine so that it lies. The caller guarantees that parse_strategy() accepted `strategy`.
   virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) = 0;

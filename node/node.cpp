@@ -75,13 +75,11 @@ Node::Node(NodeParts parts)
 std::expected<int, ConfigError> Node::run() {
   const auto mark = not_begun(parts_.store);
   if (!mark) return stop_after(mark.error());
-  const auto given_up = parts_.kit.given_up_slot(parts_.store);
-  if (!given_up) return stop_after(given_up.error());
-  if (*given_up) {  // either the store or cluster.toml is wrong, and only the operator knows which
+  const auto foreign = parts_.kit.find_foreign_vote(parts_.store);
+  if (!foreign) return stop_after(foreign.error());
+  if (*foreign) {  // either the store or cluster.toml is wrong, and only the operator knows which
     return std::unexpected(
-        ConfigError{parts_.store.where() + " holds slot " + std::to_string((*given_up)->slot.value) +
-                    ", but cluster.toml comes from a restore that went back to checkpoint " +
-                    std::to_string((*given_up)->restored_from.value) +
+        ConfigError{parts_.store.where() + " " + **foreign +
                     "; delete nothing, and follow 'If a replica refuses cluster.toml' in docs/operations.md"});
   }
   if (parts_.store.was_empty() && parts_.store.identity().incarnation > Incarnation(0)) {

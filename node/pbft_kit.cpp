@@ -64,13 +64,12 @@ class PbftKit final : public EngineKit {
     return PeerReport{status->sender(), has_history, !status->joining, status->stable_checkpoint < given.sequence};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
-  std::expected<std::optional<GivenUpSlot>, StoreError> given_up_slot(const Store& store) const override {
-    std::optional<GivenUpSlot> found;
+  std::expected<std::optional<std::string>, StoreError> find_foreign_vote(const Store& store) const override {
+    std::optional<std::string> found;
     const auto read = store.scan(Table::journal, {}, [&](ByteView key, ByteView value) {
-      for (const Statement& statement : pbft::statements_for_view_changes(key, value)) {
-        if (const auto restore = restore_against(statement)) found = {statement.sequence, *restore};
-      }
-      return !found;
+      return std::ranges::none_of(pbft::statements_for_view_changes(key, value), [&](const Statement& statement) {
+        return (found = why_foreign(statement)).has_value();
+      });
     });
     if (!read) return std::unexpected(read.error());
     return found;
@@ -84,12 +83,17 @@ class PbftKit final : public EngineKit {
   }
 
  private:
-  // Returns the checkpoint of a restore that replaced the statement's key before its slot. A readmission may do that
-  // too, but then the engine renews its certificate.
-  std::optional<SequenceNumber> restore_against(const Statement& statement) const {
-    for (const Era& era : config_.incarnations->eras_of(ReplicaId(statement.signer.id))) {
+  // A key that a readmission replaced is not foreign: the engine renews its certificate then.
+  std::optional<std::string> why_foreign(const Statement& statement) const {
+    const ReplicaId signer(statement.signer.id);
+    const auto holds = [&] { return "holds slot " + std::to_string(statement.sequence.value) + ", but cluster.toml "; };
+    if (!config_.incarnations->knows(signer, statement.signer.incarnation)) {
+      return holds() + "lacks the key of replica " + std::to_string(signer.value) + " that signed there";
+    }
+    for (const Era& era : config_.incarnations->eras_of(signer)) {
       const bool replaces_key = era.incarnation > statement.signer.incarnation && era.effective < statement.sequence;
-      if (replaces_key && era.readmitted == kBeforeAnyCheckpoint) return era.effective;
+      if (!replaces_key || era.readmitted != kBeforeAnyCheckpoint) continue;
+      return holds() + "comes from a restore that went back to checkpoint " + std::to_string(era.effective.value);
     }
     return std::nullopt;
   }

@@ -110,7 +110,7 @@ inline constexpr int kKernelBufferOfClient = 256 * 1024;
 inline constexpr int kKernelBufferOfStranger = 96 * 1024;
 // For all peers together: a new-view has up to 16 MiB, and goes to all of them at once.
 inline constexpr std::size_t kMaxUnreadByPeers = std::size_t{192} << 20;
-// For one peer: two of the largest messages, or more than a second of catching up.
+// For one peer: two of the largest messages.
 inline constexpr std::size_t kMaxUnreadByPeer = std::size_t{40} << 20;
 
 // Whether `bytes` more may wait for one receiver. A receiver never holds more than remains free for the others
@@ -125,6 +125,8 @@ constexpr bool may_wait(std::size_t room, std::size_t bytes, std::size_t waiting
 
 // The total for one port. The key that holds most loses a connection first. A peer's message has up to 16 MiB.
 inline constexpr std::size_t kMaxUnfinished = std::size_t{96} << 20;
+// For one key: the largest message, and another on the connection that the peer had before a crash.
+inline constexpr std::size_t kMaxUnfinishedOfOne = std::size_t{36} << 20;
 // How many pieces of 8 KiB ZeroMQ reads ahead on one connection. Between replicas, that is a whole batch. A process may
 // have thousands of client connections, so each of those gets less.
 inline constexpr int kPiecesAheadOfPeer = 128, kPiecesAheadOfClient = 8;

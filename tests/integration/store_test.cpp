@@ -474,6 +474,26 @@ BOOST_AUTO_TEST_CASE(a_group_that_has_begun_refuses_the_keys_of_a_mistaken_resto
   work_and_stop(rig, 73, 20);
 }
 
+// Its view-changes would carry a key that the others do not know.
+BOOST_AUTO_TEST_CASE(a_replica_that_voted_under_a_mistaken_file_refuses_the_former_one) {
+  const HarborRig rig;
+  work_and_stop(rig, 71);
+  const std::string file = rig.beside("checkpoint.bwc").string();
+  BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
+  const std::uint64_t sequence = rig.ask({"store", "verify", file})["sequence"];
+  restore(rig, file);
+  work_and_stop(rig, 72, 20);
+  // A file that has only the new key of replica 1 itself.
+  auto config = breakwater::load_cluster_config(rig.cluster_file()).value();
+  const auto own = config.replicas.at(breakwater::ReplicaId(1));
+  config =
+      breakwater::load_cluster_config(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence)).value();
+  config.replicas.at(own.id) = own;
+  BOOST_REQUIRE(breakwater::save_cluster_config(rig.cluster_file(), config).has_value());
+  const Finished refused = rig.run({"replica", "--id", "1"});
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "lacks the key of replica")), refused);
+}
+
 // That replica's old votes are for slots that the others now decide again.
 BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_old_store) {
   const HarborRig rig;
