@@ -168,7 +168,8 @@ void Door::keep_pace(Connection& connection) {
   if (std::exchange(connection.waits, waits) != waits) connection.tcp.keep_waiting(waits);
 }
 
-// Closes the largest connection of the owner that uses the most memory, and repeats until the rest fits.
+// Closes a large connection of the owner that uses the most memory, and repeats until the rest fits. It takes the
+// oldest, which may be left from a crash.
 void Door::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
@@ -185,7 +186,9 @@ void Door::bound_memory() {
   for (;;) {
     Holding& largest = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
     if (all <= kMaxUnfinished && largest.bytes <= kMaxUnfinishedOfOne) return;
-    const auto [bytes, id] = *largest.connections.rbegin();
+    const auto large = largest.connections.lower_bound({largest.connections.rbegin()->first / 2, Id()});
+    const auto [bytes, id] =
+        *std::ranges::min_element(large, largest.connections.end(), {}, [](const auto& c) { return c.second; });
     largest.connections.erase({bytes, id});
     largest.bytes -= bytes;
     all -= bytes;
