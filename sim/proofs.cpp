@@ -124,11 +124,12 @@ MemoryDisk ProofJudge::invention(std::uint32_t id) const {
     admitted.push_back(encode(GroupCommand(
         Readmit{ReplicaId(other), next, PublicKey::from(key.view()).value(), ChannelKey::from(key.view()).value()})));
   }
-  const Request request = make_request(ClientId(0), RequestNumber(1), encode_commands(admitted), {});
-  const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
 
+  // Only f readmissions may be pending, so every slot asks again, until a quorum of the keys counts.
   std::vector<Record> records;
-  for (std::uint64_t n = 1; n <= 2 * config.log_window; ++n) {
+  for (std::uint64_t n = 1; n <= 4 * (config.log_window + config.checkpoint_interval); ++n) {
+    const Request request = make_request(ClientId(0), RequestNumber(n), encode_commands(admitted), {});
+    const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
     Certificate commits{{StatementKind::commit, roster.cluster(), {}, {}, SequenceNumber(n), batch->digest}, {}};
     for (std::uint32_t other = 0; other < config.quorums.quorum; ++other) {
       const Incarnation next = roster.incarnations()->latest(ReplicaId(other)).next();

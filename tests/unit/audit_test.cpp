@@ -510,7 +510,7 @@ BOOST_AUTO_TEST_CASE(an_archive_that_ends_before_its_checkpoint_is_damage) {
 // slots with. If the audit believed those slots, they would contradict every history and convict honest replicas.
 BOOST_AUTO_TEST_CASE(an_undecided_readmission_changes_nobodys_keys) {
   Harbor harbor;
-  for (std::uint64_t n = 2; n <= 8; ++n) harbor.decide(n, nullptr);
+  for (std::uint64_t n = 2; n <= 26; ++n) harbor.decide(n, nullptr);
   const auto invented_key = [](std::uint32_t id) { return SigningKey::from_seed(seed_of(5, id)); };
   std::vector<Bytes> admitted;
   for (std::uint32_t id = 0; id < kReplicas; ++id) {
@@ -518,8 +518,6 @@ BOOST_AUTO_TEST_CASE(an_undecided_readmission_changes_nobodys_keys) {
     admitted.push_back(encode(GroupCommand(Readmit{ReplicaId(id), Incarnation(2), invented_key(id).public_key(),
                                                    ChannelKey::from(channel_key.view()).value()})));
   }
-  const Request request = make_request(kOperator, RequestNumber(1), encode_commands(admitted), {});
-  const BatchPtr readmission = Harbor::batch(1, {std::make_shared<const Request>(request)});
   const auto keep = [&](std::uint64_t n, const BatchPtr& batch) {
     Certificate commits{harbor.keys.statement(StatementKind::commit, n, batch->digest), {}};
     for (const std::uint32_t id : kQuorum) {
@@ -529,14 +527,16 @@ BOOST_AUTO_TEST_CASE(an_undecided_readmission_changes_nobodys_keys) {
     }
     harbor[0].put(Table::archive, sequence_key(SequenceNumber(n)), pbft::encode_archived(commits, batch));
   };
-  keep(1, readmission);
-  for (std::uint64_t n = 2; n <= 8; ++n) keep(n, harbor.reservation(kDesk, n));
+  for (std::uint64_t n = 1; n <= 26; ++n) {  // the replicas are readmitted one after another, so each slot asks again
+    const Request request = make_request(kOperator, RequestNumber(n), encode_commands(admitted), {});
+    keep(n, Harbor::batch(n, {std::make_shared<const Request>(request)}));
+  }
   const Report report = harbor.examine();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_TEST(report.conflicts.empty());
   BOOST_TEST(report.accused.empty());
   BOOST_TEST(names(report.invalid_in) == "0 ");
-  BOOST_TEST(report.signatures.certificates_invalid == 8u);
+  BOOST_TEST(report.signatures.certificates_invalid == 26u);
 }
 
 BOOST_AUTO_TEST_CASE(a_cancelled_sale_was_a_sale) {
