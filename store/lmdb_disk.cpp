@@ -297,7 +297,8 @@ void LmdbDisk::Environment::look_around() const {
 }
 
 void LmdbDisk::Environment::note_read(std::size_t bytes) const {
-  if ((read_since_look += bytes) < kReadBetweenLooks) return;
+  read_since_look += bytes;
+  if (read_since_look < kReadBetweenLooks) return;
   read_since_look = 0;
   mdb_filehandle_t file;
   if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMostMappedBytes);
