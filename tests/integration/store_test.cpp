@@ -510,6 +510,14 @@ BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_ol
   BOOST_TEST(
       rig.run({"book", "--as", "operator", "open", "--voyage", "AFTER", "--class", "C", "--suites", "3"}).exit_code ==
       0);
+  const auto book = [&](const char* number) {
+    return rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", number}).exit_code;
+  };
+  BOOST_TEST(book("88001") == 0);
+  rig.stop();
+  static_cast<void>(rig.run({"start", "--detach"}));
+  BOOST_TEST(rig.run({"book", "show", "--booking", "88001"}).exit_code == 0);
+  BOOST_TEST(book("88002") == 0);
   BOOST_TEST(!mentions(rig.run({"audit"}).out, "VIOLATED"));
 }
 

@@ -377,7 +377,7 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
     desk.after(45ms);  // nothing is resent: the late answers did not change the usual latency
     desk.hear(Desk::reply(1, number));
   }
-  BOOST_TEST(number <= 116u);
+  BOOST_TEST(number == 107u);
   desk.transport.sent.clear();
   settle(desk, 200);
   settle(desk, 300);

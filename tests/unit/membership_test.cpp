@@ -174,7 +174,7 @@ ByteView value_of(const Record& sealed) { return unseal_value(sealed.table, seal
 BOOST_AUTO_TEST_CASE(a_readmission_is_under_the_root_and_survives_a_reload) {
   Copy first, untouched;
   first.application.apply(slot_with(command_for(2, 1, 100), 2));
-  untouched.application.apply(slot_with(Advance{}, 1));
+  untouched.application.apply(slot_with(Advance{}, 2));
   BOOST_TEST((first.application.root() != untouched.application.root()));
 
   Copy second;
