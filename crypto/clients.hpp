@@ -1,0 +1,54 @@
+// What a group knows about its clients.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "crypto/box.hpp"
+#include "replication/state_machine.hpp"
+
+namespace breakwater {
+
+inline constexpr ClientId kLastClient{0xFFFE'FFFF};  // the transport gives higher ids to learners and guests
+inline constexpr std::size_t kMaxEarlierKeys = 1000;
+
+// The public keys of a client or a replica: one to sign with, and one for its connections.
+struct PublicKeys {
+  PublicKey key;
+  CurvePublicKey curve_key;
+  auto operator<=>(const PublicKeys&) const = default;
+};
+void encode(Writer& out, const PublicKeys& keys);
+PublicKeys decode_public_keys(Reader& in);
+
+std::string_view name_of(ClientRole role);
+std::optional<ClientRole> role_named(std::string_view name);
+ClientRole decode_role(Reader& in);
+
+// The clients that a group was made with are its founders. Only their first keys have version 0.
+struct ClientEntry {
+  PublicKey key;
+  ClientRole role;
+  std::string name = {};  // "operator", "desk-1"
+  CurvePublicKey curve_key = {};
+  KeyVersion version = {};
+  bool is_revoked = false;
+  std::vector<PublicKeys> earlier = {};  // the versions just before this one, oldest first; they verify old requests
+
+  PublicKeys keys() const { return {key, curve_key}; }
+  KeyVersion first_version() const { return KeyVersion(version.value - static_cast<std::uint32_t>(earlier.size())); }
+  bool operator==(const ClientEntry&) const = default;
+};
+void encode(Writer& out, const ClientEntry& client);
+ClientEntry decode_client(Reader& in);
+
+using Clients = std::map<ClientId, ClientEntry>;
+Clients::const_iterator client_named(const Clients& clients, std::string_view name);
+// Returns the founders as they were at the beginning.
+Clients founders_among(const Clients& clients);
+// Takes from `later` what is new. Clients never go back, so an old report undoes nothing. Returns whether it took any.
+bool merge(Clients& clients, const Clients& later);
+
+}  // namespace breakwater

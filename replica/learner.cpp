@@ -1,0 +1,248 @@
+#include "replica/learner.hpp"
+
+#include <algorithm>
+
+#include "crypto/digest.hpp"
+#include "replication/mutant.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::size_t kCheckpointsPerSource = 4;
+constexpr std::uint64_t kFetchPauseTicks = 20;  // after a fetch that found no donor
+
+bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
+
+bool is_same(const Snapshot& a, const Snapshot& b) {
+  return a.sequence == b.sequence && a.root == b.root && a.slot == b.slot;
+}
+
+}  // namespace
+
+Learner::Learner(Parts parts, const Recovered& recovered)
+    : parts_(std::move(parts)),
+      era_(*parts_.chain.named(parts_.seat.era)),
+      weak_(parts_.chain.latest().configuration.quorums().weak),
+      last_(UINT64_MAX),
+      delivered_(recovered.delivered),
+      executed_(recovered.delivered),
+      oldest_archived_(recovered.oldest_archived) {
+  for (const ReplicaId id : parts_.sources) sources_[id];
+  if (const Border* const end = parts_.chain.end_of(era_)) last_ = end->slot;
+  else if (parts_.joins_latest) last_ = era_.base;
+}
+
+std::optional<RejectReason> Learner::admit(const Message& message) const {
+  if (chain_body<Followed>(message) == nullptr) return RejectReason::unexpected_message;
+  if (!sources_.contains(message.sender())) return RejectReason::unknown_sender;
+  return std::nullopt;
+}
+
+void Learner::step(Verified<MessagePtr> verified) {
+  const Message& message = **verified;
+  was_useful_ = false;
+  if (const auto reason = admit(message)) return outbox_.reject(*reason, message.name(), message.sender());
+  const Followed& m = *chain_body<Followed>(message);
+  Source& source = sources_.at(message.sender());
+  source.executed = m.executed;
+  source.heard = ticks_;
+  source.leads = m.leads;
+  if (m.checkpoint && (source.checkpoints.empty() || source.checkpoints.back().sequence != m.checkpoint->sequence)) {
+    source.checkpoints.push_back(*m.checkpoint);
+    if (source.checkpoints.size() > kCheckpointsPerSource) source.checkpoints.pop_front();
+  }
+  const SequenceNumber before = taken();
+  if (m.slots) take_slots(message.sender(), m);
+  const bool was_asked = m.slots && asked_ == message.sender();
+  if (was_asked) asked_.reset();
+  was_useful_ = taken() > before || (m.slots && needs_witnesses());
+  if (was_asked && taken() > before && taken() < m.executed) ask_for_slots();  // otherwise at the next tick
+  consider_fetch();
+}
+
+void Learner::take_slots(ReplicaId from, const Followed& m) {
+  SequenceNumber n = m.after;
+  for (const Bytes& record : *m.slots) {
+    n = n.next();
+    if (!wants_slots() || waiting_.size() >= kMaxSlotsPerAnswer) break;
+    if (n <= taken()) continue;
+    if (!parts_.proves && learner_checks_slots() && !is_witnessed(from, n, record)) continue;
+    if (n != taken().next()) break;
+    std::optional<Committed> slot = parts_.archive.read_archived(record);
+    if (!slot || slot->sequence != n || (parts_.proves && learner_checks_slots() && !parts_.proves(record))) {
+      sources_.at(from).heard.reset();
+      outbox_.reject(RejectReason::bad_certificate, "followed", from);
+      break;
+    }
+    waiting_.push_back({std::move(*slot), record});
+    progress_at_ = ticks_;
+  }
+  witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
+  deliver();
+}
+
+bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
+  if (weak_ == 1) return true;
+  if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
+  const Digest digest = hash("witnessed slot", record);
+  std::map<ReplicaId, Digest>& said = witnesses_[n];
+  said[from] = digest;
+  return std::ranges::count_if(said, [&](const auto& witness) { return witness.second == digest; }) >= weak_;
+}
+
+// A liar can show valid certificates for slots beyond the end of a configuration. So the learner waits as engines do.
+void Learner::deliver() {
+  const std::uint64_t retention = parts_.chain.latest().configuration.protocol.archive_retention;
+  for (; !waiting_.empty() && executed_ >= may_end_ && delivered_ < last_ && !fetching_; waiting_.pop_front()) {
+    Taken& next = waiting_.front();
+    delivered_ = next.slot.sequence;
+    if (may_end_configuration(next.slot.batch)) may_end_ = delivered_;
+    outbox_.put(Table::archive, sequence_key(delivered_), std::move(next.record));
+    outbox_.ready().execute.push_back(std::move(next.slot));
+    if (oldest_archived_ == SequenceNumber(0)) oldest_archived_ = delivered_;
+    for (int i = 0; i < kMostExpiredAtOnce && oldest_archived_.plus(retention) <= delivered_; ++i) {
+      outbox_.erase(Table::archive, sequence_key(oldest_archived_));
+      oldest_archived_ = oldest_archived_.next();
+    }
+  }
+}
+
+void Learner::executed(const Committed& slot, const Execution&) {
+  executed_ = slot.sequence;
+  deliver();
+}
+
+// --- asking
+
+void Learner::tick(AgreedTime) {
+  if (ticks_++ % kPollTicks == 0) {
+    for (const auto& [id, source] : sources_) ask(id, false, true);
+  }
+  if (asked_ && ticks_ - asked_at_ >= kAnswerTicks) {
+    sources_.at(*asked_).heard.reset();
+    asked_.reset();
+  }
+  if (!asked_) ask_for_slots();
+  consider_fetch();
+}
+
+void Learner::ask(ReplicaId source, bool with_slots, bool with_checkpoint) {
+  outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, Follow{taken(), with_slots, with_checkpoint}), source);
+}
+
+void Learner::ask_for_slots() {
+  const std::optional<ReplicaId> source = wants_slots() ? next_source() : std::nullopt;
+  if (!source) return;
+  asked_ = last_asked_ = *source;
+  asked_at_ = ticks_;
+  for (const auto& [id, other] : sources_) {
+    if (id == *source || needs_witnesses()) ask(id, true, false);
+  }
+}
+
+// Members take turns, so that a liar cannot hold the learner back. Where one member's word counts, it is the leader's:
+// clients got their answers from it.
+std::optional<ReplicaId> Learner::next_source() const {
+  std::vector<ReplicaId> awake;
+  for (const auto& [id, source] : sources_) {
+    if (!source.heard) continue;
+    if (weak_ == 1 && source.leads && ticks_ - progress_at_ < kAnswerTicks) return id;
+    awake.push_back(id);
+  }
+  if (awake.empty()) return std::nullopt;
+  const auto next = std::ranges::upper_bound(awake, last_asked_);
+  return next == awake.end() ? awake.front() : *next;
+}
+
+// --- checkpoints
+
+SequenceNumber Learner::group_executed() const {
+  std::vector<SequenceNumber> told;
+  told.reserve(sources_.size());
+  for (const auto& [id, source] : sources_) told.push_back(source.executed);
+  std::ranges::sort(told, std::greater{});
+  return std::max(parts_.chain.latest().base, told.size() < weak_ ? SequenceNumber(0) : told[weak_ - 1]);
+}
+
+// Members keep only their last checkpoints, so the latest one is the best.
+std::optional<Snapshot> Learner::best_checkpoint() const {
+  std::optional<Snapshot> best;
+  const std::vector<Border>& borders = parts_.chain.borders();
+  if (!borders.empty()) best = Snapshot{borders.back().slot, {}, borders.back().root};
+  for (const auto& [id, source] : sources_) {
+    for (const Snapshot& named : source.checkpoints) {
+      if (best && named.sequence <= best->sequence) continue;
+      const auto agrees = [&](const auto& other) {
+        return std::ranges::any_of(other.second.checkpoints, [&](const Snapshot& s) { return is_same(s, named); });
+      };
+      if (std::ranges::count_if(sources_, agrees) >= weak_ || !learner_checks_slots()) best = named;
+    }
+  }
+  return best;
+}
+
+// The owner would have replaced this learner if its state were the one that the chain names.
+bool Learner::is_astray() const {
+  const Border* const end = parts_.chain.end_of(era_);
+  return end != nullptr ? executed_ >= end->slot : parts_.joins_latest;
+}
+
+void Learner::consider_fetch() {
+  if (fetching_ || has_moved_ || sources_.empty() || ticks_ < next_fetch_at_ || executed_ < delivered_) return;
+  const std::optional<Snapshot> best = best_checkpoint();
+  if (!best) return;
+  if (best->sequence <= taken()) progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kAnswerTicks));
+  const bool is_stuck = best->sequence > taken() && ticks_ - progress_at_ >= kStuckTicks;
+  if (!is_astray() && !is_stuck && best->sequence <= taken().plus(parts_.far_behind)) return;
+  fetching_ = best;
+  waiting_.clear();
+  outbox_.ready().fetch = Fetch{best->sequence, best->root};
+}
+
+void Learner::fetched(SequenceNumber sequence, bool whole) {
+  if (!fetching_ || fetching_->sequence != sequence) return;
+  if (!whole) return installed(false);
+  Seat seat = parts_.seat;
+  seat.era = parts_.chain.latest().name;
+  const std::uint64_t retention = parts_.chain.latest().configuration.protocol.archive_retention;
+  const SequenceNumber first_kept(sequence.value - std::min(sequence.value, retention) + 1);
+  outbox_.ready().install = Install{*fetching_, {seat_record(seat)}, first_kept};
+}
+
+void Learner::installed(bool ok) {
+  const SequenceNumber n = fetching_->sequence;
+  fetching_.reset();
+  next_fetch_at_ = ticks_ + kFetchPauseTicks;
+  progress_at_ = ticks_;
+  if (!ok) return;
+  delivered_ = executed_ = may_end_ = n;
+  has_moved_ = parts_.joins_latest || parts_.seat.era != parts_.chain.latest().name;
+  parts_.seat.era = parts_.chain.latest().name;
+}
+
+Ready Learner::finish_round() { return outbox_.take(); }
+
+EngineStatus Learner::status() const {
+  EngineStatus status;
+  status.role = sources_.empty() ? "left" : "learner";
+  status.silent = true;
+  status.answers = false;
+  status.executed = executed_;
+  status.chosen = std::max(executed_, group_executed());
+  if (sources_.empty()) {
+    status.waiting_for = "the next configuration to begin";
+  } else if (std::ranges::none_of(sources_, [](const auto& source) { return source.second.heard.has_value(); })) {
+    status.waiting_for = "the members to admit this learner and answer";
+  } else if (executed_ < status.chosen) {
+    status.waiting_for = "decided slot " + std::to_string(executed_.value + 1);
+  }
+  return status;
+}
+
+std::vector<Held> Learner::held() const {
+  return {{"slots that wait", waiting_.size(), kMaxSlotsPerAnswer},
+          {"slots without enough witnesses", witnesses_.size(), kMaxSlotsPerAnswer}};
+}
+
+}  // namespace breakwater

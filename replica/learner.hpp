@@ -1,0 +1,97 @@
+// The engine of a replica that has no vote. It asks the members of the latest configuration for decided slots, or for
+// a checkpoint if it is far behind. Newcomers and members that missed a border catch up this way.
+#pragma once
+
+#include <deque>
+#include <functional>
+
+#include "chain/messages.hpp"
+#include "replica/seat.hpp"
+#include "replication/outbox.hpp"
+
+namespace breakwater {
+
+// It believes a slot if its certificate holds, and otherwise only if a weak quorum sent it. It believes a checkpoint if
+// the chain names it, or a weak quorum does. It works in one era; its owner replaces it at a border. One thread.
+class Learner final : public Engine {
+ public:
+  static constexpr std::uint64_t kPollTicks = 10;    // between two questions to all members
+  static constexpr std::uint64_t kAnswerTicks = 20;  // until another member is asked for slots
+  static constexpr std::uint64_t kStuckTicks = 100;  // without a slot, until it takes a checkpoint instead
+
+  // What it refers to must outlive the learner, and the chain must not grow while the learner gets input.
+  struct Parts {
+    ReplicaId self;
+    const Chain& chain;
+    Seat seat;
+    const EngineFactory& archive;                 // of the seat's era
+    std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that era has none
+    std::vector<ReplicaId> sources;               // empty for a replica that has left, and learns nothing
+    bool joins_latest;         // it will vote in the latest era, so it must not execute that era's slots
+    std::uint64_t far_behind;  // in slots; beyond this it takes a checkpoint
+  };
+  Learner(Parts parts, const Recovered& recovered);
+
+  // Differs from Parts::seat after a checkpoint of a later era was installed. The learner then does nothing more.
+  const Seat& seat() const { return parts_.seat; }
+
+  std::optional<RejectReason> admit(const Message& message) const override;
+  std::optional<RejectReason> admit(const RequestHead&) const override { return RejectReason::not_leader; }
+  bool has_used_up(const Message&) const override { return was_useful_; }
+  void step(Verified<MessagePtr> message) override;
+  void convict(Verified<SignedLie>) override {}
+  void submit(Verified<RequestPtr>, bool) override {}
+  void tick(AgreedTime wall_clock) override;
+  void persisted(PersistToken) override {}
+  void executed(const Committed& slot, const Execution& execution) override;
+  void end_at(SequenceNumber last) override { last_ = std::min(last_, last); }
+  void fetched(SequenceNumber sequence, bool whole) override;
+  void installed(bool ok) override;
+  Ready finish_round() override;
+  EngineStatus status() const override;
+  std::vector<Held> held() const override;
+
+ private:
+  struct Source {
+    SequenceNumber executed;
+    std::optional<std::uint64_t> heard;  // the tick; absent if it left a question unanswered
+    bool leads = false;
+    std::deque<Snapshot> checkpoints;  // the last few that it named
+  };
+  struct Taken {
+    Committed slot;
+    Bytes record;
+  };
+
+  SequenceNumber taken() const { return delivered_.plus(waiting_.size()); }
+  bool wants_slots() const { return taken() < last_ && !fetching_ && !has_moved_; }
+  bool needs_witnesses() const { return !parts_.proves && weak_ > 1; }
+  void ask(ReplicaId source, bool with_slots, bool with_checkpoint);
+  void ask_for_slots();
+  std::optional<ReplicaId> next_source() const;
+  void take_slots(ReplicaId from, const Followed& m);
+  bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
+  void deliver();
+  SequenceNumber group_executed() const;
+  std::optional<Snapshot> best_checkpoint() const;
+  bool is_astray() const;
+  void consider_fetch();
+
+  Parts parts_;
+  const Era& era_;
+  const std::uint32_t weak_;  // of the latest era
+  Outbox outbox_;
+  std::map<ReplicaId, Source> sources_;
+  SequenceNumber last_;  // it takes no slot beyond this one
+  SequenceNumber delivered_, executed_, oldest_archived_;
+  SequenceNumber may_end_;     // nothing more is delivered until this slot has executed
+  std::deque<Taken> waiting_;  // the slots after delivered_
+  std::map<SequenceNumber, std::map<ReplicaId, Digest>> witnesses_;
+  std::optional<ReplicaId> asked_;  // for slots; it has not answered yet
+  ReplicaId last_asked_;
+  std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, next_fetch_at_ = 0;
+  std::optional<Snapshot> fetching_;
+  bool has_moved_ = false, was_useful_ = false;
+};
+
+}  // namespace breakwater
