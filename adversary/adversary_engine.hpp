@@ -10,7 +10,7 @@ namespace breakwater::adversary {
 class AdversaryEngine : public LyingEngine {
  public:
   AdversaryEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, pbft::Config config, Signer& signer)
-      : LyingEngine(std::move(correct), strategy, config.self, config.quorums.n),
+      : LyingEngine(std::move(correct), strategy, config.self, config.quorums),
         config_(std::move(config)),
         pen_(config_, signer) {}
 

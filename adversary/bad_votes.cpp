@@ -45,18 +45,19 @@ class BadVoter final : public AdversaryEngine {
       case 1:
         if (primary == config_.self) break;  // a primary sends no prepares
         return std::make_shared<pbft::Prepare>(unsound(StatementKind::prepare, config_.self, n, made_up),
-                                               config_.signatory(primary, n), borrowed_);
+                                               config_.signatory(primary), borrowed_);
       default: break;
     }
     // A false proof that another replica voted twice.
-    const ReplicaId other((config_.self.value + 1) % config_.quorums.n);
+    const Quorums& quorums = config_.quorums;
+    const ReplicaId other = quorums.ids()[(quorums.place_of(config_.self) + 1) % quorums.n];
     return std::make_shared<pbft::Proof>(config_.self, unsound(StatementKind::commit, other, n, made_up),
                                          unsound(StatementKind::commit, other, n, hash("made up", made_up.view())),
                                          Bytes{});
   }
 
   SignedStatement unsound(StatementKind kind, ReplicaId signer, SequenceNumber n, const Digest& digest) const {
-    return {{kind, config_.cluster, config_.signatory(signer, n), status().view, n, digest}, borrowed_};
+    return {{kind, config_.cluster, config_.signatory(signer), status().view, n, digest}, borrowed_};
   }
 
   const std::uint64_t kb_per_s_;

@@ -21,8 +21,8 @@ class Colluder final : public AdversaryEngine {
  public:
   Colluder(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
       : AdversaryEngine(std::move(correct), strategy, config, signer), accomplices_(strategy.own_option.value_or(0)) {
-    for (std::uint32_t id = 0; id < config_.quorums.n; ++id) {
-      if (!is_accomplice(ReplicaId(id))) victims_.push_back(ReplicaId(id));
+    for (const ReplicaId id : config_.quorums.ids()) {
+      if (!is_accomplice(id)) victims_.push_back(id);
     }
   }
 

@@ -21,7 +21,7 @@ class DoubleVoter final : public AdversaryEngine {
       return out.push_back({outbound.to, second, outbound.after});
     }
     for (const ReplicaId to : recipients(outbound)) {
-      out.push_back({to, to.value % 2 == 0 ? outbound.message : second, outbound.after});
+      out.push_back({to, config_.quorums.place_of(to) % 2 == 0 ? outbound.message : second, outbound.after});
     }
   }
 

@@ -48,11 +48,11 @@ class FalseRequester final : public LyingEngine {
 
 std::unique_ptr<Engine> make_false_requester(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                              const pbft::Config& config, Signer&) {
-  return std::make_unique<FalseRequester>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<FalseRequester>(std::move(correct), strategy, config.self, config.quorums);
 }
 std::unique_ptr<Engine> make_raft_false_requester(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                                   const raft::Config& config) {
-  return std::make_unique<FalseRequester>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<FalseRequester>(std::move(correct), strategy, config.self, config.quorums);
 }
 
 }  // namespace breakwater::adversary

@@ -3,15 +3,15 @@
 #pragma once
 
 #include "adversary/strategies.hpp"
+#include "replication/quorum.hpp"
 
 namespace breakwater::adversary {
 
 // Persists and executes exactly what the correct engine does. One thread.
 class LyingEngine : public Engine {
  public:
-  // Replica `self` of a group of `replicas`.
-  LyingEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, std::uint32_t replicas)
-      : correct_(std::move(correct)), from_(strategy.from), self_(self), replicas_(replicas) {}
+  LyingEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
+      : correct_(std::move(correct)), from_(strategy.from), self_(self), quorums_(quorums) {}
 
   std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
   std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
@@ -70,16 +70,14 @@ class LyingEngine : public Engine {
   // Lists the replicas that `outbound` goes to.
   std::vector<ReplicaId> recipients(const Outbound& outbound) const {
     if (outbound.to) return {*outbound.to};
-    std::vector<ReplicaId> others;
-    for (std::uint32_t id = 0; id < replicas_; ++id) {
-      if (ReplicaId(id) != self_) others.push_back(ReplicaId(id));
-    }
+    std::vector<ReplicaId> others = quorums_.ids();
+    std::erase(others, self_);
     return others;
   }
   // The later half of the other replicas, including the one in the middle, gets the false story.
   bool is_lied_to(ReplicaId other) const {
-    const std::uint32_t place = other.value - (other > self_ ? 1 : 0);
-    return place >= (replicas_ - 1) / 2;
+    const std::uint32_t place = quorums_.place_of(other) - (other > self_ ? 1 : 0);
+    return place >= (quorums_.n - 1) / 2;
   }
 
   const std::unique_ptr<Engine> correct_;
@@ -87,7 +85,7 @@ class LyingEngine : public Engine {
   const ReplicaId self_;
 
  private:
-  const std::uint32_t replicas_;
+  const Quorums quorums_;
   bool lies_now_ = false;
 };
 

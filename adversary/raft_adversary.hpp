@@ -12,7 +12,7 @@ namespace breakwater::adversary {
 class RaftAdversary : public LyingEngine {
  public:
   RaftAdversary(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
-      : LyingEngine(std::move(correct), strategy, config.self, config.quorums.n), config_(config) {}
+      : LyingEngine(std::move(correct), strategy, config.self, config.quorums), config_(config) {}
 
  protected:
   bool leads() const { return status().role == "leader"; }

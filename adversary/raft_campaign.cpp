@@ -30,7 +30,7 @@ class Campaigner final : public LyingEngine {
 
 std::unique_ptr<Engine> make_raft_campaigner(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                              const raft::Config& config) {
-  return std::make_unique<Campaigner>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<Campaigner>(std::move(correct), strategy, config.self, config.quorums);
 }
 
 }  // namespace breakwater::adversary

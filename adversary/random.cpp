@@ -14,9 +14,9 @@ constexpr std::uint32_t kSharePercent = 30;
 
 class RandomLiar final : public LyingEngine {
  public:
-  RandomLiar(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, std::uint32_t replicas,
+  RandomLiar(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums,
              std::unique_ptr<MessageMutator> mutator)
-      : LyingEngine(std::move(correct), strategy, self, replicas), mutator_(std::move(mutator)) {}
+      : LyingEngine(std::move(correct), strategy, self, quorums), mutator_(std::move(mutator)) {}
 
  protected:
   void see(const MessagePtr& message) override { mutator_->see(*message); }
@@ -77,12 +77,12 @@ class RandomOutlet final : public Outlet {
 
 std::unique_ptr<Engine> make_random(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                     const pbft::Config& config, Signer& signer) {
-  return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums.n,
+  return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums,
                                       std::make_unique<Mutator>(config, signer, seed_of(strategy)));
 }
 std::unique_ptr<Engine> make_raft_random(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                          const raft::Config& config) {
-  return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums.n,
+  return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums,
                                       std::make_unique<RaftMutator>(config.self, seed_of(strategy)));
 }
 std::unique_ptr<Outlet> make_random_outlet(Outlet& honest, const Strategy& strategy) {

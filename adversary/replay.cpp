@@ -47,11 +47,11 @@ class Replayer final : public LyingEngine {
 
 std::unique_ptr<Engine> make_replayer(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                       const pbft::Config& config, Signer&) {
-  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums);
 }
 std::unique_ptr<Engine> make_raft_replayer(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                            const raft::Config& config) {
-  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums);
 }
 
 }  // namespace breakwater::adversary

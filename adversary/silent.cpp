@@ -39,11 +39,11 @@ class SilentOutlet final : public Outlet {
 
 std::unique_ptr<Engine> make_silent(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                     const pbft::Config& config, Signer&) {
-  return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums);
 }
 std::unique_ptr<Engine> make_raft_silent(std::unique_ptr<Engine> correct, const Strategy& strategy,
                                          const raft::Config& config) {
-  return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums.n);
+  return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums);
 }
 std::unique_ptr<Outlet> make_silent_outlet(Outlet& honest, const Strategy& strategy) {
   return std::make_unique<SilentOutlet>(honest, strategy.from);

@@ -74,8 +74,7 @@ class ViewChangeStuffer final : public AdversaryEngine {
     const auto place = std::ranges::lower_bound(votes.entries, prepare.sender(), {}, &Certificate::Entry::signer);
     const bool is_there = place != votes.entries.end() && place->signer == prepare.sender();
     if (is_there || votes.statement != statement) return;
-    votes.entries.insert(place,
-                         {prepare.sender(), prepare.header.statement.signer.incarnation, prepare.header.signature});
+    votes.entries.insert(place, {prepare.sender(), prepare.header.signature});
   }
 
   const std::uint64_t pause_ticks_;

@@ -17,7 +17,7 @@ class Examination {
   Examination(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
               const std::function<void(ReplicaId, SequenceNumber)>& progress, const std::vector<FormerStore>& former,
               const Unread& unread)
-      : group_(group), stores_(stores), progress_(progress), known_(group.reading.roster.apart()) {
+      : group_(group), stores_(stores), progress_(progress) {
     report_.doubts = unread;
     for (const auto& [id, exhibit] : stores) {
       if (exhibit.store != nullptr) sources_.push_back({id, exhibit.store, &stories_[id]});
@@ -27,19 +27,11 @@ class Examination {
 
   Report run() {
     list_members();
-    // First read the stores that begin at slot 1, because they show which keys were added later.
-    for (const bool from_the_first : {true, false}) {
-      for (const Source& source : sources_) {
-        if (begins_with_the_first_slot(*source.store) == from_the_first) {
-          read_slots(source, from_the_first ? group_.reading.roster : known_);
-        }
-      }
-    }
+    for (const Source& source : sources_) read_slots(source);
     look_for_short_stores();
     find_conflicts();
     compare_sales();
-    const Keyring keys(group_, known_);
-    if (keys.signatures() != nullptr) judge_signatures(*keys.signatures());
+    if (group_.signatures) judge_signatures(*group_.signatures);
     account();
     compare_roots();
     compare_installed_states();
@@ -67,13 +59,13 @@ class Examination {
   };
 
   void list_members() {
-    for (std::uint32_t id = 0; id < group_.reading.roster.replicas(); ++id) {
-      const auto exhibit = stores_.find(ReplicaId(id));
+    for (const ReplicaId id : group_.reading.roster.replica_ids()) {
+      const auto exhibit = stores_.find(id);
       if (exhibit == stores_.end()) {
-        report_.missing.insert(ReplicaId(id));
+        report_.missing.insert(id);
         continue;
       }
-      for (const std::string& problem : exhibit->second.problems) stories_[ReplicaId(id)].findings.add(problem);
+      for (const std::string& problem : exhibit->second.problems) stories_[id].findings.add(problem);
     }
   }
 
@@ -86,7 +78,7 @@ class Examination {
     return read && is_first;
   }
 
-  void read_slots(const Source& source, const Roster& known) {
+  void read_slots(const Source& source) {
     const auto& [id, store, story, is_former] = source;
     story->installed_before = installed_states(*store).value_or(InstalledStates{});
     Occupancy occupancy;
@@ -112,15 +104,14 @@ class Examination {
       if (history.state && !history.is_past) story->states[slot.sequence] = *history.state;
       return true;
     };
-    const HistoryReport history = walk_history(*store, group_, known, signatures_, story->findings, visit);
+    const HistoryReport history = walk_history(*store, group_, signatures_, story->findings, visit);
     story->first = history.first;
     if (!is_former) report_.slots = std::max(report_.slots, history.last.value);
-    for (const Readmission& r : history.readmissions) known_.add_replica(r.replica, r.era, r.key);
   }
 
   void note_voters(const Certificate& commits) {
     for (const Certificate::Entry& entry : commits.entries) {
-      SequenceNumber& last = last_votes_[{entry.signer, entry.incarnation}];
+      SequenceNumber& last = last_votes_[entry.signer];
       last = std::max(last, commits.statement.sequence);
     }
   }
@@ -137,11 +128,7 @@ class Examination {
       // It keeps no slots. A liar may claim the highest number, which has no next one.
       if (!stories_[id].first && end->decided.value > 0)
         stories_[id].first = std::max(end->decided, end->decided.next());
-      SequenceNumber voted;
-      for (const auto& [voter, slot] : last_votes_) {
-        if (voter.first == id && voter.second >= exhibit.store->identity().incarnation) voted = std::max(voted, slot);
-      }
-      const ShortStore store{id, end->decided, end->known, voted};
+      const ShortStore store{id, end->decided, end->known, last_votes_[id]};
       if (store.end.value < report_.slots || store.is_old_copy()) report_.short_stores.push_back(store);
     }
   }
@@ -168,7 +155,7 @@ class Examination {
       SalesBook& book = books.emplace_back();
       Signatures uncounted;  // all this was read before
       Findings known;
-      walk_history(*source.store, group_, group_.reading.roster, uncounted, known, [&](const HistorySlot& slot) {
+      walk_history(*source.store, group_, uncounted, known, [&](const HistorySlot& slot) {
         book.note(slot);
         return slot.answers.has_value();
       });
@@ -190,9 +177,8 @@ class Examination {
     if (!is_one_history()) report_.transcripts = blame(judges, stores, report_.conflicts, signatures_);
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
-    const Incarnations& incarnations = *judges.config.incarnations;
-    report_.name_accused([&](ReplicaId id) { return incarnations.latest(id); });
-    has_too_many_liars_ = most_liars_at_once(report_.evidence, incarnations) >= judges.config.quorums.weak;
+    report_.name_accused();
+    has_too_many_liars_ = report_.accused.size() >= judges.config.quorums.weak;
   }
 
   // A quorum vouches for the state of each stable checkpoint. That state must be unique, and must match the slots.
@@ -232,7 +218,7 @@ class Examination {
     }
   }
 
-  // A former store does not say which keys used it, so its owner may have been correct.
+  // The owner of a former store may have been correct while it used that store.
   bool is_of_a_liar(const Source& source) const {
     return !source.is_former && report_.accused.contains(source.replica);
   }
@@ -319,15 +305,6 @@ class Examination {
     }
   }
 
-  // A replica that was readmitted with an empty store knows the earlier decisions only from the other replicas.
-  SequenceNumber remembers_from(ReplicaId id) const {
-    const auto exhibit = stores_.find(id);
-    if (exhibit == stores_.end() || exhibit->second.store == nullptr) return SequenceNumber(1);
-    const Incarnation first = exhibit->second.store->identity().incarnation;
-    if (first == Incarnation(0)) return SequenceNumber(1);
-    return known_.incarnations()->effective_from(id, first).next();
-  }
-
   void conclude() {
     for (const auto& [id, story] : stories_) {
       for (std::string& line : story.findings.lines()) report_.damage.push_back({id, std::move(line)});
@@ -337,9 +314,8 @@ class Examination {
     }
     for (auto& [suite, bookings] : double_sold_) report_.double_sold.push_back({suite, std::move(bookings)});
     // The audit needs the decisions of every member that may be honest.
-    for (std::uint32_t id = 0; id < group_.reading.roster.replicas(); ++id) {
-      const ReplicaId member(id);
-      const std::string name = "replica " + std::to_string(id);
+    for (const ReplicaId member : group_.reading.roster.replica_ids()) {
+      const std::string name = "replica " + std::to_string(member.value);
       if (report_.accused.contains(member)) continue;
       if (report_.missing.contains(member)) {
         report_.doubts.push_back(name + " has no store here, so what it decided is not known");
@@ -348,7 +324,7 @@ class Examination {
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
         report_.doubts.push_back("the store of " + name + " is damaged or was altered");
       }
-      report_.from = std::max({report_.from, comparable_from(stories_[member]), remembers_from(member)});
+      report_.from = std::max(report_.from, comparable_from(stories_[member]));
     }
     report_.to = SequenceNumber(report_.slots);
     for (const auto& [id, story] : stories_) {
@@ -398,14 +374,13 @@ class Examination {
   const Group& group_;
   const std::map<ReplicaId, Exhibit>& stores_;
   const std::function<void(ReplicaId, SequenceNumber)>& progress_;
-  Roster known_;  // with the readmissions that any history here proves
   Signatures signatures_;
   Report report_;
   std::map<ReplicaId, Story> stories_;  // of the members' present stores
   std::list<Story> former_stories_;
   std::vector<Source> sources_;  // every store that can be read
   std::map<SequenceNumber, Decision> decided_;
-  std::map<std::pair<ReplicaId, Incarnation>, SequenceNumber> last_votes_;  // from valid certificates
+  std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
   std::string differing_stores_;
   std::map<SequenceNumber, std::pair<Digest, const Store*>> states_;  // the first that was seen of each checkpoint
@@ -416,14 +391,9 @@ class Examination {
 
 }  // namespace
 
-void Report::name_accused(const std::function<Incarnation(ReplicaId)>& present) {
+void Report::name_accused() {
   accused.clear();
-  accused_before.clear();
-  for (const pbft::Evidence& proof : evidence) {
-    const Signatory& signer = proof.signer();
-    if (present(proof.accused()) == signer.incarnation) accused.insert(proof.accused());
-    else accused_before.insert(signer);
-  }
+  for (const pbft::Evidence& proof : evidence) accused.insert(proof.accused());
 }
 
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,

@@ -74,8 +74,8 @@ struct Report {
   Signatures::Counts signatures;                    // all zero where replicas sign nothing
   std::set<ReplicaId> invalid_in;                   // stores that hold an invalid certificate
   std::vector<pbft::Evidence> evidence;             // valid evidence, each contradiction once, in order
-  std::set<ReplicaId> accused;                      // convicted under their current key
-  std::set<Signatory> accused_before;               // convicted under a key that has been replaced
+  std::set<ReplicaId> accused;                      // convicted members
+  std::set<ReplicaId> accused_before;               // convicted replicas that are no longer members
   std::optional<SequenceNumber> common_checkpoint;  // the highest that all compared stores hold
   std::optional<SequenceNumber> states_differ_at;   // the first checkpoint of which stores hold different states
   std::vector<Damage> damage;                       // in the stores that are here
@@ -88,15 +88,15 @@ struct Report {
   std::string indeterminate_because;  // a line; empty unless indeterminate
 
   bool violated() const { return verdict == Verdict::violated; }
-  // Sorts the convicted replicas into `accused` and `accused_before`, according to the current keys.
-  void name_accused(const std::function<Incarnation(ReplicaId)>& present);
+  // Fills `accused` from `evidence`.
+  void name_accused();
 };
 
 // `progress` is called periodically with the current store and its slots so far. The replicas may be running.
 //
 // Each store is read separately, and may be damaged, incomplete or forged. The audit reports its problems and uses the
-// rest of it. If replicas sign, only certificates count: a slot without one decides nothing, and changes neither state
-// nor keys. If they do not sign, a slot counts as decided once any replica has applied it. Two stores that differ in a
+// rest of it. If replicas sign, only certificates count: a slot without one decides nothing, and changes no state.
+// If they do not sign, a slot counts as decided once any replica has applied it. Two stores that differ in a
 // slot are then in conflict, and nothing shows which is right.
 //
 // The verdict is "safe" if there is no contradiction, and every member that is not a proven liar has an intact store

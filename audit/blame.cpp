@@ -72,17 +72,4 @@ bool is_accounted_for(const std::vector<Conflict>& conflicts, std::size_t enough
   return true;
 }
 
-std::size_t most_liars_at_once(const std::vector<pbft::Evidence>& evidence, const Incarnations& incarnations) {
-  std::set<std::pair<ReplicaId, Incarnation>> liars;
-  for (const pbft::Evidence& e : evidence) liars.emplace(e.accused(), e.signer().incarnation);
-  std::size_t most = 0;
-  for (const auto& [id, incarnation] : liars) {
-    const SequenceNumber begins = incarnations.effective_from(id, incarnation).next();
-    most = std::max(most, static_cast<std::size_t>(std::ranges::count_if(liars, [&](const auto& other) {
-                      return incarnations.votes_on(other.first, other.second, begins);
-                    })));
-  }
-  return most;
-}
-
 }  // namespace breakwater::audit

@@ -14,7 +14,4 @@ std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& s
 // True if each conflict has at least `enough` guilty replicas. Conflicts in consecutive slots count as one.
 bool is_accounted_for(const std::vector<Conflict>& conflicts, std::size_t enough);
 
-// How many different replicas lied in incarnations that overlap.
-std::size_t most_liars_at_once(const std::vector<pbft::Evidence>& evidence, const Incarnations& incarnations);
-
 }  // namespace breakwater::audit

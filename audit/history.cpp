@@ -20,15 +20,15 @@ bool reads_on_after_a_gap() { return !mutant(Mutant::audit_skips_gap); }
 
 class Walk {
  public:
-  Walk(const Store& store, const Group& group, const Roster& known, Signatures& signatures, Findings& findings,
+  Walk(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
        const std::function<bool(const HistorySlot&)>& visit)
       : store_(store),
         reading_(group.reading),
-        keys_(group, known),
+        signed_(group.signatures),
         signatures_(signatures),
         findings_(findings),
         visit_(visit),
-        application_(machine_, keys_.roster(), group.reading.rules) {}
+        application_(machine_, group.reading.roster, group.reading.rules) {}
 
   HistoryReport run() {
     const auto checkpoint = checkpoint_of(store_);  // read it first, because a running replica keeps adding slots
@@ -67,7 +67,6 @@ class Walk {
       findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
                     ", before checkpoint " + std::to_string(checkpoint->value));
     }
-    report_.readmissions = application_.membership().readmissions();
     return std::move(report_);
   }
 
@@ -85,9 +84,9 @@ class Walk {
 
   // Any store can claim that it installed a state. Only the stable certificate proves how far the group got.
   SequenceNumber proven_part(SequenceNumber state) const {
-    if (keys_.signatures() == nullptr) return state;
+    if (!signed_) return state;
     const auto stable = stable_certificate(store_);
-    if (!stable || !*stable || !certifies_checkpoint(*keys_.signatures(), **stable)) return SequenceNumber(0);
+    if (!stable || !*stable || !certifies_checkpoint(*signed_, **stable)) return SequenceNumber(0);
     return std::min(state, (*stable)->statement.sequence);
   }
 
@@ -130,7 +129,7 @@ class Walk {
 
     const bool is_past = !is_archived || (!taken_over_.empty() && n <= *taken_over_.rbegin());
     HistorySlot visited{*slot, Standing::decided, is_past, {}, {}, {}};
-    if (keys_.signatures() != nullptr) visited.standing = signatures_.judge(*keys_.signatures(), *slot);
+    if (signed_) visited.standing = signatures_.judge(*signed_, *slot);
     if (visited.standing == Standing::unproven) is_whole_ = false;
     if (visited.standing != Standing::decided && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
@@ -162,7 +161,7 @@ class Walk {
 
   const Store& store_;
   const Reading& reading_;
-  Keyring keys_;
+  const std::optional<SignedGroup>& signed_;
   Signatures& signatures_;
   Findings& findings_;
   const std::function<bool(const HistorySlot&)>& visit_;
@@ -182,9 +181,9 @@ class Walk {
 
 }  // namespace
 
-HistoryReport walk_history(const Store& store, const Group& group, const Roster& known, Signatures& signatures,
-                           Findings& findings, const std::function<bool(const HistorySlot&)>& visit) {
-  return Walk(store, group, known, signatures, findings, visit).run();
+HistoryReport walk_history(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
+                           const std::function<bool(const HistorySlot&)>& visit) {
+  return Walk(store, group, signatures, findings, visit).run();
 }
 
 }  // namespace breakwater::audit

@@ -24,15 +24,14 @@ struct HistorySlot {
 
 // A summary of a store's history.
 struct HistoryReport {
-  std::optional<SequenceNumber> first;    // the oldest slot of the archive
-  SequenceNumber last;                    // every slot from there to here is proven; 0 when there is none
-  std::vector<Readmission> readmissions;  // executed in this history
+  std::optional<SequenceNumber> first;  // the oldest slot of the archive
+  SequenceNumber last;                  // every slot from there to here is proven; 0 when there is none
 };
 
 // Visits every archived slot of `store`; `visit` returns false to stop. Only proven slots are applied, so an undecided
-// slot changes neither keys nor bookings. `known` holds the initial keys. Damaged or missing slots are added to the
+// slot changes no bookings. Damaged or missing slots are added to the
 // findings, and later slots are still visited. The replica may be running.
-HistoryReport walk_history(const Store& store, const Group& group, const Roster& known, Signatures& signatures,
-                           Findings& findings, const std::function<bool(const HistorySlot&)>& visit);
+HistoryReport walk_history(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
+                           const std::function<bool(const HistorySlot&)>& visit);
 
 }  // namespace breakwater::audit

@@ -39,11 +39,7 @@ bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch) {
 }
 
 void Signatures::read_evidence(const SignedGroup& group, const Store& store, Findings& findings) {
-  std::size_t signers = 0;
-  for (std::uint32_t id = 0; id < group.config.quorums.n; ++id) {
-    signers += group.config.incarnations->eras_of(ReplicaId(id)).size();
-  }
-  std::size_t left = signers * pbft::kMaxEvidencePerAccused;
+  std::size_t left = group.config.quorums.n * pbft::kMaxEvidencePerAccused;
   read_records(store, Table::evidence, findings, [&](ByteView, ByteView value) {
     if (left-- == 0) {
       findings.add(store.where() + " holds more evidence than a replica keeps; the rest was not read");

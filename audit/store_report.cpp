@@ -80,7 +80,7 @@ class StoreReading {
       }
       return true;
     };
-    const HistoryReport history = walk_history(store_, group_, group_.reading.roster, signatures_, findings_, visit);
+    const HistoryReport history = walk_history(store_, group_, signatures_, findings_, visit);
     report_.first_slot = history.first;
     if (history.first) report_.last_slot = history.last;
     if (signatures_.counts().requests_forged != 0) {

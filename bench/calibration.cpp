@@ -121,7 +121,7 @@ std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem
   std::filesystem::create_directories(directory);
   auto disk = LmdbDisk::open(directory, OpenMode::read_write);
   if (!disk) return std::unexpected(disk.error().message);
-  auto store = Store::open(**disk, {Digest{{1}}, ReplicaId(0), Incarnation(0)});
+  auto store = Store::open(**disk, {Digest{{1}}, ReplicaId(0)});
   if (!store) return std::unexpected(store.error().message);
   if (auto claimed = store->claim(); !claimed) return std::unexpected(claimed.error().message);
   CommitTimes times;

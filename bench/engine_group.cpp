@@ -6,7 +6,6 @@
 #include "booking/commands.hpp"
 #include "crypto/batch.hpp"
 #include "replication/assert.hpp"
-#include "sim/rosters.hpp"
 
 namespace breakwater::bench {
 
@@ -55,13 +54,12 @@ EngineGroup::EngineGroup(sim::Engines engine, std::uint32_t replicas)
     : options_(options_of(engine, replicas)),
       cluster_(hash("bench", {})),
       crypto_(cluster_),
-      rosters_(sim::make_rosters(cluster_, replicas, kDesks)),
-      protocol_(sim::make_protocol(options_, cluster_, crypto_, rosters_)) {
+      protocol_(sim::make_protocol(options_, cluster_, crypto_)) {
   for (std::uint32_t id = 0; id < replicas; ++id) {
     auto member = std::make_unique<Member>();
     member->id = ReplicaId(id);
-    member->signer = std::make_unique<sim::StandInSigner>(crypto_, Signatory{SignerRole::replica, id, Incarnation(0)});
-    member->factory = protocol_->factory(member->id, *member->signer, Incarnation(0));
+    member->signer = std::make_unique<sim::StandInSigner>(crypto_, Signatory{SignerRole::replica, id});
+    member->factory = protocol_->factory(member->id, *member->signer);
     auto created = member->factory->create({});
     BW_ASSERT(created);
     member->engine = std::move(*created);

@@ -33,7 +33,6 @@ class EngineGroup {
   sim::ClusterOptions options_;
   Digest cluster_;
   sim::StandInCrypto crypto_;
-  sim::Rosters rosters_;
   std::unique_ptr<sim::Protocol> protocol_;
   std::vector<std::unique_ptr<Member>> members_;
   struct Letter {

@@ -70,7 +70,6 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_audit_command(app, options);
   add_evidence_command(app, options);
   add_receipt_command(app, options);
-  add_rejoin_command(app, options);
   add_partition_command(app, options);
   add_contrast_command(app, options);
   add_bench_command(app, options);

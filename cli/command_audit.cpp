@@ -71,7 +71,7 @@ void print_accountability(const audit::Report& report, const Harbor& harbor) {
   if (tools_of(harbor.config).signs) {
     const Quorums quorums = harbor.quorums();
     std::set<ReplicaId> guilty = report.accused;
-    for (const Signatory& signer : report.accused_before) guilty.emplace(signer.id);
+    guilty.insert(report.accused_before.begin(), report.accused_before.end());
     std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << guilty.size()
               << " of " << quorums.n << " are proven guilty by their signatures\n";
   }
@@ -84,15 +84,12 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   Json evidence = Json::array(), damage = Json::array(), replaced = Json::array(), checkpoints = Json::array();
   for (const EvidenceFile& file : files) {
     evidence.push_back({{"accused", file.evidence.accused().value},
-                        {"incarnation", file.evidence.signer().incarnation.value},
                         {"kind", pbft::name_of(file.evidence.kind)},
                         {"view", file.evidence.view().value},
                         {"sequence", file.evidence.sequence().value},
                         {"file", file.file.string()}});
   }
-  for (const Signatory& signer : report.accused_before) {
-    replaced.push_back({{"replica", signer.id}, {"incarnation", signer.incarnation.value}});
-  }
+  for (const ReplicaId id : report.accused_before) replaced.push_back({{"replica", id.value}});
   for (const SequenceNumber n : report.checkpoints_in_conflict) checkpoints.push_back(n.value);
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
   return {
@@ -207,9 +204,8 @@ void print_verdict(const audit::Report& report, const Harbor& harbor) {
 
 void print_accused(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
   for (const ReplicaId id : report.accused) std::cout << "  accused: replica " << id.value << "\n";
-  for (const Signatory& signer : report.accused_before) {
-    std::cout << "  accused under a key that was replaced since: replica " << signer.id << ", incarnation "
-              << signer.incarnation.value << "\n";
+  for (const ReplicaId id : report.accused_before) {
+    std::cout << "  accused, and no longer a member: replica " << id.value << "\n";
   }
   if (files.empty() || files.front().file.empty()) return;
   for (const EvidenceFile& file : files) std::cout << "    " << file.file.string() << "\n";

@@ -41,14 +41,12 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   const Roster roster = config->roster();
 
   std::expected<pbft::Conviction, std::string> judged;
-  Json json = {{"convicts", false}, {"accused", nullptr},     {"kind", nullptr},
-               {"why", nullptr},    {"incarnation", nullptr}, {"key_was_replaced", nullptr}};
-  bool key_was_replaced = false;
+  Json json = {{"convicts", false}, {"accused", nullptr}, {"kind", nullptr}, {"why", nullptr}};
   Json statements = Json::array();
   Json public_key = nullptr;
   const std::expected<pbft::Evidence, std::string> evidence = read_evidence(arguments.file);
   if (evidence) {
-    judged = audit::judge_by_roster(*evidence, roster, judging_config(*config, roster));
+    judged = audit::judge_by_roster(*evidence, roster, judging_config(*config));
     statements.push_back(statement_json(evidence->first));
     if (evidence->second) statements.push_back(statement_json(*evidence->second));
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
@@ -59,9 +57,6 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     json["convicts"] = true;
     json["accused"] = judged->accused.value;
     json["kind"] = judged->kind;
-    json["incarnation"] = judged->incarnation.value;
-    key_was_replaced = roster.incarnations()->latest(judged->accused) != judged->incarnation;
-    json["key_was_replaced"] = key_was_replaced;
   }
   json["why"] = judged ? judged->why : judged.error();
   json["statements"] = std::move(statements);
@@ -73,10 +68,6 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     if (!evidence->second) {
       std::cout
           << "  this verdict rests on the other keys and the settings in the roster too: they must be the group's\n";
-    }
-    if (key_was_replaced) {
-      std::cout << "  it signed that as incarnation " << judged->incarnation.value
-                << "; its key was replaced since, and its successor is not accused\n";
     }
   } else {
     std::cout << "convicts nobody: " << judged.error() << "\n";

@@ -164,7 +164,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   audit::Findings findings;
   std::optional<SequenceNumber> last, begins;
   bool has_past = false;
-  audit::walk_history(file->store(), group, roster, signatures, findings, [&](const audit::HistorySlot& history) {
+  audit::walk_history(file->store(), group, signatures, findings, [&](const audit::HistorySlot& history) {
     const SequenceNumber n = history.slot.sequence;
     has_past |= history.is_past;
     if (history.is_past) return true;

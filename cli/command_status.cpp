@@ -110,10 +110,6 @@ void print_replica(const Harbor& harbor, const StatusReport& r, const GroupStatu
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + listed(r.cut_off));
-  if (group.voting().contains(r.replica) && group.changes_keys(r.replica, harbor.quorums())) {
-    note("its new keys do not count yet, so it is no spare; if no rejoin is running, run on its host: " +
-         command_for(harbor.dir, "rejoin --id " + std::to_string(r.replica.value)));
-  }
   const std::set<ReplicaId> liars = group.liars(harbor.quorums());
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
   for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);

@@ -15,7 +15,6 @@ using audit::CheckpointFile;
 struct FileArguments {
   std::uint32_t replica = 0;
   std::string file, roster;
-  bool whole_group = false;
 };
 
 std::string described(const CheckpointFile& file) {
@@ -55,7 +54,7 @@ int run_export(const GlobalOptions& options, const FileArguments& a) {
 
 int run_import(const GlobalOptions& options, const FileArguments& a) {
   const Harbor harbor = open_harbor(options.harbor());
-  const CheckpointFile file = import_checkpoint(harbor.dir, a.replica, a.file, a.whole_group, std::cerr);
+  const CheckpointFile file = import_checkpoint(harbor.dir, a.replica, a.file, std::cerr);
   tell(options, file, (harbor.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }
@@ -81,10 +80,9 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   add("export", "write the replica's certified checkpoint to a portable file", run_export)
       .add_option("--replica", a->replica, "the replica to export from")
       .required();
-  Subcommand import = add("import", "load an exported checkpoint into a replica's empty store", run_import);
-  import.add_option("--replica", a->replica, "the replica to import into").required();
-  import.add_flag("--whole-group", a->whole_group,
-                  "use when all replicas restore from this file; each gets a new key from this checkpoint on");
+  add("import", "load an exported checkpoint into a replica's empty store", run_import)
+      .add_option("--replica", a->replica, "the replica to import into")
+      .required();
   add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)
       .add_option("--roster", a->roster, "the group's cluster.toml (default: the harbor's)");
 }

@@ -6,7 +6,6 @@
 
 #include "audit/occupancy.hpp"
 #include "booking/commands.hpp"
-#include "replica/group_commands.hpp"
 
 namespace breakwater::cli {
 
@@ -24,9 +23,9 @@ Json rounded(const std::optional<double>& value);
 
 // Returns {"kind":"reserve", its arguments}, or {"kind":"malformed"} for a command that did not decode.
 Json command_json(const std::optional<booking::Command>& command);
-// The same for an encoded command, including group commands: {"kind":"readmit",...}, {"kind":"advance"}.
+// The same for an encoded command.
 Json command_json(ByteView encoded);
-// Returns {"outcome","reason","result"} for the encoded result of a booking or group command, otherwise null.
+// Returns {"outcome","reason","result"} for an encoded result, otherwise null.
 Json outcome_json(ByteView encoded);
 // Returns the `result` field of the JSON output: an object, or null.
 Json result_json(const booking::Result& result);

@@ -193,8 +193,7 @@ void Client::judge_respondents(const Pending& pending, Clock::time_point now) {
 // Called when an outcome or a receipt is late, or when the answers disagree.
 void Client::ask_everybody(Pending& pending, Clock::time_point now) {
   if (!pending.outcome && respondents_.has_choice()) {
-    for (std::uint32_t id = 0; id < quorums_.n; ++id) {
-      const ReplicaId replica(id);
+    for (const ReplicaId replica : quorums_.ids()) {
       if (respondents_.is_wanted(replica) && !pending.replies.contains(replica)) respondents_.doubt(replica);
     }
     respondents_.want_all();
@@ -222,8 +221,8 @@ void Client::note_due(const Pending& pending) {
 }
 
 void Client::tell_respondents() {
-  for (std::uint32_t id = 0; id < quorums_.n; ++id) {
-    transport_.send(ReplicaId(id), encode_frame(StatusQuery{false, !respondents_.is_wanted(ReplicaId(id))}));
+  for (const ReplicaId id : quorums_.ids()) {
+    transport_.send(id, encode_frame(StatusQuery{false, !respondents_.is_wanted(id)}));
   }
 }
 
@@ -283,7 +282,7 @@ void Client::redirect() {
 }
 
 void Client::send_to_all(const Bytes& frame) {
-  for (std::uint32_t id = 0; id < quorums_.n; ++id) transport_.send(ReplicaId(id), frame);
+  for (const ReplicaId id : quorums_.ids()) transport_.send(id, frame);
 }
 
 }  // namespace breakwater

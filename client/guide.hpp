@@ -32,10 +32,10 @@ class Guide {
 
 // A PBFT client signs its requests and needs f+1 matching answers. It never searches for the primary: the view
 // determines the primary, and backups forward requests.
-std::unique_ptr<Guide> pbft_guide(std::uint32_t replicas);
+std::unique_ptr<Guide> pbft_guide(const Quorums& quorums);
 
 // A Raft client does not sign its requests and needs one answer. It learns the leader from redirections and status
 // reports. Until then, it guesses that the replica that answers is the leader.
-std::unique_ptr<Guide> raft_guide(std::uint32_t replicas);
+std::unique_ptr<Guide> raft_guide(const Quorums& quorums);
 
 }  // namespace breakwater

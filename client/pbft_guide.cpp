@@ -6,13 +6,11 @@ namespace {
 
 class PbftGuide final : public Guide {
  public:
-  explicit PbftGuide(std::uint32_t replicas) : quorums_(Quorums::byzantine(replicas)) {}
+  explicit PbftGuide(const Quorums& quorums) : quorums_(quorums) {}
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return true; }
-  std::optional<ReplicaId> first_choice(ViewNumber view) const override {
-    return ReplicaId(static_cast<std::uint32_t>(view.value % quorums_.n));
-  }
+  std::optional<ReplicaId> first_choice(ViewNumber view) const override { return quorums_.in_turn(view.value); }
   bool is_looking() const override { return false; }
   bool heard(ReplicaId, const Reply&) override { return false; }
   bool heard(ReplicaId, const StatusReport&) override { return false; }
@@ -23,6 +21,6 @@ class PbftGuide final : public Guide {
 
 }  // namespace
 
-std::unique_ptr<Guide> pbft_guide(std::uint32_t replicas) { return std::make_unique<PbftGuide>(replicas); }
+std::unique_ptr<Guide> pbft_guide(const Quorums& quorums) { return std::make_unique<PbftGuide>(quorums); }
 
 }  // namespace breakwater

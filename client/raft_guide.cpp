@@ -7,7 +7,7 @@ namespace {
 // A term has at most one leader. News about a later term replaces news about an earlier one.
 class RaftGuide final : public Guide {
  public:
-  explicit RaftGuide(std::uint32_t replicas) : quorums_(Quorums::crash(replicas)) {}
+  explicit RaftGuide(const Quorums& quorums) : quorums_(quorums) {}
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return false; }
@@ -34,7 +34,7 @@ class RaftGuide final : public Guide {
 
   bool redirected(ReplicaId from, const Reply& reply) {
     if (reply.view < term_) return false;
-    if (!reply.leader || *reply.leader == from || reply.leader->value >= quorums_.n) {
+    if (!reply.leader || *reply.leader == from || !quorums_.has(*reply.leader)) {
       denied(from, reply.view);
       return false;
     }
@@ -69,6 +69,6 @@ class RaftGuide final : public Guide {
 
 }  // namespace
 
-std::unique_ptr<Guide> raft_guide(std::uint32_t replicas) { return std::make_unique<RaftGuide>(replicas); }
+std::unique_ptr<Guide> raft_guide(const Quorums& quorums) { return std::make_unique<RaftGuide>(quorums); }
 
 }  // namespace breakwater

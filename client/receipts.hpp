@@ -7,8 +7,7 @@
 namespace breakwater {
 
 // Returns the replies with a valid proof part, which filters out a liar's false proofs. The path must lead from the
-// reply's content to the root. The replica that the reply names must have signed that root, in the incarnation that it
-// had at that slot.
+// reply's content to the root. The replica that the reply names must have signed that root.
 std::vector<Reply> with_good_proof(const std::vector<Reply>& replies, const Roster& roster,
                                    const SignatureChecker& checker);
 

@@ -13,10 +13,11 @@ bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
   }
   if (chosen_ || !first_choice || quorums_.weak < 2 || ++outcomes_ < trial_) return false;
   std::set<ReplicaId> chosen;
+  const std::vector<ReplicaId> ids = quorums_.ids();
   // All clients choose the same replicas. Clients that get their answers together send again together and share a slot.
   // (When each client made its own choice, slots were a sixth smaller.)
   for (std::uint32_t i = 0; i < quorums_.n && chosen.size() + 1 < quorums_.weak; ++i) {
-    const ReplicaId candidate((first_choice->value + 1 + i) % quorums_.n);
+    const ReplicaId candidate = ids[(quorums_.place_of(*first_choice) + 1 + i) % quorums_.n];
     if (candidate == *first_choice || !heard_.contains(candidate) || doubted_.contains(candidate)) continue;
     chosen.insert(candidate);
   }

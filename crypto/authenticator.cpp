@@ -71,8 +71,7 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
     const Signatory& signer = item.signed_statement.statement.signer;
     if (item.carriage != Carriage::covered && !checker_.knows(signer)) {
-      return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client
-                                                       : RejectReason::unknown_incarnation);
+      return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender);
     }
     if (item.carriage != Carriage::covered) return dropped(RejectReason::bad_carried_signature);
     // Without an outer signature, only the channel identifies the sender, and that proves nothing to others.

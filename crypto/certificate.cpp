@@ -4,20 +4,20 @@ namespace breakwater {
 
 namespace {
 constexpr std::size_t kEntryBytes = 4 + 4 + Signature::kSize;
-constexpr Signatory kNobody{SignerRole::replica, 0, Incarnation(0)};
+constexpr Signatory kNobody{SignerRole::replica, 0};
 }  // namespace
 
 SignedStatement Certificate::signed_by(const Entry& entry) const {
   SignedStatement out{statement, entry.signature};
-  out.statement.signer = {SignerRole::replica, entry.signer.value, entry.incarnation};
+  out.statement.signer = {SignerRole::replica, entry.signer.value};
   return out;
 }
 
-bool Certificate::has_distinct_signers(std::size_t at_least, std::uint32_t replicas) const {
+bool Certificate::has_distinct_signers(std::size_t at_least, const Quorums& quorums) const {
   if (entries.size() < at_least) return false;
   for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (entries[i].signer.value >= replicas) return false;
-    // Signers must be strictly ascending, so that none is counted twice, with two incarnations or two signatures.
+    if (!quorums.has(entries[i].signer)) return false;
+    // Signers must be strictly ascending, so that none is counted twice.
     if (i > 0 && entries[i].signer <= entries[i - 1].signer) return false;
   }
   return true;
@@ -31,7 +31,7 @@ Statement without_signer(Statement statement) {
 void encode(Writer& out, const Certificate& certificate) {
   out.raw(without_signer(certificate.statement).encode()).u32(static_cast<std::uint32_t>(certificate.entries.size()));
   for (const Certificate::Entry& entry : certificate.entries) {
-    out.u32(entry.signer.value).u32(entry.incarnation.value).fixed(entry.signature);
+    out.u32(entry.signer.value).u32(0).fixed(entry.signature);
   }
 }
 
@@ -45,8 +45,8 @@ Certificate decode_certificate(Reader& in) {
   certificate.entries.reserve(count);
   for (std::uint32_t i = 0; i < count; ++i) {
     const ReplicaId signer(in.u32());
-    const Incarnation incarnation(in.u32());
-    certificate.entries.push_back({signer, incarnation, in.fixed<Signature>()});
+    if (in.u32() != 0) in.fail();
+    certificate.entries.push_back({signer, in.fixed<Signature>()});
   }
   return certificate;
 }

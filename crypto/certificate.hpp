@@ -5,6 +5,7 @@
 
 #include "crypto/signed_message.hpp"
 #include "crypto/statement.hpp"
+#include "replication/quorum.hpp"
 
 namespace breakwater {
 
@@ -14,7 +15,6 @@ inline constexpr std::size_t kMaxSigners = 64;  // bound on what a decoder accep
 struct Certificate {
   struct Entry {
     ReplicaId signer;
-    Incarnation incarnation;
     Signature signature;
     auto operator<=>(const Entry&) const = default;
   };
@@ -22,13 +22,14 @@ struct Certificate {
   std::vector<Entry> entries;  // ascending by signer, each once
 
   SignedStatement signed_by(const Entry& entry) const;
-  // True if there are `at_least` signers or more, and they are ascending, distinct and below `replicas`.
-  bool has_distinct_signers(std::size_t at_least, std::uint32_t replicas) const;
+  // True if there are `at_least` signers or more, and they are ascending, distinct and members.
+  bool has_distinct_signers(std::size_t at_least, const Quorums& quorums) const;
   auto operator<=>(const Certificate&) const = default;
 };
 
 // The statement with its signer zeroed, as certificates keep it.
 Statement without_signer(Statement statement);
+// Layout: the statement, the number of entries u32, and for each: signer u32, zero u32, signature.
 void encode(Writer& out, const Certificate& certificate);
 Certificate decode_certificate(Reader& in);
 void list_carried(std::vector<Carried>& out, const Certificate& certificate, Carriage carriage);

@@ -1,7 +1,6 @@
 // Ed25519 keys, and the checks that run before any key is trusted.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <string>
 
@@ -38,15 +37,13 @@ bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& sign
 // Counts its signatures, for the cost figures.
 class Ed25519Signer final : public Signer {
  public:
-  Ed25519Signer(SigningKey key, Signatory identity);
-  // Takes a key for each incarnation that it may sign for (at least one). Its identity is the latest incarnation.
-  Ed25519Signer(std::map<Incarnation, SigningKey> keys, Signatory latest);
+  Ed25519Signer(SigningKey key, Signatory identity) : key_(std::move(key)), identity_(identity) {}
   Signature sign(const Statement& statement) override;
   Signatory identity() const override { return identity_; }
   std::uint64_t signatures() const { return signatures_; }
 
  private:
-  std::map<Incarnation, SigningKey> keys_;
+  SigningKey key_;
   Signatory identity_;
   std::uint64_t signatures_ = 0;
 };

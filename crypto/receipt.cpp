@@ -54,7 +54,9 @@ std::optional<Receipt> decode_receipt(ByteView bytes) {
 
 std::expected<void, std::string> judge(const Receipt& receipt, const Roster& roster, const SignatureChecker& checker) {
   if (roster.replicas() < kFewestReplicas) return std::unexpected("the roster's group is too small to tolerate a liar");
-  const Quorums quorums = Quorums::byzantine(roster.replicas());
+  const std::set<ReplicaId> ids = roster.replica_ids();
+  if (ids.rbegin()->value >= Quorums::kIdLimit) return std::unexpected("a replica id of the roster is too large");
+  const Quorums quorums = Quorums::byzantine(roster.replicas()).among(ids, *ids.begin());
   const Statement& statement = receipt.replies.statement;
   if (statement.cluster != roster.cluster()) return std::unexpected("it is about another cluster");
   if (statement != without_signer(reply_statement(roster.cluster(), {}, receipt.sequence(), statement.digest)) ||
@@ -68,22 +70,11 @@ std::expected<void, std::string> judge(const Receipt& receipt, const Roster& ros
     return std::unexpected("its path does not lead from this request and outcome to what was signed");
   }
   // Require exactly f+1 signers, to keep the form canonical. More signers would prove nothing more.
-  if (receipt.replies.entries.size() != quorums.weak ||
-      !receipt.replies.has_distinct_signers(quorums.weak, quorums.n)) {
+  if (receipt.replies.entries.size() != quorums.weak || !receipt.replies.has_distinct_signers(quorums.weak, quorums)) {
     return std::unexpected("it is not signed by exactly " + std::to_string(quorums.weak) +
                            " distinct replicas of this roster, in order");
   }
   for (const Certificate::Entry& entry : receipt.replies.entries) {
-    // A key that was replaced must not vouch for later slots.
-    const auto known = roster.incarnation_at(entry.signer, receipt.sequence());
-    if (known < entry.incarnation) {
-      return std::unexpected("replica " + std::to_string(entry.signer.value) +
-                             " signed with later keys than this roster has; take the latest cluster.toml");
-    }
-    if (known != entry.incarnation) {
-      return std::unexpected("replica " + std::to_string(entry.signer.value) + " had another key at slot " +
-                             std::to_string(receipt.sequence().value));
-    }
     if (!checker.holds(receipt.replies.signed_by(entry))) {
       return std::unexpected("the signature of replica " + std::to_string(entry.signer.value) +
                              " does not hold under this roster");

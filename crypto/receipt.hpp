@@ -46,7 +46,7 @@ inline constexpr std::size_t kMaxReceiptBytes = 8 * 1024 * 1024;
 
 // Canonical layout: "breakwater-receipt/1\n" | client u32 | request number u64 | body blob | results u32, each a blob |
 // path: index u32, leaves u32, siblings u32, each 32 | the certificate: reply statement 102, signers u32, each
-// (id u32, incarnation u32, signature 64), ascending. Each receipt has exactly one encoding.
+// (id u32, zero u32, signature 64), ascending. Each receipt has exactly one encoding.
 Bytes encode(const Receipt& receipt);
 // Returns nothing unless encode() could have produced these bytes. It does not check that the receipt is valid.
 std::optional<Receipt> decode_receipt(ByteView bytes);

@@ -2,10 +2,8 @@
 #pragma once
 
 #include <map>
-#include <memory>
-#include <optional>
+#include <set>
 
-#include "crypto/incarnations.hpp"
 #include "crypto/signer.hpp"
 #include "replication/state_machine.hpp"
 
@@ -16,38 +14,25 @@ struct ClientEntry {
   ClientRole role;
 };
 
-// The public keys of one cluster. Clients are added only during setup. Incarnations of replicas are also added later,
-// when readmissions execute, and any thread may read meanwhile. Keys are never removed, because they verify old
-// signatures. Copies of a roster share their data about replicas.
+// The public keys of one cluster. Any thread may read a roster that nobody changes.
 class Roster {
  public:
-  Roster() : Roster(Digest{}) {}
-  explicit Roster(Digest cluster);
+  Roster() = default;
+  explicit Roster(Digest cluster) : cluster_(cluster) {}
 
-  void add_replica(ReplicaId id, Incarnation incarnation, PublicKey key) {
-    add_replica(id, {incarnation, {}, {}}, key);
-  }
-  void add_replica(ReplicaId id, const Era& era, PublicKey key);
-  void add_client(ClientId id, ClientEntry entry);
-
-  // Returns an independent copy. Neither roster sees the later readmissions of the other.
-  Roster apart() const;
+  void add_replica(ReplicaId id, PublicKey key) { replicas_[id] = key; }
+  void add_client(ClientId id, ClientEntry entry) { clients_[id] = entry; }
 
   const Digest& cluster() const { return cluster_; }
-  std::uint32_t replicas() const { return incarnations()->replicas(); }
-  const std::shared_ptr<Incarnations>& incarnations() const;
-  // The incarnation that signs for slot `n`, or nothing for an unknown replica.
-  std::optional<Incarnation> incarnation_at(ReplicaId id, SequenceNumber n) const;
-  // The pointer is valid as long as the roster or a copy of it exists.
+  std::uint32_t replicas() const { return static_cast<std::uint32_t>(replicas_.size()); }
+  std::set<ReplicaId> replica_ids() const;
+  // Both return null for a stranger. The pointers are valid as long as the roster exists.
   const PublicKey* key_of(const Signatory& signer) const;
   const ClientEntry* client(ClientId id) const;
-  // True when a client, or a replica in its first incarnation, has this key.
-  bool is_first_key(const PublicKey& key) const;
 
  private:
-  struct Replicas;
   Digest cluster_;
-  std::shared_ptr<Replicas> replicas_;
+  std::map<ReplicaId, PublicKey> replicas_;
   std::map<ClientId, ClientEntry> clients_;
 };
 

@@ -39,7 +39,7 @@ std::array<std::uint8_t, Statement::kBytes> Statement::encode() const {
   Writer out;
   out.reserve(kBytes);
   out.raw(as_bytes(kTag)).u8(static_cast<std::uint8_t>(kind)).fixed(cluster);
-  out.u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.incarnation.value);
+  out.u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.version.value);
   out.u64(view.value).u64(sequence.value).fixed(digest);
   BW_ASSERT(out.size() == kBytes);
   std::array<std::uint8_t, kBytes> bytes;
@@ -55,13 +55,14 @@ std::optional<Statement> Statement::decode(ByteView bytes) {
   statement.cluster = in.fixed<Digest>();
   const std::uint8_t role = in.u8();
   const std::uint32_t id = in.u32();
-  const Incarnation incarnation(in.u32());
+  const KeyVersion version(in.u32());
   statement.view = ViewNumber(in.u64());
   statement.sequence = SequenceNumber(in.u64());
   statement.digest = in.fixed<Digest>();
   if (!in.finished() || !tagged || !is_kind(kind) || !is_role(role)) return std::nullopt;
   statement.kind = static_cast<StatementKind>(kind);
-  statement.signer = {static_cast<SignerRole>(role), id, incarnation};
+  statement.signer = {static_cast<SignerRole>(role), id, version};
+  if (statement.signer.role == SignerRole::replica && version != KeyVersion(0)) return std::nullopt;
   return statement;
 }
 
@@ -80,7 +81,7 @@ SignedStatement decode_signed_statement(Reader& in) {
 Statement request_statement(const Digest& cluster, const Request& request) {
   return {StatementKind::request,
           cluster,
-          {SignerRole::client, request.client.value, Incarnation(0)},
+          {SignerRole::client, request.client.value},
           ViewNumber(0),
           SequenceNumber(request.number.value),
           request.digest};

@@ -28,12 +28,12 @@ enum class SignerRole : std::uint8_t { replica = 1, client = 2 };
 struct Signatory {
   SignerRole role;
   std::uint32_t id;
-  Incarnation incarnation;
+  KeyVersion version = {};  // always 0 for a replica
   auto operator<=>(const Signatory&) const = default;
 };
 
 // Layout (little-endian, 102 bytes):
-//   "breakwater/1" 12 | kind u8 | cluster id 32 | role u8 | signer u32 | incarnation u32 | view u64 |
+//   "breakwater/1" 12 | kind u8 | cluster id 32 | role u8 | signer u32 | key version u32 | view u64 |
 //   sequence u64 | digest 32
 // A field that a kind does not use is zero. What the digest covers, per kind:
 //   request: the body, sequence = request number   pre_prepare, prepare, commit: the batch
@@ -51,7 +51,7 @@ struct Statement {
 
   auto operator<=>(const Statement&) const = default;
   std::array<std::uint8_t, kBytes> encode() const;
-  // Refuses a wrong length, tag, kind or role.
+  // Refuses a wrong length, tag, kind or role, and a replica with a key version.
   static std::optional<Statement> decode(ByteView bytes);
 };
 

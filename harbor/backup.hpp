@@ -14,9 +14,9 @@ audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Ha
 audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
                                         std::ostream& advice);
 
-// Fills the empty store of a stopped replica. This may change its key and cluster.toml; `advice` then gets lines that
-// tell the operator what to do next. A process of root belongs to the harbor's owner afterwards.
+// Fills the empty store of a stopped replica. `advice` gets lines that tell the operator what to watch for.
+// A process of root belongs to the harbor's owner afterwards.
 audit::CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica,
-                                        const std::string& path, bool whole_group, std::ostream& advice);
+                                        const std::string& path, std::ostream& advice);
 
 }  // namespace breakwater

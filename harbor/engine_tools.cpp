@@ -38,7 +38,7 @@ const EngineTools& tools_of(const ClusterConfig& config) {
 }
 
 std::unique_ptr<Guide> guide_of(const ClusterConfig& config) {
-  auto guide = tools_of(config).guide(static_cast<std::uint32_t>(config.replicas.size()));
+  auto guide = tools_of(config).guide(config.quorums());
   const BenchSettings& bench = config.bench;
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return guide;
   return std::make_unique<SigningAsTold>(std::move(guide), bench.signed_requests);
@@ -50,10 +50,7 @@ audit::Reading reading_of(const ClusterConfig& config, const Roster& roster) {
 
 audit::Group audit_group(const ClusterConfig& config, const Roster& roster, const SignatureChecker& checker) {
   audit::Group group{reading_of(config, roster), std::nullopt};
-  if (tools_of(config).signs) {
-    group.signatures.emplace(checker, judging_config(config, roster),
-                             [](const Roster& other) { return std::make_unique<const Ed25519Checker>(other); });
-  }
+  if (tools_of(config).signs) group.signatures.emplace(checker, judging_config(config));
   return group;
 }
 

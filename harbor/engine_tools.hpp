@@ -11,7 +11,7 @@ namespace breakwater {
 
 struct EngineTools {
   std::string_view engine;
-  std::unique_ptr<Guide> (*guide)(std::uint32_t replicas);
+  std::unique_ptr<Guide> (*guide)(const Quorums& quorums);
   audit::SlotDecoder decode_slot;
   bool signs;  // its replicas sign what they say
 };

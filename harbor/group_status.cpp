@@ -54,18 +54,6 @@ std::chrono::milliseconds now_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
 }
 
-// Outdated replicas do not know their state: the others stopped listening to them on executing the readmission.
-void find_outdated(const Harbor& harbor, GroupStatus& group) {
-  for (auto& [id, report] : group.reports) {
-    const std::vector<Readmitted> known = group.readmissions(id, harbor.quorums());
-    if (known.empty() || known.back().era.incarnation <= report.incarnation || !votes(report)) continue;
-    group.outdated.insert(id);
-    report.role = "silent";
-    report.waiting_for = "the keys that the group knows it by: run '" +
-                         command_for(harbor.dir, "rejoin --id " + std::to_string(id.value)) + "'";
-  }
-}
-
 // Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
 // another container, or have started before the harbor was moved.
 bool is_listening(const ReplicaEntry& replica) {
@@ -163,23 +151,6 @@ std::set<ReplicaId> GroupStatus::voting() const {
   return ids;
 }
 
-std::vector<Readmitted> GroupStatus::readmissions(ReplicaId id, const Quorums& quorums) const {
-  std::map<Readmitted, std::uint32_t> witnesses;
-  for (const auto& [witness, report] : reports) {
-    for (const Readmitted& r : report.readmitted) witnesses[r] += r.replica == id;
-  }
-  std::vector<Readmitted> known;
-  for (const auto& [r, count] : witnesses) {
-    if (count >= quorums.weak) known.push_back(r);
-  }
-  return known;
-}
-
-bool GroupStatus::changes_keys(ReplicaId id, const Quorums& quorums) const {
-  const std::vector<Readmitted> known = readmissions(id, quorums);
-  return !known.empty() && reports.at(id).stable_checkpoint < known.back().era.effective;
-}
-
 std::set<ReplicaId> GroupStatus::liars(const Quorums& quorums) const {
   std::map<ReplicaId, std::uint32_t> accusers;
   for (const auto& [id, report] : reports) {
@@ -217,9 +188,7 @@ std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
   const std::set<ReplicaId> here = voting(), lying = liars(quorums), lagging = behind(quorums);
   if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
   std::set<ReplicaId> sound = here;
-  std::erase_if(sound, [&](ReplicaId id) {
-    return lying.contains(id) || lagging.contains(id) || astray.contains(id) || changes_keys(id, quorums);
-  });
+  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || lagging.contains(id) || astray.contains(id); });
   const auto reliable = static_cast<std::uint32_t>(in_touch(sound, quorums).size());
   return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
 }
@@ -259,7 +228,6 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
       group.reports[from] = std::move(*report);
     });
   }
-  find_outdated(harbor, group);
   group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = harbor.config.kind().needs_a_leader;
   if (!harbor.config.kind().needs_a_leader) group.find_apart(harbor.quorums());  // in Raft only the leader talks to all

@@ -25,7 +25,6 @@ struct GroupStatus {
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
-  std::set<ReplicaId> outdated;               // have the keys of an earlier incarnation: no other replica hears them
   // `unheard`: replicas that answered and vote, but that more than f others have not heard for some seconds.
   // `deaf`: replicas that report that they have not heard more than f of those.
   // `out_of_touch`: pairs in which each replica reports that it does not hear the other. A liar cannot put a correct
@@ -48,16 +47,11 @@ struct GroupStatus {
 
   // Returns the replicas that answered and have finished asking whether the group has a history.
   std::set<ReplicaId> joined() const;
-  // Returns the replicas that answered and vote. This excludes those that are quarantined, readmitted but not yet
-  // counted, unheard, deaf, astray, or out of disk space.
+  // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, unheard,
+  // deaf, astray, or out of disk space.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
-  // Returns the replica's incarnations after the first, in ascending order, as a weak quorum reports them.
-  std::vector<Readmitted> readmissions(ReplicaId id, const Quorums& quorums) const;
-  // Whether the replica's latest keys do not count yet. It may vote on slots, but it cannot help to replace a primary.
-  // The caller guarantees that the replica answered.
-  bool changes_keys(ReplicaId id, const Quorums& quorums) const;
   // Returns the replicas that a weak quorum reports as proven liars. They may stop voting at any time.
   std::set<ReplicaId> liars(const Quorums& quorums) const;
   // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
@@ -66,7 +60,7 @@ struct GroupStatus {
   // Returns the replicas that are far behind a weak quorum. They vote, but the group would have to wait for them.
   std::set<ReplicaId> behind(const Quorums& quorums) const;
   // Returns how many more replicas may stop while the group still decides, without relying on liars or on replicas that
-  // are behind or change their keys. Returns nothing if the group already cannot decide.
+  // are behind. Returns nothing if the group already cannot decide.
   std::optional<std::uint32_t> spare(const Quorums& quorums) const;
 };
 

@@ -4,7 +4,6 @@
 
 #include "crypto/keys.hpp"
 #include "harbor/engine_tools.hpp"
-#include "harbor/former_configs.hpp"
 #include "harbor/ownership.hpp"
 #include "harbor/proof_file.hpp"
 #include "harbor/store_files.hpp"
@@ -104,21 +103,6 @@ void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
   }
 }
 
-// A history that ended when the group was restored from a checkpoint, with its cluster.toml (null if unknown).
-struct GivenUp {
-  SequenceNumber at;
-  const ClusterConfig* config;
-  auto operator<=>(const GivenUp&) const = default;
-};
-
-GivenUp history_of(const Place& place, const std::vector<FormerConfig>& configs) {
-  const Incarnation incarnation = place.file->store().identity().incarnation;
-  const auto of_its_time = std::ranges::find_if(configs, [&](const FormerConfig& former) {
-    return former.given_up_at == place.given_up_at && former.knows(place.replica, incarnation);
-  });
-  return {place.given_up_at, of_its_time == configs.end() ? nullptr : &of_its_time->config};
-}
-
 audit::Report examine(const ClusterConfig& config, const std::map<ReplicaId, audit::Exhibit>& present,
                       const std::function<void(ReplicaId, SequenceNumber)>& progress,
                       const std::vector<audit::FormerStore>& former, const audit::Unread& unread) {
@@ -152,9 +136,8 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   }
 
   std::map<ReplicaId, audit::Exhibit> present;
-  const std::vector<FormerConfig> configs = former_configs(harbor);
-  std::vector<audit::FormerStore> former;  // of the present history
-  std::map<GivenUp, std::vector<audit::FormerStore>> given_up;
+  std::vector<audit::FormerStore> former;                              // of the present history
+  std::map<SequenceNumber, std::vector<audit::FormerStore>> given_up;  // by the checkpoint of the restore
   for (const Place& place : places) {
     const Store* store = place.file == nullptr ? nullptr : &place.file->store();
     if (!place.is_former) {
@@ -162,7 +145,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
     } else if (store != nullptr && place.given_up_at == SequenceNumber(0)) {
       former.push_back({place.replica, store});
     } else if (store != nullptr) {
-      given_up[history_of(place, configs)].push_back({place.replica, store});
+      given_up[place.given_up_at].push_back({place.replica, store});
     }
   }
   if (present.empty()) {
@@ -172,22 +155,21 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   for (const Place& place : places) {
     if (place.is_former) std::ranges::copy(place.problems, std::back_inserter(report.former_damage));
   }
-  for (const auto& [history, stores] : given_up) {
+  for (const auto& [checkpoint, stores] : given_up) {
     report.given_up += stores.size();
     // Without signatures, we cannot tell apart two histories that ended at the same checkpoint.
-    if (report.violated() || !harbor.config.kind().readmits) continue;
-    audit::Report before =
-        examine(history.config != nullptr ? *history.config : harbor.config, {}, progress, stores, {});
+    if (report.violated() || !tools_of(harbor.config).signs) continue;
+    audit::Report before = examine(harbor.config, {}, progress, stores, {});
     if (!before.violated()) continue;
     before.missing = report.missing;
     std::ranges::move(report.evidence, std::back_inserter(before.evidence));
     before.slots = report.slots;
     before.given_up = report.given_up;
-    before.given_up_at = history.at;
+    before.given_up_at = checkpoint;
     std::ranges::move(report.damage, std::back_inserter(before.damage));
     before.former_damage = report.former_damage;
     report = std::move(before);
-    report.name_accused([&](ReplicaId id) { return harbor.config.replicas.at(id).incarnation; });
+    report.name_accused();
   }
   return report;
 }

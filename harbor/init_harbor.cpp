@@ -64,16 +64,8 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   for (std::uint32_t id = 0; id < replicas; ++id) {
     const NewKeys keys = new_keys();
     const std::size_t port = std::size_t{2} * id;
-    config.replicas[ReplicaId(id)] = {ReplicaId(id),
-                                      Incarnation(0),
-                                      host_of(a, id),
-                                      ports[port],
-                                      ports[port + 1],
-                                      keys.key,
-                                      keys.curve_key,
-                                      {},
-                                      {},
-                                      {}};
+    config.replicas[ReplicaId(id)] = {ReplicaId(id),   host_of(a, id), ports[port],
+                                      ports[port + 1], keys.key,       keys.curve_key};
     write_keys(dir / ("replica-" + std::to_string(id)), keys.secret);
   }
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {

@@ -17,10 +17,10 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);
   StoreIdentity identity = store_identity(harbor.config, id);
-  auto store = Store::open(**disk, identity, Incarnation(0));
+  auto store = Store::open(**disk, identity);
   if (!store) {
     if (const auto any = Store::open_any(**disk)) identity.rules = any->identity().rules;
-    if (Store::open(**disk, identity, Incarnation(0))) throw OtherRules(store.error().message);
+    if (Store::open(**disk, identity)) throw OtherRules(store.error().message);
     throw UserError(store.error().message);
   }
   if (store->was_empty()) return nullptr;
@@ -30,8 +30,6 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   return file;
 }
 
-pbft::Config judging_config(const ClusterConfig& config, const Roster& roster) {
-  return pbft_config(config, roster, ReplicaId(0));
-}
+pbft::Config judging_config(const ClusterConfig& config) { return pbft_config(config, ReplicaId(0)); }
 
 }  // namespace breakwater

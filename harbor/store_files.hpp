@@ -24,7 +24,7 @@ class StoreFile {
   // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
   // OtherRules, or UserError if the store does not belong to that replica.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id);
-  // The same for a store in `directory`, such as the store of an earlier incarnation.
+  // The same for a store in `directory`, such as a former store.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory);
   const Store& store() const { return *store_; }
 
@@ -35,6 +35,6 @@ class StoreFile {
 };
 
 // Returns the part of the protocol's configuration needed to check certificates and evidence. It has no `self`.
-pbft::Config judging_config(const ClusterConfig& config, const Roster& roster);
+pbft::Config judging_config(const ClusterConfig& config);
 
 }  // namespace breakwater

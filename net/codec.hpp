@@ -10,7 +10,6 @@
 #include <variant>
 #include <vector>
 
-#include "crypto/incarnations.hpp"
 #include "net/transport.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/messages.hpp"
@@ -47,14 +46,6 @@ struct StatusQuery {
 struct PartitionOrder {
   std::set<ReplicaId> cut_off;
 };
-// A later incarnation of a replica.
-struct Readmitted {
-  ReplicaId replica;
-  Era era;
-  PublicKey key;
-  CurvePublicKey curve_key;
-  auto operator<=>(const Readmitted&) const = default;
-};
 // Claims about other replicas are sets, so that each counts once, however often a liar repeats it.
 struct StatusReport {
   ReplicaId replica;
@@ -70,9 +61,7 @@ struct StatusReport {
   std::vector<std::pair<std::string, std::uint64_t>> counters;  // metrics by name
   std::set<ReplicaId> cut_off;                                  // by a PartitionOrder
   RequestNumber last_request;                                   // the asking client's highest executed request number
-  Incarnation incarnation;                                      // the incarnation whose keys it has
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
-  std::set<Readmitted> readmitted;                              // all executed readmissions, by replica and incarnation
 };
 
 using ClientFrame = std::variant<RequestPtr, StatusQuery, PartitionOrder>;  // client to replica

@@ -17,7 +17,6 @@ constexpr std::size_t kMaxPathDigests = 32;  // a path under 2^32 leaves
 constexpr std::size_t kMaxShortTextBytes = 64;
 constexpr std::size_t kMaxLongTextBytes = 4096;
 constexpr std::size_t kMaxCounters = 1024;
-constexpr std::size_t kMaxReadmissions = 1024;
 constexpr std::size_t kMaxCounterNameBytes = 256;
 constexpr std::uint32_t kMaxTables = kMaxCounters + 8;
 
@@ -106,8 +105,7 @@ bool texts_fit(const wire::client::StatusReport& in) {
 
 std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport& in, std::size_t frame_bytes) {
   if (!texts_fit(in) || wire::size_of(in.suspects()) > kMaxSigners || wire::size_of(in.cut_off()) > kMaxSigners ||
-      wire::size_of(in.unheard()) > kMaxSigners || wire::size_of(in.counters()) > kMaxCounters ||
-      wire::size_of(in.readmitted()) > kMaxReadmissions) {
+      wire::size_of(in.unheard()) > kMaxSigners || wire::size_of(in.counters()) > kMaxCounters) {
     return std::unexpected(RejectReason::oversized);
   }
   StatusReport report;
@@ -127,13 +125,6 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
   report.cut_off = get_replicas(in.cut_off());
   report.unheard = get_replicas(in.unheard());
   report.last_request = RequestNumber(in.last_request());
-  report.incarnation = Incarnation(in.incarnation());
-  for (std::size_t i = 0; i < wire::size_of(in.readmitted()); ++i) {
-    const wire::client::Readmitted& r = wire::element(*in.readmitted(), i);
-    const Era era{Incarnation(r.incarnation()), SequenceNumber(r.readmitted()), SequenceNumber(r.effective())};
-    report.readmitted.insert({ReplicaId(r.replica()), era, PublicKey{wire::from_wire(r.key()).bytes},
-                              CurvePublicKey{wire::from_wire(r.channel_key()).bytes}});
-  }
   std::size_t total = 0;
   for (std::size_t i = 0; i < wire::size_of(in.counters()); ++i) {
     const auto* counter = in.counters()->Get(static_cast<flatbuffers::uoffset_t>(i));
@@ -206,21 +197,12 @@ Bytes encode_frame(const StatusReport& report) {
     counters.push_back(wire::client::CreateCounter(builder, name_at, value));
   }
   const auto counters_at = builder.CreateVector(counters);
-  std::vector<wire::client::Readmitted> readmitted;
-  readmitted.reserve(report.readmitted.size());
-  for (const auto& [id, era, key, curve_key] : report.readmitted) {
-    readmitted.emplace_back(id.value, era.incarnation.value, era.readmitted.value, era.effective.value,
-                            wire::to_wire(Digest{key.bytes}), wire::to_wire(Digest{curve_key.bytes}));
-  }
-  readmitted.resize(std::min(readmitted.size(), kMaxReadmissions));
-  const auto readmitted_at = builder.CreateVectorOfStructs(readmitted);
   const auto state = wire::to_wire(report.state_digest);
   return seal(builder, Kind::StatusReport,
               wire::client::CreateStatusReport(
                   builder, report.replica.value, engine, role, report.view.value, report.chosen.value,
                   report.executed.value, report.stable_checkpoint.value, &state, suspects_at, byzantine, waiting_for,
-                  report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value,
-                  report.incarnation.value, readmitted_at, unheard_at));
+                  report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value, unheard_at));
 }
 
 std::expected<ClientFrame, RejectReason> decode_client_frame(

@@ -47,7 +47,7 @@ Digest32 to_wire(const Digest& digest) { return std::bit_cast<Digest32>(digest.b
 Signature64 to_wire(const Signature& signature) { return std::bit_cast<Signature64>(signature.bytes); }
 
 Signatory to_wire(const breakwater::Signatory& signatory) {
-  return {signatory.id, signatory.incarnation.value, static_cast<std::uint8_t>(signatory.role)};
+  return {signatory.id, signatory.version.value, static_cast<std::uint8_t>(signatory.role)};
 }
 
 SignedStatement to_wire(const breakwater::SignedStatement& signed_statement) {
@@ -69,8 +69,9 @@ Signature from_wire(const Signature64& signature) { return {std::bit_cast<declty
 
 std::expected<breakwater::Signatory, RejectReason> from_wire(const Signatory& signatory) {
   if (!is_role(signatory.role())) return std::unexpected(RejectReason::malformed);
-  return breakwater::Signatory{static_cast<SignerRole>(signatory.role()), signatory.id(),
-                               Incarnation(signatory.incarnation())};
+  const auto role = static_cast<SignerRole>(signatory.role());
+  if (role == SignerRole::replica && signatory.key_version() != 0) return std::unexpected(RejectReason::malformed);
+  return breakwater::Signatory{role, signatory.id(), KeyVersion(signatory.key_version())};
 }
 
 std::expected<breakwater::SignedStatement, RejectReason> from_wire(const SignedStatement& signed_statement) {

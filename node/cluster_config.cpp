@@ -22,7 +22,6 @@ namespace {
 
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
 constexpr std::size_t kMaxLineBytes = 16 * 1024;             // limits how deeply the parser recurses into a dotted key
-constexpr std::uint64_t kMostSlots = INT64_MAX;              // TOML's largest integer
 
 // Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
 class Section {
@@ -69,8 +68,6 @@ class Section {
     if (!value.empty() && !fixed) complain(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
     return fixed.value_or(Fixed{});
   }
-  // A key that is read elsewhere.
-  void allow(const std::string& key) { seen_.insert(key); }
   void complain(const std::string& key, const std::string& mend) {
     if (fault_.empty()) fault_ = where_ + "." + key + " " + mend;
   }
@@ -206,35 +203,13 @@ void read_limits(const toml::table& table, TransportLimits& limits, std::string&
   whole("linger_ms", limits.linger_ms, 0, 10000);
 }
 
-// "replica[2].earlier[0]" and so on: one for each incarnation before the current one.
-void read_earlier(const toml::table& table, ReplicaEntry& r, const std::string& where, std::string& fault) {
-  const toml::array* list = table.get_as<toml::array>("earlier");
-  for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
-    const toml::table* item = list->get_as<toml::table>(i);
-    if (item == nullptr) {
-      if (fault.empty()) fault = where + ".earlier must be a list of tables, as 'breakwater rejoin' writes it";
-      return;
-    }
-    Section s(*item, where + ".earlier[" + std::to_string(i) + "]", fault);
-    EarlierKeys e;
-    e.era.incarnation = Incarnation(static_cast<std::uint32_t>(s.number("incarnation", i, i)));
-    e.era.readmitted = SequenceNumber(s.number("readmitted_at", 0, kMostSlots));
-    e.era.effective = SequenceNumber(s.number("effective_from", 0, kMostSlots));
-    e.key = s.hex<PublicKey>("key");
-    e.curve_key = s.hex<CurvePublicKey>("curve_key");
-    r.earlier.push_back(e);
-  }
-  if (r.earlier.size() != r.incarnation.value && fault.empty()) {
-    fault = where + ".earlier must have the keys of incarnations 0 to the one before " +
-            std::to_string(r.incarnation.value) + "; take the file that 'breakwater rejoin' wrote";
-  }
-}
-
 void read_replica(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
   Section s(table, "replica[" + std::to_string(index) + "]", fault);
   ReplicaEntry r;
   r.id = ReplicaId(static_cast<std::uint32_t>(s.number("id", 0, kMaxSigners - 1)));
-  r.incarnation = Incarnation(static_cast<std::uint32_t>(s.number("incarnation", 0, UINT32_MAX, 0)));
+  if (s.number("incarnation", 0, UINT32_MAX, 0) != 0) {
+    s.complain("incarnation", "must be 0 or absent; use the older program that wrote this file");
+  }
   r.host = s.text("host");
   if (!r.host.empty() && !is_host(r.host))
     s.complain("host", "must be the name or the address of a host, without a port");
@@ -242,12 +217,6 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   r.client_port = static_cast<std::uint16_t>(s.number("client_port", 1, 65535));
   r.key = s.hex<PublicKey>("key");
   r.curve_key = s.hex<CurvePublicKey>("curve_key");
-  if (r.incarnation.value > 0) {
-    r.readmitted = SequenceNumber(s.number("readmitted_at", 1, kMostSlots));
-    r.effective = SequenceNumber(s.number("effective_from", 1, kMostSlots));
-  }
-  s.allow("earlier");
-  read_earlier(table, r, "replica[" + std::to_string(index) + "]", fault);
   for (const auto& [id, other] : config.replicas) {
     if (other.key == r.key) s.complain("key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
     if (other.curve_key == r.curve_key) {
@@ -325,17 +294,12 @@ std::string_view name_of(ClientRole role) { return std::ranges::find(kRoles, rol
 
 Roster ClusterConfig::roster() const {
   Roster out(cluster);
-  for (const auto& [id, r] : replicas) {
-    for (const EarlierKeys& e : r.earlier) out.add_replica(id, e.era, e.key);
-    out.add_replica(id, r.era(), r.key);
-  }
+  for (const auto& [id, r] : replicas) out.add_replica(id, r.key);
   for (const auto& [id, c] : clients) out.add_client(id, {c.key, c.role});
   return out;
 }
 
-GroupRules ClusterConfig::group_rules() const {
-  return {protocol.checkpoint_interval, kind().readmits ? protocol.log_window : 0, protocol.service};
-}
+GroupRules ClusterConfig::group_rules() const { return {protocol.checkpoint_interval, protocol.service}; }
 
 const ClientConfigEntry* ClusterConfig::client_named(const std::string& name) const {
   for (const auto& [id, c] : clients) {
@@ -421,17 +385,6 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
   return parse_cluster_config(text, file.string());
 }
 
-static void write_earlier(std::ostream& out, const ReplicaEntry& r) {
-  if (r.incarnation.value == 0) return;
-  out << "# The slot that readmitted it, and the checkpoint from which on it speaks.\nreadmitted_at = "
-      << r.readmitted.value << "\neffective_from = " << r.effective.value << "\n";
-  for (const EarlierKeys& e : r.earlier) {
-    out << "[[replica.earlier]]\nincarnation = " << e.era.incarnation.value
-        << "\nreadmitted_at = " << e.era.readmitted.value << "\neffective_from = " << e.era.effective.value
-        << "\nkey = \"" << to_hex(e.key.view()) << "\"\ncurve_key = \"" << to_hex(e.curve_key.view()) << "\"\n";
-  }
-}
-
 static void write_bench(std::ostream& out, const BenchSettings& b) {
   if (b == BenchSettings{}) return;
   out << "\n# Made by `breakwater bench`, for measurement only.\n[bench]\n";
@@ -467,10 +420,9 @@ std::string to_toml(const ClusterConfig& config) {
       << "\nclient_message_bytes = " << config.limits.client_message_bytes
       << "\nhandshake_ms = " << config.limits.handshake_ms << "\nlinger_ms = " << config.limits.linger_ms << "\n";
   for (const auto& [id, r] : config.replicas) {
-    out << "\n[[replica]]\nid = " << id.value << "\nincarnation = " << r.incarnation.value << "\nhost = \"" << r.host
-        << "\"\nreplica_port = " << r.replica_port << "\nclient_port = " << r.client_port << "\nkey = \""
-        << to_hex(r.key.view()) << "\"\ncurve_key = \"" << to_hex(r.curve_key.view()) << "\"\n";
-    write_earlier(out, r);
+    out << "\n[[replica]]\nid = " << id.value << "\nhost = \"" << r.host << "\"\nreplica_port = " << r.replica_port
+        << "\nclient_port = " << r.client_port << "\nkey = \"" << to_hex(r.key.view()) << "\"\ncurve_key = \""
+        << to_hex(r.curve_key.view()) << "\"\n";
   }
   for (const auto& [id, c] : config.clients) {
     out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \"" << name_of(c.role)

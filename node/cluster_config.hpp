@@ -9,7 +9,7 @@
 #include "crypto/roster.hpp"
 #include "net/transport.hpp"
 #include "node/engine_kind.hpp"
-#include "replica/membership.hpp"
+#include "replica/application.hpp"
 
 namespace breakwater {
 
@@ -18,33 +18,12 @@ struct ConfigError {
   std::string message;
 };
 
-// The keys of an earlier incarnation. They verify what it signed.
-struct EarlierKeys {
-  Era era;
-  PublicKey key;
-  CurvePublicKey curve_key;
-};
-
 struct ReplicaEntry {
   ReplicaId id;
-  Incarnation incarnation;
   std::string host;
   std::uint16_t replica_port = 0, client_port = 0;
   PublicKey key;  // Ed25519
   CurvePublicKey curve_key;
-  SequenceNumber readmitted, effective;  // of its current incarnation (crypto/incarnations.hpp); 0 in the first
-  std::vector<EarlierKeys> earlier;      // incarnations 0 to the one before
-
-  Era era() const { return {incarnation, readmitted, effective}; }
-  // A later incarnation follows, with keys of its own.
-  void succeed(const Era& next, const PublicKey& next_key, const CurvePublicKey& next_curve_key) {
-    earlier.push_back({era(), key, curve_key});
-    incarnation = next.incarnation;
-    readmitted = next.readmitted;
-    effective = next.effective;
-    key = next_key;
-    curve_key = next_curve_key;
-  }
 };
 
 struct ClientConfigEntry {
@@ -106,7 +85,7 @@ struct ClusterConfig {
   // The caller guarantees that `engine` is known. That is true of every parsed configuration.
   const EngineKind& kind() const { return *engine_kind(engine); }
   Quorums quorums() const { return kind().quorums(static_cast<std::uint32_t>(replicas.size())); }
-  Roster roster() const;  // with all incarnations
+  Roster roster() const;
   GroupRules group_rules() const;
   const ClientConfigEntry* client_named(const std::string& name) const;
 };

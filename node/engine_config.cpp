@@ -4,14 +4,13 @@
 
 namespace breakwater {
 
-pbft::Config pbft_config(const ClusterConfig& cluster, const Roster& roster, ReplicaId self) {
+pbft::Config pbft_config(const ClusterConfig& cluster, ReplicaId self) {
   const ProtocolSettings& p = cluster.protocol;
   pbft::Config config;
   config.quorums = Quorums::byzantine(static_cast<std::uint32_t>(cluster.replicas.size()));
   config.self = self;
   config.cluster = cluster.cluster;
   config.lowest_request = RequestNumber(p.lowest_request);
-  config.incarnations = roster.incarnations();
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;
   config.archive_retention = p.archive_retention;
@@ -55,7 +54,7 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
   for (const auto& [id, client] : cluster.clients) {
     rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
   }
-  return {cluster.cluster, self, cluster.replicas.at(self).incarnation, std::move(rules)};
+  return {cluster.cluster, self, std::move(rules)};
 }
 
 std::uint32_t mark_of(const Rules& rules) {

@@ -8,8 +8,7 @@
 
 namespace breakwater {
 
-// The result follows the roster's incarnations, including those added later.
-pbft::Config pbft_config(const ClusterConfig& cluster, const Roster& roster, ReplicaId self);
+pbft::Config pbft_config(const ClusterConfig& cluster, ReplicaId self);
 // The caller guarantees that `cluster` is the parsed configuration of a Raft group.
 raft::Config raft_config(const ClusterConfig& cluster, ReplicaId self);
 

@@ -23,14 +23,11 @@ struct EngineKind {
   // If true, nothing is decided until a leader is elected. If false, a quorum replaces a missing primary as soon as a
   // request arrives.
   bool needs_a_leader;
-  // Replicas that lost their store come back as new incarnations, and keys change, by a readmission.
-  bool readmits;
 };
 
 inline constexpr EngineKind kEngineKinds[] = {
-    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false, true},
-    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true,
-     false},
+    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false},
+    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true},
 };
 inline constexpr std::uint32_t kMostReplicas = 64;
 

@@ -12,12 +12,6 @@
 
 namespace breakwater {
 
-// What a replica may sign with: its keys by incarnation, and the earliest incarnation whose promises its store holds.
-struct OwnKeys {
-  std::map<Incarnation, Seed> seeds;  // at least one
-  Incarnation remembered;
-};
-
 // One engine's parts for one replica. One thread, apart from the authenticator, which any thread may use.
 class EngineKit {
  public:
@@ -39,9 +33,6 @@ class EngineKit {
   virtual std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const = 0;
   // How long a replica with an empty store waits for its last peer. No value means forever.
   virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
-  // Looks in the store for a vote whose key does not count, according to cluster.toml. The peers would refuse every
-  // view-change that carries it. Returns what is wrong, as words that follow the store's name.
-  virtual std::expected<std::optional<std::string>, StoreError> find_foreign_vote(const Store&) const { return {}; }
 
   // Fault injection: wraps the engine so that it lies. The caller guarantees that parse_strategy() accepted `strategy`.
   virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) = 0;
@@ -57,7 +48,7 @@ class EngineKit {
 };
 
 // Makes the kit for the engine that `cluster` names. `cluster` and `roster` must outlive the kit.
-std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys,
+std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,
                                            const Roster& roster);
 
 // Parses a strategy that the cluster's engine supports. The error is one line.

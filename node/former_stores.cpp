@@ -10,7 +10,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kFormer = "store.incarnation-", kGivenUp = "store.given-up-at-";
+constexpr std::string_view kFormer = "store.former", kGivenUp = "store.given-up-at-";
+constexpr std::string_view kFormerOfOlderPrograms = "store.incarnation-";
 
 }  // namespace
 
@@ -24,7 +25,8 @@ static std::vector<FormerDirectory> all_former_stores(const fs::path& replica_di
   std::vector<FormerDirectory> found;
   for (const auto& entry : fs::directory_iterator(replica_directory, error)) {
     const std::string name = entry.path().filename().string();
-    if (name.starts_with(kFormer)) found.push_back({entry.path(), SequenceNumber(0)});
+    const bool is_former = name.starts_with(kFormer) || name.starts_with(kFormerOfOlderPrograms);
+    if (is_former) found.push_back({entry.path(), SequenceNumber(0)});
     if (!name.starts_with(kGivenUp)) continue;
     const std::uint64_t checkpoint = std::strtoull(name.c_str() + kGivenUp.size(), nullptr, 10);
     if (checkpoint > 0) found.push_back({entry.path(), SequenceNumber(checkpoint)});
@@ -50,9 +52,7 @@ FormerStores former_stores(const fs::path& replica_directory) {
   return stores;
 }
 
-fs::path place_for_former_store(const fs::path& replica_directory, Incarnation incarnation) {
-  return unused(replica_directory / (std::string(kFormer) + std::to_string(incarnation.value)));
-}
+fs::path place_for_former_store(const fs::path& replica_directory) { return unused(replica_directory / kFormer); }
 
 fs::path place_for_given_up_store(const fs::path& replica_directory, SequenceNumber checkpoint) {
   return unused(replica_directory / (std::string(kGivenUp) + std::to_string(checkpoint.value)));

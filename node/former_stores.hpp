@@ -24,8 +24,8 @@ FormerStores former_stores(const std::filesystem::path& replica_directory);
 // `path`, or the first of path-1, path-2, ... that is free.
 std::filesystem::path unused(const std::filesystem::path& path);
 
-// Returns an unused path for putting aside the store of this incarnation.
-std::filesystem::path place_for_former_store(const std::filesystem::path& replica_directory, Incarnation incarnation);
+// Returns an unused path for putting aside the replica's store.
+std::filesystem::path place_for_former_store(const std::filesystem::path& replica_directory);
 
 // The same for a store whose history ends because the group is restored from this checkpoint.
 std::filesystem::path place_for_given_up_store(const std::filesystem::path& replica_directory,

@@ -14,11 +14,11 @@ bool begins_only_with_joined_peers() { return !mutant(Mutant::begins_among_stran
 HistoryProbe::HistoryProbe(ReplicaId self, Quorums quorums, std::optional<std::uint64_t> grace_ticks,
                            std::uint64_t interval_ticks)
     : self_(self), quorums_(quorums), grace_ticks_(grace_ticks), interval_ticks_(interval_ticks) {
-  BW_ASSERT(self.value < quorums.n && interval_ticks > 0);
+  BW_ASSERT(quorums.has(self) && interval_ticks > 0);
 }
 
 void HistoryProbe::heard(const PeerReport& report) {
-  if (report.peer == self_ || report.peer.value >= quorums_.n) return;
+  if (report.peer == self_ || !quorums_.has(report.peer)) return;
   // A peer seen fresh while this store was empty still counts as fresh: it may since have begun without this replica.
   const auto known = known_.find(report.peer);
   const bool was_fresh = known != known_.end() && !known->second.has_history && !known->second.begins_earlier;

@@ -30,7 +30,7 @@ struct PeerReport {
 // A replica with an empty store is refused if the group has a history, even if that replica never ran. In Raft this
 // case cannot occur, because no term begins before all have joined (raft/election.cpp). A PBFT group must be able to
 // begin without f of its members. The others cannot vouch for a latecomer, because f of them may lie about what it
-// signed. So a latecomer is readmitted under new keys, like a replica that lost its store.
+// signed. So a latecomer must rejoin, like a replica that lost its store.
 //
 // While the correct peers are heard, f faulty replicas can neither keep a fresh replica out nor let in one that lost
 // its store. But the network decides which peers are heard. So this guards against an operator's mistake; it is not a

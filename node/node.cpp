@@ -26,10 +26,6 @@ constexpr auto kSilence = std::chrono::seconds(3);
 constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
 
 std::string mend_of_a_lost_store(const NodeParts& parts) {
-  if (!parts.readmits) {
-    return "the group goes on without it if a majority is left, until all are restored from one checkpoint "
-           "(docs/operations.md, A lost disk)";
-  }
   return "run: " + rejoin_command(parts.store.where(), parts.self);
 }
 
@@ -54,8 +50,6 @@ Node::Node(NodeParts parts)
       events_(parts_.log),
       pool_(parts_.kit.authenticator(), parts_.protocol.verify_threads, parts_.clocks) {
   parts_.transport.watch(pool_.wake_fd());
-  for (const Readmission& readmission : parts_.replica.readmissions()) change_key(readmission);
-  parts_.replica.watch_readmissions([this](const Readmission& readmission) { change_key(readmission); });
   parts_.replica.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
     for (const Application::Answer& a : answers) {
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
@@ -63,7 +57,7 @@ Node::Node(NodeParts parts)
     }
     const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
-    for (std::uint32_t id = 0; id < parts_.quorums.n; ++id) intake_.forgive_waste(Payer::of(ReplicaId(id)), of_peers);
+    for (const ReplicaId id : parts_.quorums.ids()) intake_.forgive_waste(Payer::of(id), of_peers);
     if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   parts_.replica.on_read = [this](const Request& read, const Application::Done& done) {
@@ -75,18 +69,7 @@ Node::Node(NodeParts parts)
 std::expected<int, ConfigError> Node::run() {
   const auto mark = not_begun(parts_.store);
   if (!mark) return stop_after(mark.error());
-  const auto foreign = parts_.kit.find_foreign_vote(parts_.store);
-  if (!foreign) return stop_after(foreign.error());
-  if (*foreign) {  // either the store or cluster.toml is wrong, and only the operator knows which
-    return std::unexpected(
-        ConfigError{parts_.store.where() + " " + **foreign +
-                    "; delete nothing, and follow 'If a replica refuses cluster.toml' in docs/operations.md"});
-  }
-  if (parts_.store.was_empty() && parts_.store.identity().incarnation > Incarnation(0)) {
-    parts_.log.info(
-        "the store is empty, and incarnation {} was readmitted: following the group, silent until it counts",
-        parts_.store.identity().incarnation.value);
-  } else if (*mark) {
+  if (*mark) {
     beginning_.emplace(Beginning::Parts{parts_.self, parts_.quorums, parts_.protocol, parts_.store, parts_.kit,
                                         parts_.outlet, mend_of_a_lost_store(parts_)},
                        **mark);
@@ -270,20 +253,6 @@ std::expected<void, StoreError> Node::keep_rules() {
   return {};
 }
 
-// Does not change this replica's own key, which only a newly started process uses. Also skips readmissions that
-// cluster.toml or later readmissions have replaced. A replica sees those while it catches up, and could talk to nobody
-// with their keys.
-void Node::change_key(const Readmission& readmission) {
-  parts_.log.info("replica {} is readmitted as incarnation {} by slot {}, and speaks from checkpoint {} on",
-                  readmission.replica.value, readmission.era.incarnation.value, readmission.era.readmitted.value,
-                  readmission.era.effective.value);
-  if (readmission.replica == parts_.self) return;
-  Incarnation& known = parts_.channels[readmission.replica];
-  if (readmission.era.incarnation <= known) return;
-  known = readmission.era.incarnation;
-  parts_.transport.change_key(readmission.replica, CurvePublicKey{readmission.channel_key.bytes});
-}
-
 // --- the gate
 
 void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
@@ -428,7 +397,7 @@ StatusReport& Node::recent_report_with_digest() {
 StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
   report_ = make_status_report(parts_.report, with_state_digest);
-  for (const auto& [peer, incarnation] : parts_.channels) {
+  for (const ReplicaId peer : parts_.quorums.ids()) {
     const auto heard = last_heard_.find(peer);
     const Clock::time_point since = heard == last_heard_.end() ? parts_.report.started : heard->second;
     if (peer != parts_.self && parts_.clocks.steady() - since > kSilence) report_->unheard.insert(peer);

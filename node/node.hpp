@@ -23,7 +23,6 @@ namespace breakwater {
 struct NodeParts {
   ReplicaId self;
   Quorums quorums;
-  bool readmits;  // the engine can take back a replica that lost its store
   ProtocolSettings protocol;
   Store& store;
   Rules rules;  // of cluster.toml
@@ -32,7 +31,6 @@ struct NodeParts {
   NetOutlet& outlet;     // the honest outlet, used before the replica begins
   Partition* partition;  // null without fault injection
   const Roster& roster;
-  std::map<ReplicaId, Incarnation> channels;  // the incarnations whose keys the transport has
   EngineKit& kit;
   Replica& replica;
   ReportSources report;
@@ -55,7 +53,7 @@ class Node {
 
   // Runs until SIGTERM or SIGINT, then returns 0. Logs a durability failure and returns 2; nothing that depended on the
   // failed write was sent. Claims an empty store once the group turns out to be fresh. In a group with history, an
-  // empty store is an error and stays empty, unless this replica was readmitted. A store that turns out to be an old
+  // empty store is an error and stays empty. A store that turns out to be an old
   // copy is also an error.
   std::expected<int, ConfigError> run();
 
@@ -95,7 +93,6 @@ class Node {
   std::optional<ConfigError> judge_memory() const;
   std::optional<ConfigError> judge_rules();
   std::expected<void, StoreError> keep_rules();
-  void change_key(const Readmission& readmission);
   int stop_after(const StoreError& failure);
 
   NodeParts parts_;

@@ -7,32 +7,19 @@
 #include "node/engine_config.hpp"
 #include "node/engine_kits.hpp"
 #include "pbft/factory.hpp"
-#include "pbft/journal_records.hpp"
 #include "pbft/rules.hpp"
 
 namespace breakwater {
 
 namespace {
 
-std::map<Incarnation, SigningKey> signing_keys(const OwnKeys& keys) {
-  std::map<Incarnation, SigningKey> out;
-  for (const auto& [incarnation, seed] : keys.seeds) out.emplace(incarnation, SigningKey::from_seed(seed));
-  return out;
-}
-
-pbft::Config config_of(const ClusterConfig& cluster, const Roster& roster, ReplicaId self, const OwnKeys& keys) {
-  pbft::Config config = pbft_config(cluster, roster, self);
-  config.remembered = keys.remembered;
-  return config;
-}
-
 bool waives(const BenchSettings& bench) { return bench.insecure_unsigned_votes || bench.insecure_unsigned_requests; }
 
 class PbftKit final : public EngineKit {
  public:
-  PbftKit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys, const Roster& roster)
-      : config_(config_of(cluster, roster, self, keys)),
-        ed25519_signer_(signing_keys(keys), {SignerRole::replica, self.value, keys.seeds.rbegin()->first}),
+  PbftKit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed, const Roster& roster)
+      : config_(pbft_config(cluster, self)),
+        ed25519_signer_(SigningKey::from_seed(seed), config_.signatory(self)),
         ed25519_checker_(roster),
         remembering_signer_(ed25519_signer_, ed25519_checker_),
         placeholder_(ed25519_signer_.identity()),
@@ -64,16 +51,6 @@ class PbftKit final : public EngineKit {
     return PeerReport{status->sender(), has_history, !status->joining, status->stable_checkpoint < given.sequence};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
-  std::expected<std::optional<std::string>, StoreError> find_foreign_vote(const Store& store) const override {
-    std::optional<std::string> found;
-    const auto read = store.scan(Table::journal, {}, [&](ByteView key, ByteView value) {
-      return std::ranges::none_of(pbft::statements_for_view_changes(key, value), [&](const Statement& statement) {
-        return (found = why_foreign(statement)).has_value();
-      });
-    });
-    if (!read) return std::unexpected(read.error());
-    return found;
-  }
 
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
     return adversary::decorate(std::move(correct), strategy, config_, signer_);
@@ -83,21 +60,6 @@ class PbftKit final : public EngineKit {
   }
 
  private:
-  // A key that a readmission replaced is not foreign: the engine renews its certificate then.
-  std::optional<std::string> why_foreign(const Statement& statement) const {
-    const ReplicaId signer(statement.signer.id);
-    const auto holds = [&] { return "holds slot " + std::to_string(statement.sequence.value) + ", but cluster.toml "; };
-    if (!config_.incarnations->knows(signer, statement.signer.incarnation)) {
-      return holds() + "lacks the key of replica " + std::to_string(signer.value) + " that signed there";
-    }
-    for (const Era& era : config_.incarnations->eras_of(signer)) {
-      const bool replaces_key = era.incarnation > statement.signer.incarnation && era.effective < statement.sequence;
-      if (!replaces_key || era.readmitted != kBeforeAnyCheckpoint) continue;
-      return holds() + "comes from a restore that went back to checkpoint " + std::to_string(era.effective.value);
-    }
-    return std::nullopt;
-  }
-
   Bytes encode_own(const Message& message) const override {
     return encode_frame(dynamic_cast<const pbft::PbftMessage&>(message));
   }
@@ -119,9 +81,9 @@ class PbftKit final : public EngineKit {
 
 }  // namespace
 
-std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys& keys,
+std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,
                                          const Roster& roster) {
-  return std::make_unique<PbftKit>(cluster, self, keys, roster);
+  return std::make_unique<PbftKit>(cluster, self, seed, roster);
 }
 
 }  // namespace breakwater

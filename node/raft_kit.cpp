@@ -63,7 +63,7 @@ class RaftKit final : public EngineKit {
 
 }  // namespace
 
-std::unique_ptr<EngineKit> make_raft_kit(const ClusterConfig& cluster, ReplicaId self, const OwnKeys&,
+std::unique_ptr<EngineKit> make_raft_kit(const ClusterConfig& cluster, ReplicaId self, const Seed&,
                                          const Roster& roster) {
   return std::make_unique<RaftKit>(cluster, self, roster);
 }

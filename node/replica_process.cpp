@@ -3,7 +3,6 @@
 #include <signal.h>
 
 #include <algorithm>
-#include <fstream>
 
 #include "booking/booking_machine.hpp"
 #include "node/commands_to_type.hpp"
@@ -11,7 +10,6 @@
 #include "node/engine_kit.hpp"
 #include "node/first_start.hpp"
 #include "node/log.hpp"
-#include "node/lowest_request.hpp"
 #include "node/node.hpp"
 #include "node/pid_file.hpp"
 #include "node/process_table.hpp"
@@ -31,7 +29,6 @@ struct Inputs {
   ClusterConfig cluster;
   ReplicaEntry entry;
   SecretKeys keys;
-  std::map<Incarnation, Seed> seeds;  // of the current incarnation, and of those before it that it still has
   std::optional<adversary::Strategy> strategy;
   std::filesystem::path home;  // replica-N/
   Clocks clocks;
@@ -50,26 +47,6 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
   return std::move(*strategy);
 }
 
-// A replica that changed its key signs with the old one up to where the new one counts (`rejoin` keeps it as key.N).
-std::expected<std::map<Incarnation, Seed>, ConfigError> read_seeds(const std::filesystem::path& home,
-                                                                   const ReplicaEntry& entry, const SecretKeys& keys) {
-  std::map<Incarnation, Seed> seeds{{entry.incarnation, keys.seed}};
-  std::uint32_t began_empty = 0;  // an incarnation: no store from before it is this replica's memory
-  std::ifstream(home / "began-empty") >> began_empty;
-  for (auto earlier = entry.earlier.rbegin(); earlier != entry.earlier.rend(); ++earlier) {
-    const std::filesystem::path file = home / ("key." + std::to_string(earlier->era.incarnation.value));
-    if (earlier->era.incarnation.value < began_empty || !std::filesystem::exists(file)) break;
-    const auto old = load_secret_keys(file);
-    if (!old) return std::unexpected(old.error());
-    if (SigningKey::from_seed(old->seed).public_key() != earlier->key) {
-      return fault(file.string() +
-                   " is not the key that cluster.toml names for that incarnation; restore the right one");
-    }
-    seeds.emplace(earlier->era.incarnation, old->seed);
-  }
-  return seeds;
-}
-
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   auto cluster = load_cluster_config(options.harbor / "cluster.toml");
   if (!cluster) return std::unexpected(cluster.error());
@@ -82,29 +59,18 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   auto strategy = read_strategy(options, *cluster);
   if (!strategy) return std::unexpected(strategy.error());
   const std::filesystem::path home = options.harbor / ("replica-" + id);
-  const std::string rejoin = rejoin_command(home / "store", options.id);
   if (!std::filesystem::exists(home / "key")) {
-    return fault((home / "key").string() + ": the key is missing; restore it, or " +
-                 (cluster->kind().readmits ? "run: " + rejoin
-                                           : "restore the group from a checkpoint (docs/operations.md, A lost disk)"));
+    return fault((home / "key").string() +
+                 ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id));
   }
   const auto keys = load_secret_keys(home / "key");
   if (!keys) return std::unexpected(keys.error());
   if (SigningKey::from_seed(keys->seed).public_key() != entry->second.key) {
-    if (std::filesystem::exists(home / ("key." + std::to_string(entry->second.incarnation.value)))) {
-      return fault((options.harbor / "cluster.toml").string() + " is an old copy: replica " + id +
-                   " has changed its key since; put the latest one there, or run: " + rejoin);
-    }
-    if (std::filesystem::exists(home / "key.next")) {
-      return fault("replica " + id + ": its rejoin was interrupted; run it again: " + rejoin);
-    }
     return fault((home / "key").string() + " is not the key that cluster.toml names for replica " + id +
                  "; restore the right one");
   }
   const ReplicaEntry self = entry->second;
-  auto seeds = read_seeds(home, self, *keys);
-  if (!seeds) return std::unexpected(seeds.error());
-  return Inputs{std::move(*cluster), self, *keys, std::move(*seeds), std::move(*strategy), home, options.clocks};
+  return Inputs{std::move(*cluster), self, *keys, std::move(*strategy), home, options.clocks};
 }
 
 ReplicaTransportConfig transport_config(const Inputs& in) {
@@ -145,8 +111,7 @@ void announce(spdlog::logger& log, const Inputs& in, const Replica& replica) {
 std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, ReplicaTransport& transport,
                                          StopSignals& signals, spdlog::logger& log) {
   const Roster roster = in.cluster.roster();
-  const std::unique_ptr<EngineKit> kit =
-      make_engine_kit(in.cluster, in.entry.id, {in.seeds, store.identity().incarnation}, roster);
+  const std::unique_ptr<EngineKit> kit = make_engine_kit(in.cluster, in.entry.id, in.keys.seed, roster);
   const Digest unknown_to_clients = hash("look-up", in.keys.seed.view());
   booking::BookingMachine machine(Reader(unknown_to_clients.view()).u64());
   ClientRoutes routes;
@@ -177,7 +142,6 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
   }
   announce(log, in, **replica);
   const ReportSources report{.self = in.entry.id,
-                             .incarnation = in.entry.incarnation,
                              .replica = **replica,
                              .transport = transport,
                              .kit = *kit,
@@ -186,11 +150,8 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
                              .byzantine = in.strategy ? in.strategy->text : "",
                              .started = in.clocks.steady(),
                              .clocks = in.clocks};
-  std::map<ReplicaId, Incarnation> channels;
-  for (const auto& [id, entry] : in.cluster.replicas) channels[id] = entry.incarnation;
   Node node({.self = in.entry.id,
              .quorums = in.cluster.quorums(),
-             .readmits = in.cluster.kind().readmits,
              .protocol = in.cluster.protocol,
              .store = store,
              .rules = store_identity(in.cluster, in.entry.id).rules,
@@ -199,7 +160,6 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
              .outlet = outlet,
              .partition = in.cluster.fault_injection ? &partition : nullptr,
              .roster = roster,
-             .channels = std::move(channels),
              .kit = *kit,
              .replica = **replica,
              .report = report,
@@ -213,12 +173,7 @@ std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, Replica
 std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
   const auto transport = ReplicaTransport::prepare(transport_config(in));
   if (!transport) return fault(transport.error().message);
-  if (!keep_lowest_request(in.home, in.cluster.protocol.lowest_request)) {
-    log.warn("{} cannot be written; keep this cluster.toml for the next restore", in.home.string());
-  }
-  SequenceNumber decided;
-  for (const auto& [id, replica] : in.cluster.replicas) decided = std::max(decided, replica.effective);
-  if (const auto begun = begin_incarnation(in.home / "store", store, decided); !begun) return fault(begun.error());
+  if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
   return run_with(in, store, **transport, signals, log);
 }
 
@@ -228,7 +183,7 @@ std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptio
   bool stopped = false;
   const StoreIdentity identity = store_identity(in.cluster, options.id);
   const auto stop = [&] { return stopped = stopped || signals.take().has_value(); };
-  auto opened = open_trusted(in.home / "store", identity, in.seeds.begin()->first, stop);
+  auto opened = open_trusted(in.home / "store", identity, stop);
   if (stopped) return 0;
   if (!opened) return fault(opened.error().message);
   for (const std::string& line : opened->mended) log.warn("{}", line);
@@ -239,7 +194,7 @@ std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptio
 std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
                                               spdlog::logger& log) {
   MemoryDisk disk;
-  auto store = Store::open(disk, store_identity(in.cluster, options.id), in.seeds.begin()->first);
+  auto store = Store::open(disk, store_identity(in.cluster, options.id));
   if (!store) return fault(store.error().message);
   return run_over(in, *store, signals, log);
 }

@@ -49,10 +49,6 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   EngineStatus status = sources.replica.status();
   StatusReport report;
   report.replica = sources.self;
-  report.incarnation = sources.incarnation;
-  for (const Readmission& r : sources.replica.readmissions()) {
-    report.readmitted.insert({r.replica, r.era, r.key, CurvePublicKey{r.channel_key.bytes}});
-  }
   report.engine = sources.engine;
   report.role = std::move(status.role);
   report.view = status.view;

@@ -16,7 +16,6 @@ namespace breakwater {
 // The sources of a report's figures. They must outlive this struct.
 struct ReportSources {
   ReplicaId self;
-  Incarnation incarnation;
   Replica& replica;
   const ReplicaTransport& transport;
   const EngineKit& kit;

@@ -261,12 +261,12 @@ std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path&
 }
 
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
-                                                     const StoreIdentity& identity, std::optional<Incarnation> earliest,
+                                                     const StoreIdentity& identity,
                                                      const std::function<bool()>& give_up) {
   auto opened = open_checked(directory, kMayNotVote, give_up);
   if (!opened) return std::unexpected(std::move(opened.error()));
   auto& [disk, found] = *opened;
-  auto store = Store::open(*disk, identity, earliest);
+  auto store = Store::open(*disk, identity);
   if (!store) return std::unexpected(std::move(store.error()));
   TrustedStore trusted{std::move(disk), *store, {}};
   if (const auto& salvaged = trusted.disk->salvaged()) {

@@ -48,10 +48,10 @@ struct TrustedStore {
 };
 
 // Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
-// the file like check_apart() and opens it as the store of `identity` (see Store::open for `earliest`). Last, it drops
+// the file like check_apart() and opens it as the store of `identity`. Last, it drops
 // damaged data that the replica need not remember (store/repair.hpp). Other damage is an error.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
-                                                     const StoreIdentity& identity, std::optional<Incarnation> earliest,
+                                                     const StoreIdentity& identity,
                                                      const std::function<bool()>& give_up);
 
 }  // namespace breakwater

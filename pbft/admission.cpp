@@ -12,12 +12,6 @@ bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header
 
 bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
 
-// Such a body is useless here, and convicts nobody. If its signatures were checked, a liar could repeat it for ever.
-template <class M>
-bool has_wrong_incarnation(const M& m, const Config& config) {
-  return !is_valid(m, config) && is_sound(m, config);
-}
-
 }  // namespace
 
 std::optional<RejectReason> PbftEngine::admit(const RequestHead& request) const {
@@ -29,11 +23,10 @@ std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
   const auto* m = dynamic_cast<const PbftMessage*>(&message);
   if (m == nullptr) return RejectReason::unexpected_message;
   if (m->sender() == config_.self) return admit_own(*m);
-  if (m->sender().value >= config_.quorums.n) return RejectReason::unknown_sender;
+  if (!config_.quorums.has(m->sender())) return RejectReason::unknown_sender;
   if (const auto* s = dynamic_cast<const StatementMessage*>(m)) {
     if (s->header.statement.cluster != config_.cluster) return RejectReason::wrong_cluster;
-    if (s->header.statement.signer.role != SignerRole::replica) return RejectReason::unknown_sender;
-    if (!config_.knows(s->header.statement.signer)) return RejectReason::unknown_incarnation;
+    if (!config_.knows(s->header.statement.signer)) return RejectReason::unknown_sender;
   }
   switch (m->kind()) {
     case MessageKind::pre_prepare: return admit_pre_prepare(static_cast<const PrePrepare&>(*m));
@@ -67,15 +60,8 @@ std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const 
   return current_view_only(view);
 }
 
-// A statement on a slot counts only if it comes from the incarnation that votes on that slot.
-std::optional<RejectReason> PbftEngine::voting_incarnation_only(const StatementMessage& m) const {
-  if (config_.votes_on(m.header.statement.signer, m.sequence())) return std::nullopt;
-  return RejectReason::wrong_incarnation;
-}
-
 std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) const {
   if (!names_kind(m, StatementKind::pre_prepare)) return RejectReason::wrong_kind;
-  if (const auto reason = voting_incarnation_only(m)) return reason;
   if (const auto reason = current_view_only(m.view())) return reason;
   if (m.sender() != config_.primary_of(view_)) return RejectReason::not_primary;
   // Null requests come with a new-view's O set only.
@@ -96,7 +82,6 @@ std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) c
 
 // Rejects what changes nothing: an agreeing vote of a decided slot, a repeated vote, a contradiction that is proved.
 std::optional<RejectReason> PbftEngine::admit_vote(const StatementMessage& m, const Slot::Votes Slot::* votes) const {
-  if (const auto reason = voting_incarnation_only(m)) return reason;
   if (const auto reason = voting_view_only(m.view())) return reason;
   if (!in_window(m.sequence())) return RejectReason::outside_watermarks;
   const Slot* slot = find_slot(m.sequence());
@@ -120,7 +105,7 @@ std::optional<RejectReason> PbftEngine::admit_prepare(const Prepare& m) const {
   }
   const ReplicaId primary = config_.primary_of(m.view());
   if (!may_prepare(m.sender(), m.view(), config_)) return RejectReason::bad_structure;
-  if (m.primary != config_.signatory(primary, m.sequence())) return RejectReason::bad_structure;
+  if (m.primary != config_.signatory(primary)) return RejectReason::bad_structure;
   return std::nullopt;
 }
 
@@ -134,7 +119,6 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
   if (m.view() != ViewNumber(0)) return RejectReason::bad_structure;
   if (!config_.is_checkpoint(m.sequence())) return RejectReason::not_a_checkpoint;
   if (m.sequence() < stable_) return RejectReason::outside_watermarks;
-  if (const auto reason = voting_incarnation_only(m)) return reason;
   const auto votes = checkpoint_votes_.find(m.sequence());
   if (votes != checkpoint_votes_.end()) {
     const auto held = votes->second.find(m.sender());
@@ -154,7 +138,7 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
 MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
   if (m == nullptr || !reads_bodies_only_when_needed()) return message;
-  if (m->view() == view_ && !has_wrong_incarnation(*m, config_)) return message;
+  if (m->view() == view_) return message;
   return std::make_shared<ViewChangeHeader>(m->header);
 }
 
@@ -167,12 +151,10 @@ std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage
       evidence_.is_known(EvidenceKind::bad_view_change, m.header, static_cast<const ViewChange&>(m).encoded_body)) {
     return RejectReason::known_evidence;
   }
-  if (!knows_signers_in(m, config_)) return RejectReason::unknown_incarnation;
-  if (!still_asks(m.header)) return RejectReason::wrong_incarnation;
   const auto asked = asked_.find(m.sender());
-  if (asked == asked_.end() || is_of_later_incarnation(m.header, asked->second)) return std::nullopt;
+  if (asked == asked_.end()) return std::nullopt;
   const Statement& held = asked->second.statement;
-  if (is_of_later_incarnation(asked->second, m.header) || held.view > m.view()) return RejectReason::superseded;
+  if (held.view > m.view()) return RejectReason::superseded;
   if (held.view < m.view()) return std::nullopt;
   if (held != m.header.statement) {
     const SignedStatement& first = std::min(asked->second, m.header);  // evidence is filed under this one
@@ -192,14 +174,10 @@ std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
   // Even a known liar's new-view may be valid. If it is, other replicas have entered its view.
   if (evidence_.has_enough(m.header, m.encoded_body) && !have_others_entered(m.view()))
     return RejectReason::known_evidence;
-  if (!knows_signers_in(m, config_)) return RejectReason::unknown_incarnation;
-  if (!config_.asks(m.header.statement.signer, m.sequence(), m.sequence())) return RejectReason::wrong_incarnation;
   if (m.view() == view_ && !view_changing_) {
     if (new_view_ == nullptr || new_view_->header.statement == m.header.statement) return RejectReason::duplicate;
     const SignedStatement& first = std::min(new_view_->header, m.header);
     if (evidence_.is_known(EvidenceKind::conflicting_new_views, first)) return RejectReason::known_evidence;
-  } else if (has_wrong_incarnation(m, config_) || (is_sound(m, config_) && undermines_own_vote(m))) {
-    return RejectReason::wrong_incarnation;
   }
   return std::nullopt;
 }
@@ -225,8 +203,7 @@ std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) cons
     }
     case MessageKind::stable_checkpoint: {
       const Certificate& votes = static_cast<const StableCheckpoint&>(m).votes;
-      const bool is_renewal = votes.statement.sequence == stable_ && is_stable_certificate_outdated();
-      if (votes.statement.sequence <= stable_ && !is_renewal) return RejectReason::outside_watermarks;
+      if (votes.statement.sequence <= stable_) return RejectReason::outside_watermarks;
       if (!is_stable_certificate(votes, config_)) return RejectReason::bad_certificate;
       return std::nullopt;
     }

@@ -54,16 +54,16 @@ bool PbftEngine::may_have_dropped_vote(SequenceNumber n) const {
   return n < stable_ || (!own_checkpoints_.empty() && n < own_checkpoints_.begin()->first);
 }
 
-// If this replica does not vote on `n`, it keeps the root unsigned, to compare it with the certified root.
+// A silent replica keeps the root unsigned, to compare it with the certified root.
 SignedStatement PbftEngine::own_vote_on(SequenceNumber n, const Digest& root) {
-  if (!speaks_on(n)) return {unsigned_checkpoint(n, root), Signature{}};
-  return sign(StatementKind::checkpoint, ViewNumber(0), n, root);
+  if (!is_silent()) return sign(StatementKind::checkpoint, ViewNumber(0), n, root);
+  return {{StatementKind::checkpoint, config_.cluster, config_.signatory(config_.self), ViewNumber(0), n, root}, {}};
 }
 
 // The caller guarantees that the vote is in the journal, or among the records of this round.
 void PbftEngine::count_own_vote(const SignedStatement& vote) {
   const SequenceNumber sequence = vote.statement.sequence;
-  if (quarantined_ || !is_mine(vote)) return compare_with_certified(sequence);
+  if (quarantined_ || !is_signed(vote)) return compare_with_certified(sequence);
   send_now(std::make_shared<Checkpoint>(vote));
   if (sequence > stable_) {
     checkpoint_votes_[sequence][config_.self] = vote;
@@ -106,7 +106,6 @@ void PbftEngine::on_checkpoint(const Checkpoint& m) {
 }
 
 void PbftEngine::on_stable_checkpoint(const StableCheckpoint& m) {
-  if (m.votes.statement.sequence == stable_) return renew_stable_certificate(m.votes);
   Certificate certificate = m.votes;
   certificate.entries.resize(config_.quorums.quorum);  // a view-change has no room for more
   make_stable(certificate);
@@ -150,10 +149,6 @@ void PbftEngine::make_stable(const Certificate& certificate) {
   });
   if (next_sequence_ <= stable_) next_sequence_ = stable_.next();
   compare_with_certified(stable_);
-  std::erase_if(asked_, [&](const auto& asked) { return asked.first != config_.self && !still_asks(asked.second); });
-  std::erase_if(view_changes_, [&](const auto& entry) { return !asked_.contains(entry.first); });
-  renew_view_change();
-  speak_up();
   early_.erase(early_.begin(), early_.upper_bound(stable_));
   consider_fetch();
 }

@@ -13,13 +13,7 @@ void PbftEngine::look_for_contradiction(const SignedStatement& a, const SignedSt
   if (!evidence) return;
   const bool is_new = keep_evidence(*evidence);
   if (is_new) send_now(std::make_shared<Proof>(config_.self, evidence->first, *evidence->second, evidence->body));
-  if (speaks_now(evidence->signer())) leave_view_of(evidence->accused(), evidence->view(), is_new);
-}
-
-// A lie signed with a replaced key counts against that key's incarnation, not against the next one. An attacker who
-// finds an old key must not be able to depose an honest primary.
-bool PbftEngine::speaks_now(const Signatory& signer) const {
-  return config_.votes_on(signer, executed_.next()) || mutant(Mutant::old_key_evicts);
+  leave_view_of(evidence->accused(), evidence->view(), is_new);
 }
 
 // Looks for commits by `m`'s sender whose prepared certificate is missing from `m`. The certificates are compared here
@@ -78,9 +72,6 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   }
   reject(reason, message->name(), message->sender());
   if (m == nullptr || m->sender() == config_.self || !config_.knows(m->header.statement.signer)) return;
-  if (reason == RejectReason::bad_nested_signature && !rests_on_first_keys(*m, config_)) {
-    return leave_view_of(m->sender(), m->view(), false);
-  }
   Evidence evidence{EvidenceKind::forged_request, m->header, std::nullopt, {}};
   if (const auto* pre_prepare = dynamic_cast<const PrePrepare*>(m.get())) {
     evidence.body = pre_prepare->batch->encoded;
@@ -100,7 +91,6 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   }
   const bool is_new = keep_evidence(evidence);
   if (is_new) send_now(message);
-  if (!speaks_now(evidence.signer())) return;
   if (m->kind() != MessageKind::new_view) return leave_view_of(m->sender(), m->view(), is_new);
   if (is_new) skip_view_of(*m);
 }

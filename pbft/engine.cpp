@@ -8,19 +8,12 @@
 
 namespace breakwater::pbft {
 
-namespace {
-
-bool waits_until_new_key_counts() { return !mutant(Mutant::speaks_at_once); }
-
-}  // namespace
-
 std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Config config, Signer& signer,
                                                                            const Recovered& recovered) {
-  BW_ASSERT(config.quorums.n >= 4 && config.incarnations != nullptr &&
-            config.incarnations->replicas() == config.quorums.n);
+  BW_ASSERT(config.quorums.n >= 4);
   BW_ASSERT(config.log_window <= kMaxLogWindow && config.log_window % config.checkpoint_interval == 0 &&
             config.log_window >= 2 * config.checkpoint_interval);
-  BW_ASSERT(config.self.value < config.quorums.n && config.pipeline > 0 && config.max_batch_requests > 0 &&
+  BW_ASSERT(config.quorums.has(config.self) && config.pipeline > 0 && config.max_batch_requests > 0 &&
             config.max_batch_requests <= kMaxRequestsPerBatch);
   std::unique_ptr<PbftEngine> engine(new PbftEngine(std::move(config), signer));
   engine->recollects_ = engine->config_.recollection_ticks > 0 && !recovered.journal.empty();
@@ -68,7 +61,6 @@ void PbftEngine::tick(AgreedTime wall_clock) {
   recollect();
   tick_requests();
   tick_view(std::clamp<std::uint64_t>(passed_us / config_.tick_us, 1, 2 * config_.view_change_timeout_ticks));
-  if (is_stable_certificate_outdated()) renew_stable_certificate(*stable_certificate_);
   tick_transfer();
   tick_status();
   // Decided slots go to the archive with the next transaction. If there was none since the last tick, they get their
@@ -79,13 +71,12 @@ void PbftEngine::tick(AgreedTime wall_clock) {
 
 // Stops before the next checkpoint, whose slot must enter the archive together with this replica's checkpoint vote.
 // Archived slots are not executed again after a restart, so the vote could otherwise be lost, and the group may need
-// it. Even a stable checkpoint needs it, if its certificate must be renewed.
+// it.
 void PbftEngine::persist_deferred() {
   const SequenceNumber next_checkpoint((executed_.value / config_.checkpoint_interval + 1) *
                                        config_.checkpoint_interval);
-  const auto end = std::ranges::find_if(deferred_, [&](const Deferred& d) {
-    return d.slot >= next_checkpoint && (d.slot > stable_ || (d.slot == stable_ && is_stable_certificate_outdated()));
-  });
+  const auto end =
+      std::ranges::find_if(deferred_, [&](const Deferred& d) { return d.slot >= next_checkpoint && d.slot > stable_; });
   for (auto it = deferred_.begin(); it != end; ++it) outbox_.persist(std::move(it->record));
   deferred_.erase(deferred_.begin(), end);
   archive_is_due_ = false;
@@ -129,16 +120,11 @@ EngineStatus PbftEngine::status() const {
   status.chosen = highest_decided();
   status.executed = executed_;
   status.stable_checkpoint = stable_;
-  for (const Signatory& accused : evidence_.convicted()) {
-    if (speaks_now(accused)) status.suspects.emplace_back(accused.id);
-  }
+  for (const Signatory& accused : evidence_.convicted()) status.suspects.emplace_back(accused.id);
   if (quarantined_) {
     status.waiting_for = "a repair, because " + quarantine_reason_;
-  } else if (recollects_) {
-    status.waiting_for = "the other replicas to confirm that this store is not an old copy";
   } else if (is_silent()) {
-    status.waiting_for = "stable checkpoint " + std::to_string(silent_until().value) + ", from where incarnation " +
-                         std::to_string(config_.remembered.value) + " counts";
+    status.waiting_for = "the other replicas to confirm that this store is not an old copy";
   } else if (view_changing_) {
     status.waiting_for = "a new-view for view " + std::to_string(view_.value) + " from replica " +
                          std::to_string(config_.primary_of(view_).value) +
@@ -196,18 +182,12 @@ void PbftEngine::send_now(MessagePtr message, std::optional<ReplicaId> to) {
 }
 
 SignedStatement PbftEngine::sign(StatementKind kind, ViewNumber view, SequenceNumber sequence, const Digest& digest) {
-  const bool for_views = kind == StatementKind::view_change || kind == StatementKind::new_view;
-  std::optional<Incarnation> incarnation =
-      for_views ? own_incarnation_asking_from(sequence) : config_.incarnations->at(config_.self, sequence);
-  if (!waits_until_new_key_counts()) incarnation = signer_.identity().incarnation;
-  BW_ASSERT(incarnation && *incarnation >= config_.remembered);  // the store must hold this incarnation's promises
-  const Signatory self{SignerRole::replica, config_.self.value, *incarnation};
-  const Statement statement{kind, config_.cluster, self, view, sequence, digest};
+  const Statement statement{kind, config_.cluster, config_.signatory(config_.self), view, sequence, digest};
   return {statement, signer_.sign(statement)};
 }
 
-// The window also ends one log window after the last slot executed here. So a replica that votes on a slot has executed
-// every readmission that takes effect before that slot.
+// The window also ends one log window after the last slot executed here. So a replica that is far behind casts no
+// votes until it has caught up.
 bool PbftEngine::in_window(SequenceNumber n) const {
   if (mutant(Mutant::no_high_watermark)) return n > stable_;
   return n > stable_ && n <= std::min(high_watermark(), executed_.plus(config_.log_window));

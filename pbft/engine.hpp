@@ -72,7 +72,6 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit_vote(const StatementMessage& m, const Slot::Votes Slot::* votes) const;
   std::optional<RejectReason> current_view_only(ViewNumber view) const;
   std::optional<RejectReason> voting_view_only(ViewNumber view) const;
-  std::optional<RejectReason> voting_incarnation_only(const StatementMessage& m) const;
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
 
   // --- requests.cpp (section 4.1)
@@ -160,6 +159,7 @@ class PbftEngine final : public Engine {
   void enter_view(std::shared_ptr<const NewView> m);
   void judge_view_changes_in(const NewView& m);
   void adopt_proposal(const SignedStatement& pre_prepare);
+  void adopt_late_proposals();
   bool have_others_entered(ViewNumber view) const;
 
   // --- retransmission.cpp
@@ -179,24 +179,13 @@ class PbftEngine final : public Engine {
   bool busy() const;
   bool is_withheld(SequenceNumber n, const Slot& slot) const;
 
-  // --- readmission.cpp
-  SequenceNumber silent_until() const;
-  bool is_silent() const;
-  bool speaks_on(SequenceNumber n) const;
-  bool is_mine(const SignedStatement& own) const;
-  Statement unsigned_checkpoint(SequenceNumber n, const Digest& root) const;
-  std::optional<Incarnation> own_incarnation_asking_from(SequenceNumber low) const;
-  bool may_ask_for_views() const;
-  bool still_asks(const SignedStatement& view_change) const;
-  bool undermines_own_vote(const NewView& m) const;
-  void renew_view_change();
+  // --- recollection.cpp
+  // A silent replica does not vote, ask for views or answer.
+  bool is_silent() const { return recollects_; }
+  bool may_ask_for_views() const { return !quarantined_ && !is_silent(); }
+  static bool is_signed(const SignedStatement& own_vote) { return !own_vote.signature.is_zero(); }
   void sign_missing_checkpoints();
   void speak_up();
-  void adopt_late_proposals();
-  bool is_stable_certificate_outdated() const;
-  void renew_stable_certificate(const Certificate& other);
-
-  // --- recollection.cpp
   bool is_beyond_memory(const StatementMessage& m) const;
   void on_own_words(const StatementMessage& m);
   void return_own_words(const Status& m);
@@ -209,7 +198,6 @@ class PbftEngine final : public Engine {
   bool keep_evidence(const Evidence& evidence);
   void leave_view_of(ReplicaId accused, ViewNumber view, bool others_are_told);
   void skip_view_of(const StatementMessage& bad_new_view);
-  bool speaks_now(const Signatory& signer) const;
 
   // --- recovery.cpp: the journal's keys
   std::optional<std::string> recover(const Recovered& recovered);
@@ -312,7 +300,6 @@ class PbftEngine final : public Engine {
   bool old_copy_ = false;
   bool recollects_ = false;          // after a restart: waits for peers to return this replica's statements
   std::set<ReplicaId> recollected_;  // the peers whose status arrived during that wait
-  bool was_silent_ = false;
 
   // Requests and time.
   RequestQueue requests_;

@@ -122,11 +122,10 @@ bool is_own_proposal(const Evidence& evidence, const SignatureChecker& checker) 
 }
 
 bool has_bad_certificates(const SignedMessage& message, const SignatureChecker& checker, const Config& config) {
-  if (!knows_signers_in(message, config)) return false;
   if (!is_sound(message, config)) return true;
   std::vector<Carried> carried;
   message.list_carried(carried, config.cluster);
-  return rests_on_first_keys(message, config) && !all_hold(carried, checker);
+  return !all_hold(carried, checker);
 }
 
 // True when `body` proves that no correct replica signs `header`.
@@ -160,13 +159,12 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
 
 bool only_members_convict() { return !mutant(Mutant::anybody_convicts); }
 
-// Returns nothing if `signer` is a member of the group, in an incarnation that is known here.
+// Returns nothing if `signer` is a member of the group.
 std::optional<std::string> why_no_member(const Signatory& signer, const Config& config) {
   if (!only_members_convict() || config.knows(signer)) return std::nullopt;
   const std::string id = std::to_string(signer.id);
   if (signer.role != SignerRole::replica) return "client " + id + " signed it, which says nothing about replica " + id;
-  if (signer.id >= config.quorums.n) return "this roster has no replica " + id;
-  return "this roster has no key of replica " + id + " for incarnation " + std::to_string(signer.incarnation.value);
+  return "this roster has no replica " + id;
 }
 
 }  // namespace
@@ -228,7 +226,7 @@ std::optional<Evidence> decode_evidence(ByteView bytes) {
 Bytes evidence_key(const Evidence& evidence) {
   Writer key;
   key.u32(evidence.accused().value)
-      .u32(evidence.signer().incarnation.value)
+      .u32(0)
       .u8(static_cast<std::uint8_t>(evidence.kind))
       .u64(evidence.view().value)
       .u64(evidence.sequence().value);
@@ -251,8 +249,7 @@ std::expected<Conviction, std::string> judge(const Evidence& evidence, const Sig
   } else if (!body_convicts(evidence, checker, config)) {
     return std::unexpected("the statement's body does not convict its signer");
   }
-  return Conviction{evidence.accused(), evidence.signer().incarnation, std::string(name_of(evidence.kind)),
-                    why_of(evidence)};
+  return Conviction{evidence.accused(), std::string(name_of(evidence.kind)), why_of(evidence)};
 }
 
 }  // namespace breakwater::pbft

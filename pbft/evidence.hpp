@@ -1,4 +1,4 @@
-// Evidence is what no correct replica can sign within one incarnation. The list of kinds is closed by design. Anyone
+// Evidence is what no correct replica can sign. The list of kinds is closed by design. Anyone
 // with the roster can check evidence, and it convicts only the member that signed it.
 #pragma once
 
@@ -58,19 +58,17 @@ std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStat
 // Canonical file layout: "breakwater-evidence/1\n", kind u8, first, u8 has-second, second, body blob.
 Bytes encode(const Evidence& evidence);
 std::optional<Evidence> decode_evidence(ByteView bytes);
-// The key in the store: accused, incarnation, kind, view, sequence. One piece of each kind per slot is enough.
+// The key in the store: accused, four zero bytes, kind, view, sequence. One piece of each kind per slot is enough.
 Bytes evidence_key(const Evidence& evidence);
 
 struct Conviction {
   ReplicaId accused;
-  Incarnation incarnation;  // whose key signed; later incarnations of the replica are not to blame
   std::string kind;
   std::string why;  // one line in words
 };
 // Judges from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's statement
 // convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the group
-// (cluster, n, K, L, incarnations). The check ignores which incarnation counts at which slot, because a correct replica
-// that is behind may not know that yet. Evidence that names an unknown incarnation convicts nobody.
+// (cluster, members, K, L).
 std::expected<Conviction, std::string> judge(const Evidence& evidence, const SignatureChecker& checker,
                                              const Config& config);
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "pbft/messages.hpp"
 #include "replication/engine.hpp"
@@ -25,8 +24,5 @@ inline std::optional<Certificate> read_stable_record(ByteView value) {
   if (!in.finished()) return std::nullopt;
   return certificate;
 }
-
-// Returns the statements in a record that the replica may later put into a view-change. A malformed record has none.
-std::vector<Statement> statements_for_view_changes(ByteView key, ByteView value);
 
 }  // namespace breakwater::pbft

@@ -16,9 +16,9 @@ Proposer::Sight PbftEngine::look_at_log() const {
 
 // Deviation from the paper: a batch stands where the paper has one request (section 5.1.2 of TOCS 2002).
 void PbftEngine::propose_batches() {
-  if (!active() || !is_primary() || wall_clock_ == AgreedTime(0)) return;
+  if (!active() || is_silent() || !is_primary() || wall_clock_ == AgreedTime(0)) return;
   const SequenceNumber last = last_to_propose();
-  while (next_sequence_ <= last && in_window(next_sequence_) && speaks_on(next_sequence_)) {
+  while (next_sequence_ <= last && in_window(next_sequence_)) {
     const SequenceNumber n = next_sequence_;
     std::vector<RequestPtr> requests = proposer_.next_requests(n, requests_, look_at_log());
     if (requests.empty()) return;
@@ -118,7 +118,7 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
   journal_body(slot, pre_prepare.statement.sequence, slot.batch);
   slot.is_untimely = !is_timely(slot);
   if (slot.is_untimely) reject(RejectReason::time_skew, "pre-prepare", config_.primary_of(view_));
-  if (!slot.is_untimely && !is_primary() && !quarantined_ && speaks_on(pre_prepare.statement.sequence)) {
+  if (!slot.is_untimely && !is_primary() && !quarantined_ && !is_silent()) {
     send_prepare(slot);
   } else {
     journal_proposal(slot);
@@ -173,9 +173,7 @@ void PbftEngine::on_prepare(const Prepare& m) {
 void PbftEngine::check_prepared(Slot& slot) {
   if (!slot.has_body() || slot.prepared_in(slot.pre_prepare->statement.view) || quarantined_) return;
   const Statement& proposal = slot.pre_prepare->statement;
-  // While this replica lagged, it may have accepted a new-view under a replaced key. Peers would refuse the
-  // certificate.
-  if (!speaks_on(proposal.sequence) || !config_.votes_on(proposal.signer, proposal.sequence)) return;
+  if (is_silent()) return;
   const std::size_t needed = prepares_needed(config_);
   std::vector<Certificate::Entry> votes = matching(slot.prepares, proposal.view, proposal.digest);
   std::erase_if(votes, [&](const Certificate::Entry& e) { return !may_prepare(e.signer, proposal.view, config_); });
@@ -239,7 +237,7 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
 }
 
 // Delivers slots in order, each once and without gaps. Delivers nothing during an installation, because the new state
-// determines which slot is next.
+// determines which slot is next. Execution is never more than one log window behind.
 void PbftEngine::deliver() {
   if (installing_) return;
   const auto is_next = [&](SequenceNumber n) {
@@ -247,12 +245,6 @@ void PbftEngine::deliver() {
   };
   for (auto it = decided_.begin(); it != decided_.end() && is_next(it->first); it = decided_.erase(it)) {
     Decision& decision = it->second;
-    // A slot that was buffered far ahead was checked before the readmissions that may affect it had executed here.
-    if (!signers_vote_there(decision.commits, config_)) {
-      reject(RejectReason::wrong_incarnation, "decided-slot", std::nullopt);
-      decided_.erase(it);
-      return;
-    }
     delivered_ = it->first;
     stuck_ticks_ -= std::min(stuck_ticks_, config_.status_interval_ticks);  // not to 0: a liar may send slots slowly
     proposer_.decided(delivered_);

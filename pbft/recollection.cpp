@@ -24,9 +24,6 @@ std::optional<RejectReason> PbftEngine::admit_own(const PbftMessage& m) const {
 // of earlier views, or anything below the stable checkpoint.
 bool PbftEngine::is_beyond_memory(const StatementMessage& m) const {
   const Statement& s = m.header.statement;
-  if (s.signer.incarnation < config_.remembered) return false;  // the store need not know earlier incarnations
-  // A key that was replaced proves nothing: a liar may have it.
-  if (s.signer.incarnation < config_.incarnations->at(config_.self, stable_.next())) return false;
   switch (s.kind) {
     case StatementKind::checkpoint:  // healing a wrong state moves executed_ back, but keeps later votes
       return s.sequence > executed_ && !own_checkpoints_.contains(s.sequence) && !may_have_dropped_vote(s.sequence);
@@ -80,8 +77,32 @@ void PbftEngine::return_own_words(const Status& m) {
 // may be down permanently.
 void PbftEngine::recollect() {
   const bool all_heard = recollected_.size() + 1 == config_.quorums.n && ticks_ > kShortestTicks;
-  if (recollects_ && (all_heard || ticks_ > config_.recollection_ticks)) recollects_ = false;
-  speak_up();
+  if (recollects_ && (all_heard || ticks_ > config_.recollection_ticks)) speak_up();
+}
+
+// Ends the silence, and votes on what this replica received meanwhile.
+void PbftEngine::speak_up() {
+  recollects_ = false;
+  if (quarantined_) return;
+  sign_missing_checkpoints();
+  if (view_changing_) return;  // the new view brings the rest
+  // The silent replica could not judge the primary, so waiting requests get a full timeout. Otherwise a replica that
+  // has just restarted would doubt the primary.
+  requests_.disarm_all();
+  requests_.arm_all(request_clock_.now());
+  resume_slots();
+}
+
+// Signs the roots that this replica kept while it was silent.
+void PbftEngine::sign_missing_checkpoints() {
+  if (is_silent() || quarantined_) return;
+  for (auto& [n, vote] : own_checkpoints_) {
+    if (is_signed(vote)) continue;
+    vote = sign(StatementKind::checkpoint, ViewNumber(0), n, vote.statement.digest);
+    journal_own_checkpoint(vote);
+    send_after_persist(std::make_shared<Checkpoint>(vote));
+    if (in_window(n)) checkpoint_votes_[n][config_.self] = vote;
+  }
 }
 
 }  // namespace breakwater::pbft

@@ -201,7 +201,6 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
       if (in_window(n) && !log_[n].pre_prepare) adopt_proposal(pre_prepare);
     }
   }
-  renew_view_change();
   return std::nullopt;
 }
 
@@ -251,32 +250,12 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
     }
   } else if (kind == 'k') {
     own_checkpoints_[n] = decode_signed_statement(in);
-    if (n > stable_ && is_mine(own_checkpoints_[n])) checkpoint_votes_[n][config_.self] = own_checkpoints_[n];
+    if (n > stable_ && is_signed(own_checkpoints_[n])) checkpoint_votes_[n][config_.self] = own_checkpoints_[n];
   } else {
     in.fail();
   }
   if (!in.finished()) return "the journal's record '" + to_hex(key) + "' does not decode";
   return std::nullopt;
-}
-
-std::vector<Statement> statements_for_view_changes(ByteView key, ByteView value) {
-  std::vector<Statement> found;
-  const auto add_votes = [&](const Certificate& votes) {
-    for (const Certificate::Entry& entry : votes.entries) found.push_back(votes.signed_by(entry).statement);
-  };
-  Reader in(value);
-  const char kind = read_key(key).kind;
-  if (kind == 'S') {
-    add_votes(decode_certificate(in));
-  } else if (kind == 'a') {
-    found.push_back(decode_signed_statement(in).statement);
-  } else if (kind == 'c') {
-    const PreparedCertificate prepared = decode_prepared_certificate(in);
-    found.push_back(prepared.pre_prepare.statement);
-    add_votes(prepared.prepares);
-  }
-  if (in.failed()) found.clear();
-  return found;
 }
 
 }  // namespace breakwater::pbft

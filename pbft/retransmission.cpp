@@ -44,7 +44,6 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
   status->fetching = fetching_.has_value();
   status->doubts = !view_changing_ && judge_.doubts();
   status->stable_checkpoint = stable_;
-  if (is_stable_certificate_outdated()) status->stable_checkpoint.value -= config_.checkpoint_interval;
   status->decided = delivered_;
   for (const auto& [n, slot] : log_) {
     if (n <= delivered_) continue;
@@ -148,7 +147,7 @@ void PbftEngine::retransmit_checkpoints(const Status& m) {
     send_now(std::make_shared<StableCheckpoint>(config_.self, *stable_certificate_), m.sender());
   }
   for (const auto& [n, vote] : own_checkpoints_) {
-    if (n > m.stable_checkpoint && !quarantined_ && is_mine(vote))
+    if (n > m.stable_checkpoint && !quarantined_ && is_signed(vote))
       send_now(std::make_shared<Checkpoint>(vote), m.sender());
   }
 }

@@ -11,9 +11,6 @@ namespace breakwater::pbft {
 // prepares, generalised to n != 3f+1. Signatures are the authenticator's business.
 bool is_valid(const PreparedCertificate& certificate, const Config& config);
 
-// Whether each signer signed in the incarnation that votes on the certificate's slot.
-bool signers_vote_there(const Certificate& certificate, const Config& config);
-
 // A quorum of distinct commits for one (view, sequence, digest).
 bool is_commit_certificate(const Certificate& certificate, const Config& config);
 
@@ -35,10 +32,6 @@ struct NewViewPlan {
 // The caller guarantees that each view-change is valid.
 NewViewPlan plan_new_view(const std::vector<ViewChangePtr>& view_changes);
 
-// Keeps the view-changes that count together with the one that has the highest low watermark. Any subset of the result
-// counts as well.
-void keep_those_that_count(std::vector<ViewChangePtr>& view_changes, const Config& config);
-
 // The pre-prepare statements of the O set, in order, unsigned.
 std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view, const Config& config);
 
@@ -46,24 +39,8 @@ std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view,
 // min-s follow from V.
 bool is_valid(const NewView& new_view, const Config& config);
 
-// Both statements must be from the same replica.
-inline bool is_of_later_incarnation(const SignedStatement& a, const SignedStatement& b) {
-  return a.statement.signer.incarnation > b.statement.signer.incarnation;
-}
-
-// For judging evidence: see Config::judges_incarnations.
-Config without_incarnations(Config config);
-
 // Whether a correct replica could have signed this body. It ignores signatures, so an authenticator can call it before
-// checking them. It also ignores which incarnation counts. True for messages without a body to judge.
+// checking them. True for messages without a body to judge.
 bool is_sound(const Message& message, const Config& config);
-
-// False if part of the message is signed by an incarnation that is unknown here, for example because this replica has
-// not executed the readmission yet. Such a message cannot be judged yet. Signers outside the group are ignored here:
-// they are never valid.
-bool knows_signers_in(const SignedMessage& message, const Config& config);
-// False if a statement inside the message names a key that a readmission brought. More than f liars can make a correct
-// replica believe in another key for that incarnation. So a bad signature inside such a message convicts nobody.
-bool rests_on_first_keys(const SignedMessage& message, const Config& config);
 
 }  // namespace breakwater::pbft

@@ -22,7 +22,7 @@ std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber vi
   for (const auto& [place, vote] : votes) {
     if (vote.statement.view != view && votes_must_match_view()) continue;
     if (vote.statement.digest != digest && votes_must_match_digest()) continue;
-    entries.push_back({ReplicaId(vote.statement.signer.id), vote.statement.signer.incarnation, vote.signature});
+    entries.push_back({ReplicaId(vote.statement.signer.id), vote.signature});
   }
   return entries;
 }

@@ -123,7 +123,7 @@ void PbftEngine::installed(bool ok) {
 void PbftEngine::resume_slots() {
   for (auto& [n, slot] : log_) {
     if (!slot.has_body() || slot.pre_prepare->statement.view != view_) continue;
-    if (is_timely(slot) && !is_primary() && slot.own_prepare == nullptr && speaks_on(n)) send_prepare(slot);
+    if (is_timely(slot) && !is_primary() && slot.own_prepare == nullptr && !is_silent()) send_prepare(slot);
     check_prepared(slot);
   }
 }

@@ -73,7 +73,7 @@ void PbftEngine::ask_for_view() {
 bool PbftEngine::note_who_asks(const StatementMessage& m) {
   const auto asked = asked_.find(m.sender());
   if (asked != asked_.end() && asked->second.statement.view == m.view() &&
-      !is_of_later_incarnation(m.header, asked->second) && asked->second.statement != m.header.statement) {
+      asked->second.statement != m.header.statement) {
     look_for_contradiction(asked->second, m.header);
     reject(RejectReason::contradicts_vote, m.name(), m.sender());
     return false;
@@ -91,7 +91,6 @@ void PbftEngine::on_view_change_header(const ViewChangeHeader& m) {
 void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
   if (!note_who_asks(*m)) return;
   if (!is_valid(*m, config_)) {
-    if (is_sound(*m, config_)) return reject(RejectReason::wrong_incarnation, m->name(), m->sender());
     // The sender signed this view-change, and no correct replica would.
     if (keep_evidence({EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body})) send_now(m);
     return reject(RejectReason::bad_view_change, m->name(), m->sender());
@@ -134,7 +133,6 @@ void PbftEngine::consider_view_changes() {
   for (const auto& [signer, view_change] : view_changes_) {
     if (view_change->view() == view_) for_this_view.push_back(view_change);
   }
-  keep_those_that_count(for_this_view, config_);
   if (auto quorum = choose_quorum(std::move(for_this_view)); !quorum.empty()) send_new_view(std::move(quorum));
 }
 
@@ -169,13 +167,11 @@ std::vector<ViewChangePtr> PbftEngine::choose_quorum(std::vector<ViewChangePtr> 
 }
 
 void PbftEngine::send_new_view(std::vector<ViewChangePtr> view_changes) {
+  if (is_silent()) return;
   const NewViewPlan plan = plan_new_view(view_changes);
-  // Between readmission and effect it is the next primary's turn.
-  if (is_silent() || !own_incarnation_asking_from(plan.min_s)) return;
   NewView::Body body;
   body.view_changes = std::move(view_changes);
   for (const Statement& statement : pre_prepares_of(plan, view_, config_)) {
-    if (!speaks_on(statement.sequence)) return;  // not this replica's slots to propose
     body.pre_prepares.push_back({statement, signer_.sign(statement)});
   }
   Bytes encoded = encode_body(body);
@@ -190,9 +186,7 @@ void PbftEngine::on_new_view(std::shared_ptr<const NewView> m) {
   if (m->view() < view_ || (m->view() == view_ && !view_changing_)) {
     return reject(RejectReason::contradicts_vote, m->name(), m->sender());
   }
-  if (!is_valid(*m, config_) || undermines_own_vote(*m)) {
-    // Which incarnations still count depends on what was executed here, so a wrong incarnation convicts nobody.
-    if (is_sound(*m, config_)) return reject(RejectReason::wrong_incarnation, m->name(), m->sender());
+  if (!is_valid(*m, config_)) {
     reject(RejectReason::bad_new_view, m->name(), m->sender());
     if (!keep_evidence({EvidenceKind::bad_new_view, m->header, std::nullopt, m->encoded_body})) return;
     send_now(m);
@@ -256,6 +250,15 @@ void PbftEngine::adopt_proposal(const SignedStatement& pre_prepare) {
                       std::to_string(pre_prepare.statement.sequence.value) + ": more than f replicas lie");
   }
   accept_pre_prepare(slot, pre_prepare, slot.find_body(digest));
+}
+
+// Adopts the proposals of the O set that were outside the window while this replica was behind.
+void PbftEngine::adopt_late_proposals() {
+  if (new_view_ == nullptr || view_changing_) return;
+  for (const SignedStatement& pre_prepare : new_view_->body.pre_prepares) {
+    const SequenceNumber n = pre_prepare.statement.sequence;
+    if (in_window(n) && n > delivered_ && !log_[n].pre_prepare) adopt_proposal(pre_prepare);
+  }
 }
 
 }  // namespace breakwater::pbft

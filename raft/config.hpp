@@ -27,7 +27,7 @@ struct Config {
   bool begins_with_all = true;
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
-  bool is_member(ReplicaId id) const { return id.value < quorums.n; }
+  bool is_member(ReplicaId id) const { return quorums.has(id); }
   bool is_checkpoint(SequenceNumber n) const { return n.value != 0 && n.value % checkpoint_interval == 0; }
 };
 

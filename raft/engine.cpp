@@ -203,10 +203,8 @@ std::vector<Held> RaftEngine::held() const {
 }
 
 std::vector<ReplicaId> RaftEngine::peers() const {
-  std::vector<ReplicaId> others;
-  for (std::uint32_t id = 0; id < config_.quorums.n; ++id) {
-    if (ReplicaId(id) != config_.self) others.push_back(ReplicaId(id));
-  }
+  std::vector<ReplicaId> others = config_.quorums.ids();
+  std::erase(others, config_.self);
   return others;
 }
 

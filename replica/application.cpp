@@ -34,10 +34,6 @@ Application::Done run_all(const Request& request, CommandContext context, const 
   return done;
 }
 
-bool changes_nothing(const StateMachine& machine, ByteView command) {
-  return !is_group_command(command) && machine.only_reads(command);
-}
-
 }  // namespace
 
 std::vector<Application::Answer> Application::apply(const Committed& slot) {
@@ -61,7 +57,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
       context.extra_work_left -= extra_work[request->client];
     }
     Done done = run_all(*request, context, [&](ByteView command, const CommandContext& at_command) {
-      return apply(command, at_command, slot.sequence);
+      return machine_.apply(command, at_command);
     });
     extra_work[request->client] += done.work - kWorkPerCommand * done.results.size();
     const Results results(std::move(done.results));
@@ -85,17 +81,12 @@ void Application::remember(const Request& request, const Results& results, Seque
     std::vector<Bytes> kept;
     for (const ByteView command : *commands) {
       const Bytes& result = results[kept.size()];
-      const bool is_list = result.size() > kMaxSharedResultBytes && changes_nothing(machine_, command);
+      const bool is_list = result.size() > kMaxSharedResultBytes && machine_.only_reads(command);
       kept.push_back(is_list ? machine_.read(command, no_work).result : result);
     }
     cached.results = Results(std::move(kept));
   }
   sessions_.remember(request.client, request.number, cached);
-}
-
-Applied Application::apply(ByteView command, const CommandContext& context, SequenceNumber slot) {
-  if (is_group_command(command)) return {encode(membership_.apply(command, context.role, slot))};
-  return machine_.apply(command, context);
 }
 
 CommandContext Application::context_of(ClientId id) const {
@@ -105,8 +96,7 @@ CommandContext Application::context_of(ClientId id) const {
 
 bool Application::only_reads(const Request& request) const {
   const auto commands = decode_commands(request.body);
-  return commands &&
-         std::ranges::all_of(*commands, [&](ByteView command) { return changes_nothing(machine_, command); });
+  return commands && std::ranges::all_of(*commands, [&](ByteView command) { return machine_.only_reads(command); });
 }
 
 bool Application::is_light(const Request& request) const {
@@ -153,7 +143,6 @@ std::size_t Application::cost_of_answer(const Request& request, std::size_t resu
 
 std::optional<Bytes> Application::leaf(ByteView key) const {
   if (std::ranges::equal(key, kTimeKey)) return Writer().u64(now_.value).take();
-  if (Membership::owns(key)) return membership_.leaf(key);
   return SessionTable::owns(key) ? sessions_.leaf(key) : machine_.leaf(key);
 }
 
@@ -162,7 +151,6 @@ void Application::refresh_tree() {
   for (Bytes& key : sessions_.take_changed()) {
     if (hashes_sessions()) changed.push_back(std::move(key));
   }
-  for (Bytes& key : membership_.take_changed()) changed.push_back(std::move(key));
   if (now_changed_) changed.push_back(kTimeKey);
   now_changed_ = false;
   refresh(changed);
@@ -212,7 +200,6 @@ std::vector<Record> Application::take_unsaved() {
 void Application::clear() {
   machine_.clear();
   sessions_ = SessionTable();
-  membership_.clear();
   tree_ = StateTree();
   now_ = AgreedTime(0);
   now_changed_ = false;
@@ -226,7 +213,6 @@ bool Application::load(ByteView key, ByteView value) {
     now_ = AgreedTime(in.u64());
     return in.finished();
   }
-  if (Membership::owns(key)) return membership_.load_leaf(key, value);
   return SessionTable::owns(key) ? sessions_.load_leaf(key, value) : machine_.load_leaf(key, value);
 }
 

@@ -1,5 +1,4 @@
-// The replicated state of one replica: client sessions, the service, its own membership and agreed time, under one
-// Merkle root.
+// The replicated state of one replica: client sessions, the service and agreed time, under one Merkle root.
 #pragma once
 
 #include <map>
@@ -7,7 +6,6 @@
 
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
-#include "replica/membership.hpp"
 #include "replication/engine.hpp"
 #include "replication/reply.hpp"
 #include "replication/sessions.hpp"
@@ -20,16 +18,18 @@ namespace breakwater {
 // once, and a booking that is soon removed is never encoded.
 inline constexpr std::size_t kLeavesAtOnce = 4096;
 
+// The group settings that the replicated state depends on.
+struct GroupRules {
+  std::uint64_t checkpoint_interval = 1;  // K, slots
+  ServiceRules service = {};
+};
+
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
-// outlive it. It adds readmissions to the roster, and all copies of the roster see them.
+// outlive it.
 class Application {
  public:
   Application(StateMachine& machine, const Roster& roster, GroupRules rules)
-      : machine_(machine),
-        roster_(roster),
-        rules_(rules.service),
-        membership_(roster, rules),
-        unsaved_(StateTree::kBuckets) {}
+      : machine_(machine), roster_(roster), rules_(rules.service), unsaved_(StateTree::kBuckets) {}
 
   // The outcome of one request in a slot. If the request had executed before, `results` comes from the cache.
   struct Answer {
@@ -67,8 +67,6 @@ class Application {
   };
   Done read(const Request& request) const;
 
-  Membership& membership() { return membership_; }
-
   Digest root();
   // The nodes of the state tree, as of the last root().
   const StateNodes& nodes() const { return tree_.nodes(); }
@@ -85,7 +83,6 @@ class Application {
  private:
   CommandContext context_of(ClientId client) const;
   Done read(const Request& request, AgreedTime time) const;
-  Applied apply(ByteView command, const CommandContext& context, SequenceNumber slot);
   void remember(const Request& request, const Results& results, SequenceNumber slot);
   std::optional<Bytes> leaf(ByteView key) const;
   void refresh_tree();
@@ -96,7 +93,6 @@ class Application {
   const Roster& roster_;
   ServiceRules rules_;
   SessionTable sessions_;
-  Membership membership_;
   StateTree tree_;
   AgreedTime now_;  // leaf "t": max(previous, proposed)
   bool now_changed_ = false;

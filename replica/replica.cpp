@@ -26,6 +26,11 @@ constexpr std::size_t kUsualCommands = 16;
 constexpr std::size_t kProofsKept = 512;
 const Bytes kCheckpointKey = to_bytes("checkpoint");  // in Table::meta: the sequence number of Table::leaves
 
+std::vector<ReplicaId> donors_in(const Roster& roster) {
+  const std::set<ReplicaId> ids = roster.replica_ids();
+  return {ids.begin(), ids.end()};
+}
+
 // For a mutant: orders the requests as a container with a different seed on each replica would.
 Committed shuffled(const Committed& slot, ReplicaId self) {
   if (slot.batch == nullptr || self.value % 2 == 0) return slot;
@@ -41,7 +46,7 @@ Committed shuffled(const Committed& slot, ReplicaId self) {
 Replica::Replica(const ReplicaParts& parts)
     : parts_(parts),
       application_(parts.machine, parts.roster, parts.rules),
-      transfer_(parts.self, parts.roster.replicas(), parts.store, parts.outlet),
+      transfer_(parts.self, donors_in(parts.roster), parts.store, parts.outlet),
       service_(parts.service_per_tick),
       archive_room_(parts.store, parts.archive_bytes) {}
 
@@ -133,8 +138,7 @@ bool Replica::request(Verified<RequestPtr> request) {
 
 void Replica::answer_again(const RequestPtr& request) {
   const EngineStatus status = engine_->status();
-  if (status.quarantined) return count_rejected(RejectReason::quarantined);
-  if (status.silent) return count_rejected(RejectReason::wrong_incarnation);
+  if (status.quarantined || status.silent) return count_rejected(RejectReason::quarantined);
   // A long answer takes a while to copy. Skip that for a client that does not read its answers.
   const std::optional<std::size_t> bytes = application_.knows_answer(*request);
   if (!bytes || !parts_.outlet.reaches(request->client, request->number, *bytes)) return;
@@ -346,16 +350,9 @@ void Replica::sign_results(const std::vector<Application::Answer>& answers, Sequ
     leaves.push_back(result_leaf(a.request->client, a.request->number, a.request->digest, a.results.list()));
   }
   if (leaves.empty()) return;
-  // Sign as the incarnation that votes on this slot.
-  Signatory self = parts_.signer->identity();
-  self.incarnation = parts_.roster.incarnation_at(parts_.self, sequence).value_or(self.incarnation);
-  // This replica must know what that incarnation answered, and must have its key.
-  const bool is_own = self.incarnation >= parts_.store.identity().incarnation &&
-                      self.incarnation <= parts_.signer->identity().incarnation;
-  if (!is_own) return;
   MerkleTree results(leaves);
-  const Signature signature =
-      parts_.signer->sign(reply_statement(parts_.roster.cluster(), self, sequence, results.root()));
+  const Signature signature = parts_.signer->sign(
+      reply_statement(parts_.roster.cluster(), parts_.signer->identity(), sequence, results.root()));
   proofs_.emplace(sequence, SlotProof{std::move(results), std::move(place), signature});
   if (proofs_.size() > kProofsKept) proofs_.erase(proofs_.begin());
 }

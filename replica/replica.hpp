@@ -104,11 +104,6 @@ class Replica final : private World {
   // The client's highest executed request number, or 0 if there is none.
   RequestNumber last_request(ClientId client) const { return application_.last_request(client); }
   const ReplicaCounters& counters() const { return counters_; }
-  // The readmissions executed so far, and a callback that runs on the loop's thread for each new one.
-  std::vector<Readmission> readmissions() { return application_.membership().readmissions(); }
-  void watch_readmissions(std::function<void(const Readmission&)> watcher) {
-    application_.membership().on_readmission = std::move(watcher);
-  }
   // Called with each new piece of evidence, for the log.
   std::function<void(const EvidenceFound&)> on_evidence;
   // Called with each slot that was executed, for observers.

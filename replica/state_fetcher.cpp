@@ -29,9 +29,9 @@ const StateRequest::Want* want_of(const std::vector<StateRequest::Want>& wants, 
 
 }  // namespace
 
-StateFetcher::StateFetcher(ReplicaId self, std::uint32_t replicas) : self_(self) {
-  for (std::uint32_t id = 0; id < replicas; ++id) {
-    if (ReplicaId(id) != self) donors_[ReplicaId(id)];
+StateFetcher::StateFetcher(ReplicaId self, const std::vector<ReplicaId>& donors) : self_(self) {
+  for (const ReplicaId id : donors) {
+    if (id != self) donors_[id];
   }
 }
 

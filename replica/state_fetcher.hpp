@@ -22,7 +22,8 @@ class StateFetcher {
   static constexpr std::uint64_t kBanTicks = 6000;      // for a donor that lied
   static constexpr std::uint64_t kNewerTicks = 1000;    // between requests for a newer checkpoint
 
-  StateFetcher(ReplicaId self, std::uint32_t replicas);
+  // `donors` may include `self`, which is never asked.
+  StateFetcher(ReplicaId self, const std::vector<ReplicaId>& donors);
 
   bool active() const { return target_.has_value(); }
   const std::optional<Fetch>& target() const { return target_; }

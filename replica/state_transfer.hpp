@@ -12,8 +12,8 @@ class Outlet;
 // One thread. The store and the outlet must outlive it.
 class StateTransfer {
  public:
-  StateTransfer(ReplicaId self, std::uint32_t replicas, Store& store, Outlet& outlet)
-      : store_(store), outlet_(outlet), source_(self), fetcher_(self, replicas) {}
+  StateTransfer(ReplicaId self, const std::vector<ReplicaId>& donors, Store& store, Outlet& outlet)
+      : store_(store), outlet_(outlet), source_(self), fetcher_(self, donors) {}
 
   // Cheap checks for the gate.
   std::optional<RejectReason> admit(const TransferMessage& message) const;

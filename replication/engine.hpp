@@ -169,7 +169,7 @@ struct EngineStatus {
   std::string role;  // "primary", "backup", "view-changing", "quarantined", "silent"; "leader", "follower", "candidate"
   bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
   bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
-  bool silent = false;  // it lost its store, and its new incarnation does not count yet: nothing is signed or answered
+  bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
   ViewNumber view;
   SequenceNumber chosen;  // highest sequence number known decided by a quorum
   SequenceNumber executed;

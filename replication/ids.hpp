@@ -23,7 +23,7 @@ using SequenceNumber = StrongId<struct SequenceNumberTag, std::uint64_t>;  // 0 
 using ReplicaId = StrongId<struct ReplicaIdTag, std::uint32_t>;
 using ClientId = StrongId<struct ClientIdTag, std::uint32_t>;
 using RequestNumber = StrongId<struct RequestNumberTag, std::uint64_t>;
-using Incarnation = StrongId<struct IncarnationTag, std::uint32_t>;
+using KeyVersion = StrongId<struct KeyVersionTag, std::uint32_t>;  // of a client's key
 using PersistToken = StrongId<struct PersistTokenTag, std::uint64_t>;
 
 // Agreed time: microseconds since the Unix epoch, as a primary proposed it. Zero: none (null requests).

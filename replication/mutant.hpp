@@ -57,12 +57,8 @@ namespace breakwater {
   X(unread_not_counted, "answers wait for a client however much it leaves unread")   \
   X(connections_unbounded, "a key may have any number of connections")               \
   X(pace_not_kept, "clients are read as fast as they send")                          \
-  /* readmission */                                                                  \
-  X(any_incarnation, "what any incarnation of a replica signed counts")              \
-  X(speaks_at_once, "a readmitted replica speaks before its incarnation counts")     \
   /* proofs */                                                                       \
   X(anybody_convicts, "a client's signature convicts the replica of its number")     \
-  X(old_key_evicts, "what a replaced key signs deposes the replica's successor")     \
   X(repeating_convicts, "a new primary is blamed for proposals that it repeats")     \
   X(install_erases, "taking over a state erases the certificates held before")       \
   X(audit_uncertified, "an audit applies slots that nobody decided")                 \

@@ -51,14 +51,12 @@ class Cluster::NodeOutlet final : public Outlet {
     world_.charge(costs::kMessage);
     for (const Bytes& result : reply.results) world_.charge(costs::kByte * result.size());
     if (world_.observer_ != nullptr && reply.signed_reply && !world_.is_byzantine(node.id.value)) {
-      world_.observer_->has_signed(
-          node.id, {StatementKind::reply,
-                    world_.cluster_id_,
-                    {SignerRole::replica, node.id.value,
-                     world_.rosters_.replicas[node.id.value].incarnations()->at(node.id, reply.sequence)},
-                    ViewNumber(0),
-                    reply.sequence,
-                    reply.root});
+      world_.observer_->has_signed(node.id, {StatementKind::reply,
+                                             world_.cluster_id_,
+                                             {SignerRole::replica, node.id.value},
+                                             ViewNumber(0),
+                                             reply.sequence,
+                                             reply.root});
     }
     world_.on_reply(reply);
   }
@@ -135,8 +133,8 @@ Cluster::Cluster(ClusterOptions options)
       random_(options_.seed),
       cluster_id_(hash("simulated cluster", as_bytes(std::to_string(options_.seed)))),
       crypto_(cluster_id_, options_.real_crypto),
-      rosters_(make_rosters(cluster_id_, options_.replicas, kDesks + kLyingClients)),
-      protocol_(make_protocol(options_, cluster_id_, crypto_, rosters_)),
+      roster_(make_roster(cluster_id_, options_.replicas, kDesks + kLyingClients)),
+      protocol_(make_protocol(options_, cluster_id_, crypto_)),
       network_({options_.min_delay_ms, options_.max_delay_ms, options_.tail_percent, options_.tail_ms,
                 options_.drop_percent, options_.duplicate_percent},
                random_, counts_) {
@@ -162,7 +160,7 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.disk = std::make_unique<MemoryDisk>();
   node.gate = std::make_unique<NodeDisk>(*this, place);
   if (options_.has_processor) node.processor = std::make_unique<Processor>();
-  node.signer = std::make_unique<StandInSigner>(crypto_, Signatory{SignerRole::replica, id.value, Incarnation(0)});
+  node.signer = std::make_unique<StandInSigner>(crypto_, Signatory{SignerRole::replica, id.value});
   if (const auto strategy = options_.byzantine.find(id.value); strategy != options_.byzantine.end()) {
     const bool raft = options_.engine == Engines::raft;
     node.strategy =
@@ -185,11 +183,10 @@ bool Cluster::start(Node& node) {
   }
   if (store->was_empty()) BW_ASSERT(store->claim());
   node.store = std::make_unique<Store>(*store);
-  node.factory = protocol_->factory(node.id, *node.signer, node.store->identity().incarnation);
+  node.factory = protocol_->factory(node.id, *node.signer);
   if (node.strategy) node.adversary_outlet = adversary::decorate_outlet(*node.outlet, *node.strategy);
   Outlet& outlet = node.adversary_outlet ? *node.adversary_outlet : *node.outlet;
-  ReplicaParts parts{node.id, *node.store,   *node.machine, nullptr, rosters_.replicas[node.id.value],
-                     outlet,  *node.factory, group_rules(), {}};
+  ReplicaParts parts{node.id, *node.store, *node.machine, nullptr, roster_, outlet, *node.factory, group_rules(), {}};
   if (protocol_->signs_replies()) parts.signer = node.signer.get();
   if (node.strategy) {
     parts.decorate = [this, &node](std::unique_ptr<Engine> correct) {
@@ -216,8 +213,7 @@ bool Cluster::start(Node& node) {
 std::expected<Store, StoreError> Cluster::open_checked(Node& node) {
   const auto check = check_content(*node.disk);
   if (!check) return std::unexpected(check.error());
-  std::expected<Store, StoreError> store =
-      Store::open(*node.gate, {cluster_id_, node.id, node.incarnation}, node.earliest);
+  std::expected<Store, StoreError> store = Store::open(*node.gate, {cluster_id_, node.id});
   if (!store || check->sound()) return store;
   const auto checkpoint = checkpoint_of(*store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
@@ -363,7 +359,6 @@ void Cluster::tick_all() {
     }
   }
   if (costly_liar_) costly_liar_->act();
-  drive_rejoin();
   drive_clients();
   at(now_ms_ + kTickMs, [this] { tick_all(); });
 }
@@ -448,20 +443,11 @@ RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t numb
 }
 
 std::size_t Cluster::submit(std::uint32_t client, booking::Command command) {
-  const Bytes bytes = booking::encode(command);
-  return submit(client, bytes, std::move(command));
-}
-
-std::size_t Cluster::submit(std::uint32_t client, const GroupCommand& command) {
-  return submit(client, encode(command), booking::Command{});
-}
-
-std::size_t Cluster::submit(std::uint32_t client, const Bytes& command, booking::Command as_command) {
   auto call = std::make_unique<Call>();
   call->client = ClientId(client);
   call->number = RequestNumber(++next_number_[call->client]);
-  call->request = make_signed_request(client, call->number.value, command, 1 + calls_.size());
-  call->command = std::move(as_command);
+  call->request = make_signed_request(client, call->number.value, booking::encode(command), 1 + calls_.size());
+  call->command = std::move(command);
   call->submitted_ms = call->last_sent_ms = now_ms_;
   call->asked_after = answered_;
   open_calls_[{call->client, call->number}] = call.get();
@@ -476,7 +462,7 @@ ReplicaId Cluster::believed_primary() const {
   for (const auto& [replica, view] : claimed_views_) claims[replica.value] = view;
   std::ranges::sort(claims, std::greater{});
   const Quorums& quorums = protocol_->quorums();
-  return ReplicaId(static_cast<std::uint32_t>(claims[quorums.weak - 1].value % quorums.n));
+  return quorums.in_turn(claims[quorums.weak - 1].value);
 }
 
 void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
@@ -534,7 +520,6 @@ void Cluster::on_reply(const Reply& reply) {
   if (reply.status == ReplyStatus::number_reused) return ask_under_next_number(call);
   if (reply.results.size() != 1) return;
   call.result = booking::decode_result(reply.results[0]);
-  call.result_bytes = reply.results[0];
   call.sequence = reply.sequence;
   believed_leader_ = reply.replica;
   ++answered_;

@@ -47,8 +47,7 @@ class Cluster {
     RequestNumber number;
     booking::Command command;
     RequestPtr request;
-    std::optional<booking::Result> result;  // for a booking command; set once f+1 replicas agree
-    std::optional<Bytes> result_bytes;      // the result as received; set once f+1 replicas agree
+    std::optional<booking::Result> result;  // set once f+1 replicas agree
     SequenceNumber sequence;
     std::map<ReplicaId, Reply> replies;
     std::uint64_t submitted_ms = 0, last_sent_ms = 0;
@@ -57,7 +56,6 @@ class Cluster {
   };
   // Submits under the client's next number. Returns an index that identifies the call.
   std::size_t submit(std::uint32_t client, booking::Command command);
-  std::size_t submit(std::uint32_t client, const GroupCommand& command);
   const Call& call(std::size_t index) const { return *calls_[index]; }
   std::size_t calls() const { return calls_.size(); }
   bool all_answered() const;
@@ -107,11 +105,6 @@ class Cluster {
   std::uint64_t sends(std::uint32_t replica) const { return nodes_[replica].sends; }
   void skew_clock(std::uint32_t replica, std::int64_t us);
   void wipe(std::uint32_t replica) { apply({now_ms_, FaultKind::wipe_disk, replica, 0, 0}); }
-  // What `breakwater rejoin` does, step by step as time passes: the operator's readmission, a start under the new key
-  // (with an empty store when the replica is down), and commands that carry the group to where it counts.
-  void readmit(std::uint32_t replica) { apply({now_ms_, FaultKind::readmit, replica, 0, 0}); }
-  void interrupt_rejoin(bool is_interrupted) { is_rejoin_interrupted_ = is_interrupted; }
-  bool is_rejoining() const { return rejoin_.has_value(); }
   // Tests only: restarts a replica that lost its store with its old key, as if nothing had happened.
   void restart_forgetful(std::uint32_t replica);
   // Applies one fault of a plan now. A fault without effect, such as crashing a replica that is down, is not counted.
@@ -141,7 +134,7 @@ class Cluster {
     rules.service = options_.service;
     return rules;
   }
-  const Roster& roster() const { return rosters_.world; }
+  const Roster& roster() const { return roster_; }
   std::uint64_t rejected(std::uint32_t id, RejectReason reason) const {
     return nodes_[id].replica->counters().rejected[static_cast<std::size_t>(reason)];
   }
@@ -210,7 +203,6 @@ class Cluster {
     };
     std::vector<Held> held;  // what arrived during the pause
     bool lost = false;
-    Incarnation earliest, incarnation;  // the range of incarnations whose keys it has
   };
 
   void at(std::uint64_t ms, std::function<void()> act);
@@ -245,10 +237,6 @@ class Cluster {
   void resume(Node& node);
   std::expected<Store, StoreError> open_checked(Node& node);
   void flip_bit(Node& node, std::uint64_t which);
-  std::size_t submit(std::uint32_t client, const Bytes& command, booking::Command as_command);
-  void begin_readmission(Node& node);
-  void start_readmitted(const Era& era);
-  void drive_rejoin();
   void split(std::uint64_t sides);
   void swizzle(std::uint32_t place, std::uint64_t within_ms);
   void replay_old(std::uint64_t how_many);
@@ -268,7 +256,7 @@ class Cluster {
   Random random_;
   Digest cluster_id_;
   StandInCrypto crypto_;
-  Rosters rosters_;
+  Roster roster_;
   std::unique_ptr<Protocol> protocol_;
   std::vector<Node> nodes_;
   std::priority_queue<Event, std::vector<Event>, std::greater<>> events_;
@@ -295,14 +283,6 @@ class Cluster {
   std::map<ClientId, std::uint64_t> next_number_;
   std::map<ReplicaId, ViewNumber> claimed_views_;
   ReplicaId believed_leader_;  // used if the engine redirects clients
-  struct Rejoin {
-    std::uint32_t place;
-    std::size_t call;                   // the readmission
-    std::optional<Era> era;             // once it has executed
-    std::vector<std::size_t> advances;  // outstanding
-  };
-  std::optional<Rejoin> rejoin_;  // one at a time
-  bool is_rejoin_interrupted_ = false;
   std::unique_ptr<CostlyLiar> costly_liar_;
 };
 

@@ -76,8 +76,15 @@ void Cluster::apply(const FaultEvent& fault) {
     case FaultKind::freeze_clock: node.frozen_at_us = wall_clock_us(node); return took_effect(fault.kind);
     case FaultKind::lying_client: return lie_as_client(fault.value);
     case FaultKind::impersonate: return impersonate(fault.value);
-    case FaultKind::readmit: return begin_readmission(node);
   }
+}
+
+void Cluster::restart_forgetful(std::uint32_t replica) {
+  Node& node = nodes_[replica];
+  BW_ASSERT(node.replica == nullptr);
+  node.disk->wipe();
+  node.lost = false;
+  BW_ASSERT(start(node));
 }
 
 void Cluster::end_faults() {

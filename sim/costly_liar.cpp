@@ -68,7 +68,7 @@ void CostlyLiar::gather(const pbft::Prepare& vote) {
   std::vector<Certificate::Entry>& entries = certificate.prepares.entries;
   const bool is_known = std::ranges::any_of(entries, [&](const auto& e) { return e.signer == vote.sender(); });
   if (is_known || entries.size() + 1 >= world_.quorums().quorum) return;
-  entries.push_back({vote.sender(), vote.header.statement.signer.incarnation, vote.header.signature});
+  entries.push_back({vote.sender(), vote.header.signature});
   std::ranges::sort(entries, {}, &Certificate::Entry::signer);
   while (certificates_.size() > 64) certificates_.erase(certificates_.begin());
 }
@@ -165,7 +165,7 @@ MessagePtr CostlyLiar::make(const Arm& arm) {
     case MessageKind::prepare: {
       const SignedStatement vote = sign(arm, StatementKind::prepare, view_, n, digest);
       const pbft::Config& config = world_.config(self_.value);
-      return std::make_shared<pbft::Prepare>(vote, config.signatory(config.primary_of(view_), n),
+      return std::make_shared<pbft::Prepare>(vote, config.signatory(config.primary_of(view_)),
                                              adversary::Pen::scribble());
     }
     case MessageKind::commit: return std::make_shared<pbft::Commit>(sign(arm, StatementKind::commit, view_, n, digest));
@@ -180,8 +180,7 @@ MessagePtr CostlyLiar::make(const Arm& arm) {
       const SequenceNumber far(world_.config(self_.value).checkpoint_interval * (n.value + 1));
       const SignedStatement own = sign(arm, StatementKind::checkpoint, ViewNumber(0), far, digest);
       Certificate votes{without_signer(own.statement), {}};
-      for (std::uint32_t id = 0; id < world_.quorums().n; ++id)
-        votes.entries.push_back({ReplicaId(id), Incarnation(0), own.signature});
+      for (std::uint32_t id = 0; id < world_.quorums().n; ++id) votes.entries.push_back({ReplicaId(id), own.signature});
       return std::make_shared<pbft::StableCheckpoint>(self_, std::move(votes));
     }
     case MessageKind::status: return make_status(arm);

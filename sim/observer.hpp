@@ -11,8 +11,7 @@ class Observer {
  public:
   virtual ~Observer() = default;
   virtual void started(ReplicaId id, SequenceNumber executed) = 0;
-  virtual void began_anew(ReplicaId id, Incarnation incarnation) = 0;  // with an empty store, as this incarnation
-  virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;   // a snapshot of the state after this slot
+  virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;  // a snapshot of the state after this slot
   // The replica sent a message to `to`, or to all replicas.
   virtual void has_said(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
   virtual void has_signed(ReplicaId, const Statement&) {}  // with an answer to a client

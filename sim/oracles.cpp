@@ -35,9 +35,6 @@ bool Oracles::is_executed(SequenceNumber sequence) const {
 
 void Oracles::started(ReplicaId id, SequenceNumber executed) { executed_[id] = executed; }
 
-// The replica has lost all its state. The properties of the group still apply.
-void Oracles::began_anew(ReplicaId id, Incarnation) { views_.erase(id); }
-
 void Oracles::installed(ReplicaId id, SequenceNumber sequence) {
   if (sequence <= executed_[id]) violated("integrity", text_of(id) + " went back to " + text_of(sequence));
   executed_[id] = sequence;

@@ -38,7 +38,6 @@ class Oracles : public Observer {
   const std::set<SequenceNumber>& decided_twice() const { return decided_twice_; }
 
   void started(ReplicaId id, SequenceNumber executed) override;
-  void began_anew(ReplicaId id, Incarnation incarnation) override;
   void installed(ReplicaId id, SequenceNumber sequence) override;
   void replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;

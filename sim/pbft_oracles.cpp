@@ -34,7 +34,6 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   const bool per_slot = is_vote || s.kind == StatementKind::checkpoint || s.kind == StatementKind::reply;
   const std::string what = text_of(id) + " signed a " + std::string(name_of(s.kind)) + " for view " +
                            std::to_string(s.view.value) + ", " + text_of(s.sequence);
-  check_era(id, s, what);
   ViewNumber& asked_for = asked_for_[s.signer];
   if (is_vote && s.view < asked_for) {
     violated("no-contradiction", what + " after it had asked for view " + std::to_string(asked_for.value));
@@ -67,33 +66,6 @@ void PbftOracles::executed(ReplicaId id, const Committed& slot, const std::vecto
   constexpr std::uint64_t kSkewUs = 5'000'000;
   if (slot.batch != nullptr && latest_clock_ != AgreedTime(0) && slot.batch->time > latest_clock_.plus(kSkewUs)) {
     violated("agreed-time", "the time of " + text_of(slot.sequence) + " is far ahead of every correct clock");
-  }
-  for (const Application::Answer& a : answers) {
-    const auto commands = decode_commands(a.request->body);
-    for (std::size_t c = 0; commands && c < commands->size() && c < a.results.size(); ++c) {
-      const auto command = decode_group_command((*commands)[c]);
-      const auto result = decode_group_result(a.results[c]);
-      if (!command || !result || !result->era) continue;
-      eras_.emplace(std::pair(std::get<Readmit>(*command).replica, result->era->incarnation), *result->era);
-    }
-  }
-}
-
-// A correct replica signs in an incarnation only for the slots of that incarnation.
-void PbftOracles::check_era(ReplicaId id, const Statement& s, const std::string& what) {
-  const bool for_views = s.kind == StatementKind::view_change || s.kind == StatementKind::new_view;
-  const auto own = eras_.find({id, s.signer.incarnation});
-  const auto next = eras_.find({id, s.signer.incarnation.next()});
-  if (own != eras_.end()) {
-    const SequenceNumber effective = own->second.effective;
-    if (for_views ? s.sequence < effective : s.sequence <= effective) {
-      violated("incarnations", what + ", before its incarnation counts");
-    }
-  } else if (s.signer.incarnation != Incarnation(0)) {
-    violated("incarnations", what + ", in an incarnation that nobody admitted");
-  }
-  if (next != eras_.end() && !for_views && s.sequence > next->second.effective) {
-    violated("incarnations", what + ", where its next incarnation speaks");
   }
 }
 

@@ -30,14 +30,10 @@ class PbftOracles final : public Oracles {
   const SignatureChecker& checker_;
   std::function<bool(ReplicaId)> is_byzantine_;
 
-  void check_era(ReplicaId id, const Statement& statement, const std::string& what);
-
-  // Maps (signer, kind, view, sequence) to the only digest that a correct replica may sign for it in one incarnation.
+  // Maps (signer, kind, view, sequence) to the only digest that a correct replica may sign for it.
   // The view or sequence is zero if the promise of that kind of statement does not depend on it.
   std::map<std::tuple<Signatory, StatementKind, ViewNumber, SequenceNumber>, Digest> said_;
   std::map<Signatory, ViewNumber> asked_for_;  // each signer's highest requested view; it must not vote below that
-  // Where each incarnation's votes begin to count, according to the first replica that executed the readmission.
-  std::map<std::pair<ReplicaId, Incarnation>, Era> eras_;
   std::map<SequenceNumber, Digest> checkpoints_;
   AgreedTime latest_clock_;  // that any correct replica has read
 };

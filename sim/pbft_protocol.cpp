@@ -9,7 +9,7 @@ namespace breakwater::sim {
 
 namespace {
 
-pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, ReplicaId self, const Roster& roster) {
+pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, ReplicaId self) {
   pbft::Config config;
   config.quorums = Quorums::byzantine(options.replicas);
   if (options.weakened_quorum) {
@@ -19,7 +19,6 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, R
   config.self = self;
   config.checks_all_invariants = options.checks_all_invariants;
   config.cluster = cluster;
-  config.incarnations = roster.incarnations();
   config.checkpoint_interval = options.checkpoint_interval;
   config.log_window = options.log_window;
   config.archive_retention = options.archive_retention.value_or(config.archive_retention);
@@ -32,13 +31,10 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, R
 
 class PbftProtocol final : public Protocol {
  public:
-  PbftProtocol(const ClusterOptions& options, const Digest& cluster, const StandInCrypto& crypto,
-               const Rosters& rosters)
-      : quorums_(Quorums::byzantine(options.replicas)),
-        crypto_(crypto),
-        world_(make_config(options, cluster, ReplicaId(0), rosters.world)) {
+  PbftProtocol(const ClusterOptions& options, const Digest& cluster, const StandInCrypto& crypto)
+      : quorums_(Quorums::byzantine(options.replicas)), crypto_(crypto) {
     for (std::uint32_t id = 0; id < options.replicas; ++id) {
-      configs_.push_back(make_config(options, cluster, ReplicaId(id), rosters.replicas[id]));
+      configs_.push_back(make_config(options, cluster, ReplicaId(id)));
       const SignatureChecker* checker = &crypto;
       if (options.has_processor) checker = checkers_.emplace_back(std::make_unique<PricedChecker>(crypto)).get();
       authenticators_.push_back(std::make_unique<SignatureAuthenticator>(
@@ -48,14 +44,12 @@ class PbftProtocol final : public Protocol {
 
   const Quorums& quorums() const override { return quorums_; }
   const GateAuthenticator& authenticator(ReplicaId self) const override { return *authenticators_[self.value]; }
-  GroupRules group_rules() const override { return {world_.checkpoint_interval, world_.log_window}; }
+  GroupRules group_rules() const override { return {configs_[0].checkpoint_interval}; }
   bool signs_replies() const override { return true; }
   const pbft::Config& pbft_config(ReplicaId id) const override { return configs_[id.value]; }
 
-  std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer, Incarnation remembered) const override {
-    pbft::Config config = configs_[self.value];
-    config.remembered = remembered;
-    return std::make_unique<pbft::PbftFactory>(std::move(config), signer);
+  std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer) const override {
+    return std::make_unique<pbft::PbftFactory>(configs_[self.value], signer);
   }
   std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy, ReplicaId self,
                                    Signer& signer) const override {
@@ -85,7 +79,7 @@ class PbftProtocol final : public Protocol {
   std::expected<std::pair<SequenceNumber, Digest>, std::string> read_decided(ByteView record) const override {
     const auto slot = pbft::decode_archived(record);
     if (!slot) return std::unexpected("does not decode");
-    bool sound = pbft::is_commit_certificate(slot->commits, world_);
+    bool sound = pbft::is_commit_certificate(slot->commits, configs_[0]);
     for (const auto& entry : slot->commits.entries) sound = sound && crypto_.holds(slot->commits.signed_by(entry));
     if (!sound) return std::unexpected("unsound certificate");
     return std::pair(slot->commits.statement.sequence, slot->commits.statement.digest);
@@ -94,7 +88,6 @@ class PbftProtocol final : public Protocol {
  private:
   const Quorums quorums_;  // for clients and oracles; never weakened
   const StandInCrypto& crypto_;
-  const pbft::Config world_;
   std::vector<pbft::Config> configs_;
   std::vector<std::unique_ptr<PricedChecker>> checkers_;  // used if checks cost processor time
   std::vector<std::unique_ptr<SignatureAuthenticator>> authenticators_;
@@ -103,8 +96,8 @@ class PbftProtocol final : public Protocol {
 }  // namespace
 
 std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& cluster,
-                                             const StandInCrypto& crypto, const Rosters& rosters) {
-  return std::make_unique<PbftProtocol>(options, cluster, crypto, rosters);
+                                             const StandInCrypto& crypto) {
+  return std::make_unique<PbftProtocol>(options, cluster, crypto);
 }
 
 }  // namespace breakwater::sim

@@ -34,8 +34,7 @@ void in_order(std::vector<Event>& events) {
 
 class Planner {
  public:
-  Planner(std::uint64_t seed, const PlanOptions& options)
-      : random_(seed * 7919 + 1), readmissions_(seed * 104729 + 7), given_(options) {
+  Planner(std::uint64_t seed, const PlanOptions& options) : random_(seed * 7919 + 1), given_(options) {
     constexpr std::uint32_t kByzantineSizes[] = {4, 5, 7, 10};
     constexpr std::uint32_t kCrashSizes[] = {3, 4, 5, 7};
     const auto& sizes = given_.engine == Engines::raft ? kCrashSizes : kByzantineSizes;
@@ -136,7 +135,6 @@ class Planner {
     if (kinds.empty()) return;
     const std::uint64_t count = random_.between(3, brutal_ ? 30 : 16);
     for (std::uint64_t i = 0; i < count; ++i) add(kinds[random_.below(kinds.size())]);
-    if (readmissions_.percent(15)) change_keys();
   }
 
   void add(FaultKind kind) {
@@ -154,8 +152,7 @@ class Planner {
         if (budget_ == 0 || plan_.options.byzantine.contains(fault.place)) return;
         --budget_;
         fault.value = random_.next();
-        plan_.faults.push_back(fault);
-        return readmit_after(fault);
+        break;
       case FaultKind::pause:
         fault.value = random_.percent(4) ? 60'000 : random_.between(100, 5000);
         plan_.faults_end_ms = std::max(plan_.faults_end_ms, fault.at_ms + fault.value);
@@ -176,20 +173,6 @@ class Planner {
       default: break;
     }
     plan_.faults.push_back(fault);
-  }
-
-  // A replica without a store is usually readmitted some time later.
-  void readmit_after(const FaultEvent& fault) {
-    if (given_.engine == Engines::raft || !readmissions_.percent(60)) return;
-    plan_.faults.push_back({fault.at_ms + readmissions_.between(300, 4000), FaultKind::readmit, fault.place, 0, 0});
-  }
-
-  // A healthy replica that changes its keys is one of the f for a while, because its view-changes are not counted.
-  void change_keys() {
-    const auto place = static_cast<std::uint32_t>(readmissions_.below(plan_.options.replicas));
-    if (given_.engine == Engines::raft || budget_ == 0 || plan_.options.byzantine.contains(place)) return;
-    --budget_;
-    plan_.faults.push_back({readmissions_.below(kFaultPhaseMs / 2), FaultKind::readmit, place, 0, 0});
   }
 
   // Plans the fault, and usually also its end some time later.
@@ -360,7 +343,6 @@ class Planner {
   std::uint32_t any() { return static_cast<std::uint32_t>(random_.below(plan_.options.replicas)); }
 
   Random random_;
-  Random readmissions_;  // separate, so that it does not change the worlds that have no readmissions
   PlanOptions given_;
   Plan plan_;
   std::uint32_t budget_ = 0;  // how many more replicas may be made permanently faulty

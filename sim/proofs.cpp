@@ -34,8 +34,7 @@ audit::Report ProofJudge::examine(Disks& disks) const {
     const auto check = check_content(disk);
     if (!check || check->empty) continue;
     std::vector<std::string> problems = check->problems();
-    const auto store =
-        Store::open(disk, {cluster, ReplicaId(id), roster.incarnations()->latest(ReplicaId(id))}, Incarnation(0));
+    const auto store = Store::open(disk, {cluster, ReplicaId(id)});
     if (store) stores.emplace(id, *store);
     else problems.push_back(store.error().message);
     exhibits[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
@@ -82,7 +81,7 @@ std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& d
     return "is gone";
   }
   if (how == 1 && plan_.options.engine == Engines::pbft) {
-    disk = invention(id);
+    disk = invention(disk, id);
     return "is a liar's invention";
   }
   if (how <= 2) {
@@ -112,37 +111,32 @@ std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& d
   return "ends before slot " + name;
 }
 
-// Builds a store that is intact but entirely false. It holds invented keys for the other replicas, slots that these
-// keys decided, and a desk's signature as "proof" against the replica that has the desk's number.
-MemoryDisk ProofJudge::invention(std::uint32_t id) const {
+// Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
+// genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
+// also holds a desk's signature as "proof" against the replica that has the desk's number.
+MemoryDisk ProofJudge::invention(MemoryDisk& genuine, std::uint32_t id) const {
   const Roster& roster = world_.roster();
   const pbft::Config& config = world_.config(0);
-  std::vector<Bytes> admitted;
-  for (std::uint32_t other = 0; other < world_.replicas(); ++other) {
-    const Incarnation next = roster.incarnations()->latest(ReplicaId(other)).next();
-    const Digest key = hash("invented key", Writer().u32(other).bytes());
-    admitted.push_back(encode(GroupCommand(
-        Readmit{ReplicaId(other), next, PublicKey::from(key.view()).value(), ChannelKey::from(key.view()).value()})));
-  }
-
-  // Only f readmissions may be pending, so every slot asks again, until a quorum of the keys counts.
-  std::vector<Record> records;
-  for (std::uint64_t n = 1; n <= 4 * (config.log_window + config.checkpoint_interval); ++n) {
-    const Request request = make_request(ClientId(0), RequestNumber(n), encode_commands(admitted), {});
-    const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
-    Certificate commits{{StatementKind::commit, roster.cluster(), {}, {}, SequenceNumber(n), batch->digest}, {}};
-    for (std::uint32_t other = 0; other < config.quorums.quorum; ++other) {
-      const Incarnation next = roster.incarnations()->latest(ReplicaId(other)).next();
-      commits.entries.push_back({ReplicaId(other), next, {}});
-      commits.entries.back().signature = world_.crypto().sign(commits.signed_by(commits.entries.back()).statement);
-    }
-    records.push_back({Table::archive, sequence_key(SequenceNumber(n)), pbft::encode_archived(commits, batch)});
+  const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),
+                                   booking::encode(booking::Reserve{{"invented", std::nullopt, "royal"}, 1})};
+  const Request request = make_request(ClientId(0), RequestNumber(1), encode_commands(sale), {});
+  const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
+  const SequenceNumber first(1);
+  Certificate commits{without_signer({StatementKind::commit, roster.cluster(), {}, {}, first, batch->digest}), {}};
+  for (std::uint32_t other = 0; other < config.quorums.quorum; ++other)
+    commits.entries.push_back({ReplicaId(other), {}});
+  std::vector<Record> records = {{Table::archive, sequence_key(first), pbft::encode_archived(commits, batch)}};
+  if (const auto store = Store::open_any(genuine)) {
+    (void)store->scan(Table::archive, sequence_key(first.next()), [&](ByteView key, ByteView slot) {
+      records.push_back({Table::archive, Bytes(key.begin(), key.end()), Bytes(slot.begin(), slot.end())});
+      return true;
+    });
   }
   for (std::uint32_t other = 0; other < world_.replicas(); ++other) {
     const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
     const Statement asked{StatementKind::view_change,
                           roster.cluster(),
-                          {SignerRole::client, other, Incarnation(0)},
+                          {SignerRole::client, other},
                           ViewNumber(1),
                           SequenceNumber(config.checkpoint_interval),
                           pbft::view_change_body_digest(body)};
@@ -151,7 +145,7 @@ MemoryDisk ProofJudge::invention(std::uint32_t id) const {
     records.push_back({Table::evidence, pbft::evidence_key(evidence), pbft::encode(evidence)});
   }
   MemoryDisk disk;
-  auto store = Store::open(disk, {roster.cluster(), ReplicaId(id), roster.incarnations()->latest(ReplicaId(id))});
+  auto store = Store::open(disk, {roster.cluster(), ReplicaId(id)});
   BW_ASSERT(store && store->claim() && store->commit(records));
   return disk;
 }

@@ -30,7 +30,7 @@ class ProofJudge {
   audit::Report examine(Disks& disks) const;
   std::string objection(const audit::Report& report, std::optional<std::uint32_t> altered) const;
   std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);
-  MemoryDisk invention(std::uint32_t id) const;
+  MemoryDisk invention(MemoryDisk& genuine, std::uint32_t id) const;
   bool may_lack_its_store(std::uint32_t id) const { return world_.is_byzantine(id) || world_.is_lost(id); }
 
   Cluster& world_;

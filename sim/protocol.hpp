@@ -7,7 +7,7 @@
 
 #include "adversary/strategies.hpp"
 #include "crypto/authenticator.hpp"
-#include "replica/membership.hpp"
+#include "replica/application.hpp"
 #include "sim/observer.hpp"
 #include "sim/options.hpp"
 #include "sim/stand_in_crypto.hpp"
@@ -26,8 +26,7 @@ class Protocol {
   virtual const GateAuthenticator& authenticator(ReplicaId self) const = 0;
   // True when answers to clients are signed, and so bind the replica that gave them.
   virtual bool signs_replies() const = 0;
-  // `remembered`: the earliest incarnation whose promises its store holds.
-  virtual std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer, Incarnation remembered) const = 0;
+  virtual std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer) const = 0;
   virtual GroupRules group_rules() const = 0;
   virtual std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy,
                                            ReplicaId self, Signer& signer) const = 0;
@@ -41,16 +40,10 @@ class Protocol {
   virtual const pbft::Config& pbft_config(ReplicaId id) const;
 };
 
-// The known incarnations. Each replica has its own roster. The world's roster holds what the clients were told.
-struct Rosters {
-  Roster world;
-  std::vector<Roster> replicas;
-};
-
 std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& cluster,
-                                             const StandInCrypto& crypto, const Rosters& rosters);
+                                             const StandInCrypto& crypto);
 std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options);
 std::unique_ptr<Protocol> make_protocol(const ClusterOptions& options, const Digest& cluster,
-                                        const StandInCrypto& crypto, const Rosters& rosters);
+                                        const StandInCrypto& crypto);
 
 }  // namespace breakwater::sim

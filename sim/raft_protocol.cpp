@@ -34,8 +34,8 @@ class RaftProtocol final : public Protocol {
   const GateAuthenticator& authenticator(ReplicaId) const override { return authenticator_; }
   bool signs_replies() const override { return false; }
 
-  GroupRules group_rules() const override { return {configs_[0].checkpoint_interval, 0}; }
-  std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer&, Incarnation) const override {
+  GroupRules group_rules() const override { return {configs_[0].checkpoint_interval}; }
+  std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer&) const override {
     return std::make_unique<raft::RaftFactory>(configs_[self.value]);
   }
   std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy, ReplicaId self,

@@ -109,10 +109,8 @@ class Run {
     }
     const std::uint64_t limit_ms = patience_ms();
     const std::uint64_t end = world_.now_ms() + limit_ms;
-    while (!is_settled() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
+    while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
-    if (!found_ && world_.is_rejoining())
-      found_ = Violation{"liveness", "a readmitted replica does not start voting\n" + standing()};
     if (!found_ && !world_.all_answered())
       found_ = Violation{"liveness", "not every request is answered\n" + standing()};
     while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * Cluster::kTickMs)) {
@@ -121,8 +119,6 @@ class Run {
       found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + standing()};
     if (!found_) judge_stores();
   }
-
-  bool is_settled() const { return world_.all_answered() && !world_.is_rejoining(); }
 
   void judge_stores() {
     if (plan_.is_beyond_budget) return;

@@ -53,7 +53,7 @@ class StandInCrypto final : public SignatureChecker {
     const auto known = keys_.find(signer);
     if (known != keys_.end()) return known->second;
     Writer name;
-    name.fixed(cluster_).u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.incarnation.value);
+    name.fixed(cluster_).u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.version.value);
     SigningKey key = SigningKey::from_seed({hash("simulated key", name.bytes()).bytes});
     const PublicKey public_key = key.public_key();
     return keys_.emplace(signer, Keys{std::move(key), public_key}).first->second;
@@ -69,20 +69,10 @@ class StandInCrypto final : public SignatureChecker {
 
 class StandInSigner final : public Signer {
  public:
-  StandInSigner(const StandInCrypto& crypto, Signatory identity)
-      : crypto_(crypto), identity_(identity), earliest_(identity.incarnation) {}
-  // Gives the signer the keys of these incarnations.
-  void take_keys(Incarnation earliest, Incarnation latest) {
-    earliest_ = earliest;
-    identity_.incarnation = latest;
-  }
+  StandInSigner(const StandInCrypto& crypto, Signatory identity) : crypto_(crypto), identity_(identity) {}
   Signature sign(const Statement& statement) override {
     // An adversary cannot forge signatures. If it tries to sign as someone else, it has a bug.
-    const Signatory& signer = statement.signer;
-    if (signer.role != identity_.role || signer.id != identity_.id || signer.incarnation < earliest_ ||
-        signer.incarnation > identity_.incarnation) {
-      return Signature{};
-    }
+    if (statement.signer != identity_) return Signature{};
     crypto_.charge(costs::kSign);
     return crypto_.sign(statement);
   }
@@ -91,7 +81,6 @@ class StandInSigner final : public Signer {
  private:
   const StandInCrypto& crypto_;
   Signatory identity_;
-  Incarnation earliest_;
 };
 
 }  // namespace breakwater::sim

@@ -11,8 +11,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxRuleBytes = 256;
-const Bytes kIdentityKey =
-    to_bytes("identity");  // format u32, cluster 32, replica u32, incarnation u32, rules: name, value
+const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, zero u32, rules: name, value
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
   return {where + ": the value of " + std::string(name_of(table)) + "/" + to_hex(key) +
@@ -52,8 +51,8 @@ void put_in_order(std::vector<Record>& records) {
 }
 
 std::string describe(const StoreIdentity& identity) {
-  return "replica " + std::to_string(identity.replica.value) + " (incarnation " +
-         std::to_string(identity.incarnation.value) + ") of cluster " + to_hex(identity.cluster.view()).substr(0, 16);
+  return "replica " + std::to_string(identity.replica.value) + " of cluster " +
+         to_hex(identity.cluster.view()).substr(0, 16);
 }
 
 // Older stores keep only the first 16 of the 64 digits of each client's key.
@@ -97,7 +96,10 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   }
   store.identity_.cluster = in.fixed<Digest>();
   store.identity_.replica = ReplicaId(in.u32());
-  store.identity_.incarnation = Incarnation(in.u32());
+  if (in.u32() != 0) {
+    return std::unexpected(StoreError{disk.where() + " belongs to a replica that an older version of this program " +
+                                      "readmitted; this version cannot use it, so use the program that wrote it"});
+  }
   while (!in.failed() && in.remaining() > 0) {
     const std::string name = in.text(kMaxRuleBytes);
     store.identity_.rules[name] = in.text(kMaxRuleBytes);
@@ -111,8 +113,7 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   return store;
 }
 
-std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& identity,
-                                             std::optional<Incarnation> earliest) {
+std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& identity) {
   const auto present = disk.get(Table::meta, kIdentityKey);
   if (!present) return std::unexpected(present.error());
   if (!*present) {
@@ -132,9 +133,6 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   }
   std::expected<Store, StoreError> store = open_any(disk);
   StoreIdentity accepted = identity;
-  if (store && earliest && store->identity_.incarnation >= *earliest) {
-    accepted.incarnation = std::min(accepted.incarnation, store->identity_.incarnation);
-  }
   if (store &&
       (store->identity_.rules.empty() || std::ranges::equal(store->identity_.rules, identity.rules, is_same_rule))) {
     accepted.rules = store->identity_.rules;
@@ -146,16 +144,8 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
           StoreError{disk.where() + " was made under other rules, by which its slots must be " +
                      "executed again; set back in cluster.toml: " + difference(accepted.rules, identity.rules)});
     }
-    const bool is_its_own =
-        store->identity_.cluster == identity.cluster && store->identity_.replica == identity.replica;
-    return std::unexpected(StoreError{
-        disk.where() + " belongs to " + describe(store->identity_) + ", not to " + describe(identity) + "; " +
-        (!is_its_own ? "give each replica its own store"
-         : store->identity_.incarnation > identity.incarnation
-             ? "cluster.toml is an old copy: put the latest one there"
-             : "if it worked until now, restore key." + std::to_string(store->identity_.incarnation.value) +
-                   " beside it; if it was put aside or copied, readmit this harbor's replica with 'breakwater "
-                   "rejoin'")});
+    return std::unexpected(StoreError{disk.where() + " belongs to " + describe(store->identity_) + ", not to " +
+                                      describe(identity) + "; give each replica its own store"});
   }
   return store;
 }
@@ -179,7 +169,7 @@ std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
 
 std::expected<void, StoreError> Store::write_identity(std::vector<Record> besides) {
   Writer value;
-  value.u32(kStoreFormat).fixed(identity_.cluster).u32(identity_.replica.value).u32(identity_.incarnation.value);
+  value.u32(kStoreFormat).fixed(identity_.cluster).u32(identity_.replica.value).u32(0);
   for (const auto& [name, rule] : identity_.rules) value.text(name).text(rule);
   besides.push_back({Table::meta, kIdentityKey, value.take()});
   return commit(besides);

@@ -19,7 +19,6 @@ using Rules = std::map<std::string, std::string>;
 struct StoreIdentity {
   Digest cluster;
   ReplicaId replica;
-  Incarnation incarnation;
   Rules rules = {};  // empty: not known
   auto operator<=>(const StoreIdentity&) const = default;
 };
@@ -44,10 +43,7 @@ class Store {
  public:
   // Opens a store for `identity`. An empty store is not written until claim(). A used store must belong to `identity`
   // and have a known format. The error says whose store it is and what to do.
-  // A store of any incarnation from `earliest` to identity.incarnation is accepted. It keeps its recorded incarnation,
-  // because the later incarnation only continues it.
-  static std::expected<Store, StoreError> open(Disk& disk, const StoreIdentity& identity,
-                                               std::optional<Incarnation> earliest = std::nullopt);
+  static std::expected<Store, StoreError> open(Disk& disk, const StoreIdentity& identity);
   // Opens a store of any owner, for offline readers.
   static std::expected<Store, StoreError> open_any(Disk& disk);
 

@@ -159,9 +159,9 @@ class StuffedViewChanges final : public StandIn {
     pbft::PreparedCertificate certificate{*slot.proposal, {without_signer(own), {}}};
     auto& entries = certificate.prepares.entries;
     for (auto prepare = slot.prepares.begin(); entries.size() < others; ++prepare) {
-      entries.push_back({prepare->first, prepare->second.statement.signer.incarnation, prepare->second.signature});
+      entries.push_back({prepare->first, prepare->second.signature});
     }
-    entries.push_back({self().id, self().incarnation, sign(own)});  // it is the last replica, so the ids ascend
+    entries.push_back({self().id, sign(own)});  // it is the last replica, so the ids ascend
     return certificate;
   }
 
@@ -182,7 +182,7 @@ class StuffedViewChanges final : public StandIn {
                                               std::move(encoded));
   }
 
-  Signatory signatory() const { return {SignerRole::replica, self().id.value, self().incarnation}; }
+  Signatory signatory() const { return {SignerRole::replica, self().id.value}; }
   Signature sign(const Statement& statement) { return minted_signature(keys().seed, statement.encode(), ++signed_); }
 
   const Digest cluster_;

@@ -65,7 +65,7 @@ Story story_of(const Harbor& harbor, ReplicaId id) {
   const Ed25519Checker checker(roster);
   audit::Signatures signatures;
   audit::Findings findings;  // ignored here; the audit reports them
-  audit::walk_history(file->store(), audit_group(harbor.config, roster, checker), roster, signatures, findings,
+  audit::walk_history(file->store(), audit_group(harbor.config, roster, checker), signatures, findings,
                       [&](const audit::HistorySlot& slot) {
                         story.length = slot.slot.sequence;
                         audit::note_sales(slot, story.occupancy);

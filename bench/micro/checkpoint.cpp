@@ -29,7 +29,7 @@ class Keeper {
  public:
   Keeper() : roster_(roster()), application_(machine_, roster_, {}) {
     disk_ = std::move(LmdbDisk::open(scratch_.path(), OpenMode::read_write).value());
-    store_.emplace(Store::open(*disk_, {Digest{}, ReplicaId(0), Incarnation(0)}).value());
+    store_.emplace(Store::open(*disk_, {Digest{}, ReplicaId(0)}).value());
     BW_ASSERT(store_->claim());
   }
 

@@ -12,7 +12,7 @@ namespace {
 
 // Appends as many vote-sized records as the argument says. Older records are deleted, as after a checkpoint.
 void append(benchmark::State& state, Disk& disk) {
-  Store store = Store::open(disk, {Digest{}, ReplicaId(0), Incarnation(0)}).value();
+  Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
   BW_ASSERT(store.claim());
   const auto count = static_cast<std::uint64_t>(state.range(0));
   std::uint64_t next = 0;

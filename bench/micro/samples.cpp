@@ -8,7 +8,7 @@ namespace breakwater::bench {
 namespace {
 
 SignedStatement statement(StatementKind kind, const Digest& digest) {
-  return {{kind, Digest{{7}}, {SignerRole::replica, 0, Incarnation(0)}, ViewNumber(0), SequenceNumber(9), digest}, {}};
+  return {{kind, Digest{{7}}, {SignerRole::replica, 0}, ViewNumber(0), SequenceNumber(9), digest}, {}};
 }
 
 }  // namespace
