@@ -28,6 +28,7 @@ class LyingEngine : public Engine {
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
   void persisted(PersistToken token) override { correct_->persisted(token); }
   void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }
+  void end_at(SequenceNumber last) override { correct_->end_at(last); }
   void archive_begins(SequenceNumber first) override { correct_->archive_begins(first); }
   bool serves_reads() const override { return correct_->serves_reads(); }
   bool read(const Verified<RequestPtr>& request) override { return correct_->read(request); }

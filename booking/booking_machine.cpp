@@ -111,6 +111,10 @@ Result BookingMachine::read_command(const Command& command, const CommandContext
 
 Result BookingMachine::apply_command(const Command& command, const CommandContext& context) {
   expire_holds(context.now);
+  if (context.role == ClientRole::reader) {
+    const bool only_asks = std::visit([]<class C>(const C&) { return kOnlyReads<C>; }, command);
+    if (!only_asks) return refused(Reason::not_permitted);
+  }
   return std::visit(
       [&]<class C>(const C& c) {
         if constexpr (kBarsOthers<C>) {

@@ -51,6 +51,11 @@ bool GroupState::accepts(ClientId id, KeyVersion version) const {
   return (!entry->is_revoked && entry->version == version) || mutant(Mutant::old_client_key_counts);
 }
 
+bool GroupState::is_outdated(ClientId id, KeyVersion version) const {
+  const ClientEntry* const entry = client(id);
+  return entry != nullptr && !accepts(id, version) && (entry->is_revoked || version < entry->version);
+}
+
 Affairs GroupState::affairs() const {
   Affairs present = affairs_;
   if (plan() == nullptr) present.plan.reset();
@@ -220,6 +225,7 @@ void GroupState::carry_out(const RevokeClient& revoke) {
 
 // An operator's key may have been stolen. What it approved must not take effect later.
 void GroupState::withdraw_trust_in(ClientId id) {
+  dismissed_.push_back(id);
   if (clients_.at(id).role != ClientRole::operator_role) return;
   affairs_.approvals.erase(id);
   affairs_.plan.reset();

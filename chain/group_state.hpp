@@ -1,6 +1,8 @@
 // The part of the replicated state that is about the group: its clients, the open approvals, and the planned change.
 #pragma once
 
+#include <utility>
+
 #include "chain/commands.hpp"
 
 namespace breakwater {
@@ -34,6 +36,8 @@ class GroupState {
   const ClientEntry* client(ClientId id) const;
   // Whether a request under this key may execute now.
   bool accepts(ClientId id, KeyVersion version) const;
+  // Whether it never will.
+  bool is_outdated(ClientId id, KeyVersion version) const;
   // Without what was meant for an earlier era.
   Affairs affairs() const;
   // Null unless a change of this era was approved.
@@ -41,6 +45,8 @@ class GroupState {
   SequenceNumber roll_call() const { return roll_call_; }
   // The last slot of this era, once it has executed. plan() then names what follows.
   std::optional<SequenceNumber> end() const;
+  // Returns the clients whose keys stopped counting since the last call.
+  std::vector<ClientId> take_dismissed() { return std::exchange(dismissed_, {}); }
   // Grows whenever the clients or the affairs may have changed.
   std::uint64_t changes() const { return changes_; }
 
@@ -84,6 +90,7 @@ class GroupState {
   SequenceNumber roll_call_;
   AgreedTime roll_call_time_;
   SequenceNumber end_;  // of the era that the plan ends; 0 while it lasts
+  std::vector<ClientId> dismissed_;
   std::set<Bytes> changed_;
   std::uint64_t changes_ = 0;
 };

@@ -24,7 +24,7 @@ std::string_view name_of(ReplicaProcess process) {
   return "";
 }
 
-Json replica_json(const Harbor& harbor, const ReplicaEntry& replica, const GroupStatus& group) {
+Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus& group) {
   const ReplicaId id = replica.id;
   const auto it = group.reports.find(id);
   if (it == group.reports.end()) {
@@ -76,7 +76,7 @@ std::string listed(const auto& ids) {
 }
 
 // Describes a replica that did not answer.
-std::string what_is_known(const Harbor& harbor, const ReplicaEntry& replica) {
+std::string what_is_known(const Harbor& harbor, const Member& replica) {
   switch (process_of(harbor, replica)) {
     case ReplicaProcess::runs:
       return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();

@@ -70,12 +70,16 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     if (holds(item.signed_statement)) continue;
     // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
     const Signatory& signer = item.signed_statement.statement.signer;
-    if (item.carriage != Carriage::covered && !checker_.knows(signer)) {
+    // Only the log says which keys clients got later, and this replica may be behind.
+    const bool is_later_key = signer.role == SignerRole::client && signer.version != KeyVersion(0);
+    if ((item.carriage != Carriage::covered || is_later_key) && !checker_.knows(signer)) {
       return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender);
     }
     if (item.carriage != Carriage::covered) return dropped(RejectReason::bad_carried_signature);
     // Without an outer signature, only the channel identifies the sender, and that proves nothing to others.
     if (!has_outer) return dropped(RejectReason::bad_nested_signature);
+    // More than f liars could tell a correct replica another key of that version. So this convicts nobody.
+    if (is_later_key) return unsigned_lie(RejectReason::bad_nested_signature);
     return {.signed_lie = mint(SignedLie{std::move(message)})};
   }
   return {.good = mint(std::move(message))};

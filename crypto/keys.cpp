@@ -96,7 +96,8 @@ void Ed25519Checker::remember(const SignedStatement& signed_here) {
 
 bool Ed25519Checker::holds(const SignedStatement& signed_statement) const {
   const Statement& statement = signed_statement.statement;
-  if (statement.cluster != roster_.cluster()) return false;
+  const bool is_of_client = statement.signer.role == SignerRole::client;
+  if (statement.cluster != (is_of_client ? roster_.group() : roster_.cluster())) return false;
   const PublicKey* key = roster_.key_of(statement.signer);
   if (key == nullptr) return false;
   const auto bytes = statement.encode();

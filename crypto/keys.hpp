@@ -32,6 +32,17 @@ class SigningKey {
   std::array<std::uint8_t, 64> secret_{};
 };
 
+// The secret keys of a client or a replica.
+struct SecretKeys {
+  Seed seed;
+  CurveSecretKey curve;
+
+  PublicKeys public_keys() const { return {SigningKey::from_seed(seed).public_key(), curve_public_key(curve)}; }
+  CurveKeyPair channel() const { return {curve_public_key(curve), curve}; }
+  static SecretKeys random() { return {SigningKey::random_seed(), new_curve_key_pair().secret_key}; }
+  bool operator==(const SecretKeys&) const = default;
+};
+
 bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& signature);
 
 // Counts its signatures, for the cost figures.

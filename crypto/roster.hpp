@@ -2,38 +2,45 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <set>
 
+#include "crypto/clients.hpp"
 #include "crypto/signer.hpp"
-#include "replication/state_machine.hpp"
 
 namespace breakwater {
 
-struct ClientEntry {
-  PublicKey key;
-  ClientRole role;
-};
-
-// The public keys of one cluster. Any thread may read a roster that nobody changes.
+// The public keys of one configuration and of the group's clients. Any thread may read a roster while another one
+// calls learn_keys(). Keys are never removed, because they verify old signatures.
 class Roster {
  public:
-  Roster() = default;
-  explicit Roster(Digest cluster) : cluster_(cluster) {}
+  Roster() : Roster(Digest{}) {}
+  // For the first configuration, whose name is the group's id.
+  explicit Roster(Digest cluster);
 
   void add_replica(ReplicaId id, PublicKey key) { replicas_[id] = key; }
-  void add_client(ClientId id, ClientEntry entry) { clients_[id] = entry; }
+  void add_client(ClientId id, ClientEntry entry) { clients_[id] = std::move(entry); }
+  // Adds the keys of a client that was added or rotated later. All copies of this roster learn them.
+  void learn_keys(ClientId id, const ClientEntry& entry);
+  // Returns a copy for the configuration of this name.
+  Roster without_replicas(const Digest& name) const;
 
-  const Digest& cluster() const { return cluster_; }
+  const Digest& cluster() const { return cluster_; }  // what members sign: the configuration's name
+  const Digest& group() const { return group_; }      // what clients sign
   std::uint32_t replicas() const { return static_cast<std::uint32_t>(replicas_.size()); }
   std::set<ReplicaId> replica_ids() const;
-  // Both return null for a stranger. The pointers are valid as long as the roster exists.
+  // Null for a stranger. The pointer is valid as long as the roster exists.
   const PublicKey* key_of(const Signatory& signer) const;
+  // As given to add_client(). Null for any other client.
   const ClientEntry* client(ClientId id) const;
+  const Clients& clients() const { return clients_; }
 
  private:
-  Digest cluster_;
+  struct Learned;
+  Digest group_, cluster_;
   std::map<ReplicaId, PublicKey> replicas_;
-  std::map<ClientId, ClientEntry> clients_;
+  Clients clients_;
+  std::shared_ptr<Learned> learned_;
 };
 
 }  // namespace breakwater

@@ -31,6 +31,8 @@ std::string_view name_of(StatementKind kind) {
     case StatementKind::view_change: return "view-change";
     case StatementKind::new_view: return "new-view";
     case StatementKind::reply: return "reply";
+    case StatementKind::end_vote: return "end vote";
+    case StatementKind::ready: return "ready";
   }
   return "unknown";
 }
@@ -81,7 +83,7 @@ SignedStatement decode_signed_statement(Reader& in) {
 Statement request_statement(const Digest& cluster, const Request& request) {
   return {StatementKind::request,
           cluster,
-          {SignerRole::client, request.client.value},
+          {SignerRole::client, request.client.value, key_version_of(request.body)},
           ViewNumber(0),
           SequenceNumber(request.number.value),
           request.digest};

@@ -19,6 +19,9 @@ enum class StatementKind : std::uint8_t {
   view_change = 6,
   new_view = 7,
   reply = 8,
+  // Only the signatures of these two are sent or stored (chain/). No decoder accepts the statements.
+  end_vote = 9,
+  ready = 10,
 };
 std::string_view name_of(StatementKind kind);
 
@@ -39,6 +42,8 @@ struct Signatory {
 //   request: the body, sequence = request number   pre_prepare, prepare, commit: the batch
 //   checkpoint: the state root                     view_change, new_view: the canonical body
 //   reply: the Merkle root of the slot's results
+//   end_vote: the next configuration's name        ready: the plan and the state root
+// `cluster` is the group's id in a request. In a member's statement it is the name of the configuration.
 struct Statement {
   static constexpr std::size_t kBytes = 102;
 

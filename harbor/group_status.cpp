@@ -56,7 +56,7 @@ std::chrono::milliseconds now_ms() {
 
 // Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
 // another container, or have started before the harbor was moved.
-bool is_listening(const ReplicaEntry& replica) {
+bool is_listening(const Member& replica) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -81,7 +81,7 @@ std::uint64_t counter(const StatusReport& report, std::string_view name) {
 }
 
 // We cannot tell whether a replica runs if it lives in another directory.
-ReplicaProcess process_of(const Harbor& harbor, const ReplicaEntry& replica) {
+ReplicaProcess process_of(const Harbor& harbor, const Member& replica) {
   if (!std::filesystem::exists(harbor.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
   const std::optional<pid_t> pid = running_replica(harbor.dir, replica.id.value);
   if (pid) return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;

@@ -13,7 +13,7 @@ namespace breakwater {
 // The state of a replica's process, as seen from this machine. `hidden` means that the replica lives here and its port
 // is open, but its process is not visible.
 enum class ReplicaProcess { runs, suspended, hidden, gone, elsewhere };
-ReplicaProcess process_of(const Harbor& harbor, const ReplicaEntry& replica);
+ReplicaProcess process_of(const Harbor& harbor, const Member& replica);
 
 // True if every replica lives on this machine and none of them runs.
 bool is_stopped(const Harbor& harbor);

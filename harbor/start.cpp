@@ -106,7 +106,7 @@ std::string StartedReplicas::describe_fall(ReplicaId id) const {
 
 std::string StartedReplicas::advice() const {
   if (hidden_) {
-    const ReplicaEntry& replica = harbor_.config.replicas.at(*hidden_);
+    const Member& replica = harbor_.config.replicas.at(*hidden_);
     return "port " + std::to_string(replica.client_port) + " of replica " + std::to_string(hidden_->value) +
            " is taken by a process outside this harbor; stop that process, or change the ports in cluster.toml";
   }

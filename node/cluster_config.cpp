@@ -1,6 +1,7 @@
 #include "node/cluster_config.hpp"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 
 #include "booking/limits.hpp"
 #include "crypto/certificate.hpp"
+#include "node/toml_section.hpp"
 #include "pbft/limits.hpp"
 #include "replication/printable.hpp"
 #include "replication/sessions.hpp"
@@ -23,171 +25,55 @@ namespace {
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
 constexpr std::size_t kMaxLineBytes = 16 * 1024;             // limits how deeply the parser recurses into a dotted key
 
-// Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
-class Section {
- public:
-  Section(const toml::table& table, std::string where, std::string& fault)
-      : table_(table), where_(std::move(where)), fault_(fault) {}
-  ~Section() {
-    for (const auto& [key, value] : table_) {
-      if (!seen_.contains(std::string(key.str()))) complain(std::string(key.str()), "is not a known key; remove it");
-    }
-  }
-  Section(const Section&) = delete;
-  Section& operator=(const Section&) = delete;
+static_assert(kLongestLogWindow == pbft::kMaxLogWindow && kLongestHoldSeconds == booking::kMaxTtlSeconds);
 
-  std::uint64_t number(const std::string& key, std::uint64_t low, std::uint64_t high,
-                       std::optional<std::uint64_t> otherwise = std::nullopt) {
-    const toml::node* node = find(key, !otherwise);
-    if (node == nullptr) return otherwise.value_or(low);
-    const std::optional<std::int64_t> value = node->is_integer() ? node->value<std::int64_t>() : std::nullopt;
-    if (!value || *value < 0 || static_cast<std::uint64_t>(*value) < low || static_cast<std::uint64_t>(*value) > high) {
-      complain(key, "must be a whole number from " + std::to_string(low) + " to " + std::to_string(high));
-      return low;
-    }
-    return static_cast<std::uint64_t>(*value);
+// The settings of the other engine are unknown keys.
+void read_protocol(const toml::table& table, ClusterConfig& config, std::string& fault) {
+  Section s(table, "protocol", fault);
+  for (const Setting& setting : all_settings()) {
+    if (!setting.is_for(config.engine)) continue;
+    const std::string name(setting.name);
+    setting.set(config.protocol, s.number(name, setting.low, setting.high, setting.get(config.protocol)));
   }
-  std::string text(const std::string& key) {
-    const toml::node* node = find(key, true);
-    if (node == nullptr) return {};
-    const std::optional<std::string> value = node->is_string() ? node->value<std::string>() : std::nullopt;
-    if (!value || value->empty()) complain(key, "must be a string in quotes");
-    return value.value_or("");
-  }
-  bool flag(const std::string& key, bool otherwise) {
-    const toml::node* node = find(key, false);
-    if (node == nullptr) return otherwise;
-    if (!node->is_boolean()) complain(key, "must be true or false");
-    return node->value<bool>().value_or(otherwise);
-  }
-  template <class Fixed>
-  Fixed hex(const std::string& key) {
-    const std::string value = text(key);
-    const std::optional<Bytes> bytes = from_hex(value);
-    const std::optional<Fixed> fixed = bytes ? Fixed::from(*bytes) : std::nullopt;
-    if (!value.empty() && !fixed) complain(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
-    return fixed.value_or(Fixed{});
-  }
-  void complain(const std::string& key, const std::string& mend) {
-    if (fault_.empty()) fault_ = where_ + "." + key + " " + mend;
-  }
-
- private:
-  const toml::node* find(const std::string& key, bool required) {
-    seen_.insert(key);
-    const toml::node* node = table_.get(key);
-    if (node == nullptr && required) complain(key, "is missing");
-    return node;
-  }
-  const toml::table& table_;
-  std::string where_;
-  std::string& fault_;
-  std::set<std::string> seen_;
-};
-
-void read_u32(Section& s, const char* key, std::uint32_t& value, std::uint64_t low, std::uint64_t high) {
-  value = static_cast<std::uint32_t>(s.number(key, low, high, value));
+  const std::optional<std::string> conflict = fault_in(config.protocol, config.engine);
+  if (conflict && fault.empty()) fault = "protocol." + *conflict;
 }
 
-// Reads the settings that only PBFT has.
-void read_pbft_protocol(Section& s, ProtocolSettings& p) {
-  read_u32(s, "view_change_timeout_ms", p.view_change_timeout_ms, 50, 600000);
-  read_u32(s, "view_change_timeout_cap_ms", p.view_change_timeout_cap_ms, 50, 3600000);
-  read_u32(s, "verify_threads", p.verify_threads, 0, 64);
-  p.lowest_request = s.number("lowest_request", 0, INT64_MAX / 2, 0);
-  if (p.view_change_timeout_cap_ms < p.view_change_timeout_ms) {
-    s.complain("view_change_timeout_cap_ms", "must not be below view_change_timeout_ms");
+void read_bench(const toml::table& table, ClusterConfig& config, std::string& fault) {
+  Section s(table, "bench", fault);
+  BenchSettings& b = config.bench;
+  b.in_memory = s.flag("in_memory", false);
+  if (config.engine == "raft") {
+    b.signed_requests = s.flag("signed_requests", false);
+    return;
   }
-}
-
-// Reads the settings that only Raft has.
-void read_raft_protocol(Section& s, ProtocolSettings& p) {
-  read_u32(s, "election_timeout_ms", p.election_timeout_ms, 10, 600000);
-  read_u32(s, "heartbeat_ms", p.heartbeat_ms, 1, 60000);
-  if (p.ticks(p.election_timeout_ms) <= 2 * p.ticks(p.heartbeat_ms)) {
-    s.complain("election_timeout_ms", "must be longer than two heartbeats, each heartbeat_ms rounded up to ticks");
-  }
-  if (p.max_clock_skew_ms < p.election_timeout_ms) {
-    s.complain("max_clock_skew_ms", "must not be below election_timeout_ms: a follower's last message may be that old");
-  }
-}
-
-void write_pbft_protocol(std::ostream& out, const ProtocolSettings& p) {
-  out << "view_change_timeout_ms = " << p.view_change_timeout_ms
-      << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms << "\nverify_threads = " << p.verify_threads
-      << "  # 0: signatures are checked on the event loop\n";
-  if (p.lowest_request > 0) out << "lowest_request = " << p.lowest_request << "  # set by a restore; never lower it\n";
-}
-
-void write_raft_protocol(std::ostream& out, const ProtocolSettings& p) {
-  out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms = "
-      << p.election_timeout_ms << "\nheartbeat_ms = " << p.heartbeat_ms << "\n";
-}
-
-void read_pbft_bench(Section& s, BenchSettings& b) {
   b.insecure_unsigned_votes = s.flag("insecure_unsigned_votes", false);
   b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests", false);
 }
 
-void read_raft_bench(Section& s, BenchSettings& b) { b.signed_requests = s.flag("signed_requests", false); }
-
-std::string pbft_misfit(const ClusterConfig& config) {
-  const pbft::BodyLimits largest = pbft::body_limits(config.quorums().quorum, config.protocol.log_window);
-  if (largest.new_view <= static_cast<std::uint64_t>(config.limits.replica_message_bytes)) return "";
-  return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
-         "replica_message_bytes; lower the first or raise the second";
-}
-
-// A snapshot is sent in whole leaves. The largest leaf holds what one request listed.
-std::string raft_misfit(const ClusterConfig& config) {
-  constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
-  static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerClient} + (1 << 20));
-  if (config.limits.replica_message_bytes >= kLargestSnapshotFrame) return "";
-  return "limits.replica_message_bytes must be at least " + std::to_string(kLargestSnapshotFrame) +
-         ": a part of a snapshot might not fit";
-}
-
-// The settings in the file that belong to one engine.
-struct EngineRules {
-  std::string_view engine;
-  void (*read)(Section& section, ProtocolSettings& settings);
-  void (*write)(std::ostream& out, const ProtocolSettings& settings);
-  void (*read_bench)(Section& section, BenchSettings& settings);
-  std::string (*misfit)(const ClusterConfig& config);  // a conflict between valid settings; empty if none
-};
-constexpr EngineRules kEngineRules[] = {
-    {"pbft", read_pbft_protocol, write_pbft_protocol, read_pbft_bench, pbft_misfit},
-    {"raft", read_raft_protocol, write_raft_protocol, read_raft_bench, raft_misfit}};
-
-// Returns the first row for an unknown engine, which is reported separately.
-const EngineRules& rules_of(const std::string& engine) {
-  const auto* found = std::ranges::find(kEngineRules, engine, &EngineRules::engine);
-  return found == std::end(kEngineRules) ? kEngineRules[0] : *found;
-}
-
-// The settings of the other engine are unknown keys.
-void read_protocol(const toml::table& table, const EngineRules& rules, ProtocolSettings& p, std::string& fault) {
-  Section s(table, "protocol", fault);
-  p.checkpoint_interval = s.number("checkpoint_interval", 1, pbft::kMaxLogWindow / 2, p.checkpoint_interval);
-  p.log_window = s.number("log_window", 2, pbft::kMaxLogWindow, p.log_window);
-  read_u32(s, "max_batch_requests", p.max_batch_requests, 1, kMaxRequestsPerBatch);
-  read_u32(s, "pipeline", p.pipeline, 1, pbft::kMaxLogWindow);
-  read_u32(s, "tick_ms", p.tick_ms, 1, 1000);
-  p.archive_retention = s.number("archive_retention", 100000, 1000000000000, p.archive_retention);
-  p.archive_mib = s.number("archive_mib", 64, 1 << 30, p.archive_mib);
-  read_u32(s, "max_clock_skew_ms", p.max_clock_skew_ms, 100, 3600000);
-  p.service.max_hold_seconds = s.number("max_hold_seconds", 1, booking::kMaxTtlSeconds, p.service.max_hold_seconds);
-  p.service.max_holds_per_client = s.number("max_holds_per_client", 1, 1000000, p.service.max_holds_per_client);
-  if (p.log_window % p.checkpoint_interval != 0 || p.log_window < 2 * p.checkpoint_interval) {
-    s.complain("log_window", "must be a multiple of checkpoint_interval, at least twice as large");
+// The first item is the first configuration, and each other item is a border. They must lead to what the file says.
+void read_chain(const toml::table& table, ClusterConfig& config, std::string& fault) {
+  Section s(table, "chain", fault);
+  const std::vector<Bytes> links = s.blobs("links");
+  if (!fault.empty() || (links.empty() && config.number == 1)) return;
+  const std::string mend = "; take cluster.toml from another host";
+  Reader first(links.empty() ? ByteView() : ByteView(links.front()));
+  Chain chain(config.cluster, decode_configuration(first));
+  if (!first.finished() || chain.latest().configuration.number != 1 || fault_in(chain.latest().configuration)) {
+    return s.complain("links", "lacks the first configuration" + mend);
   }
-  rules.read(s, p);
-}
-
-void read_bench(const toml::table& table, const EngineRules& rules, BenchSettings& b, std::string& fault) {
-  Section s(table, "bench", fault);
-  b.in_memory = s.flag("in_memory", false);
-  rules.read_bench(s, b);
+  for (const Bytes& link : std::span(links).subspan(1)) {
+    Reader in(link);
+    const Border border = decode_border(in);
+    if (!in.finished()) return s.complain("links", "is damaged" + mend);
+    const auto added = chain.add(border, Chain::Breaks::trusted);
+    if (!added) return s.complain("links", "is damaged: " + added.error() + mend);
+  }
+  if (chain.latest().configuration != static_cast<const Configuration&>(config)) {
+    fault = "its engine, [protocol] or [[replica]] are not those of configuration " +
+            std::to_string(chain.latest().configuration.number) + "; undo that edit, and use 'breakwater group change'";
+  }
+  config.history = std::move(chain);
 }
 
 void read_limits(const toml::table& table, TransportLimits& limits, std::string& fault) {
@@ -205,7 +91,7 @@ void read_limits(const toml::table& table, TransportLimits& limits, std::string&
 
 void read_replica(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
   Section s(table, "replica[" + std::to_string(index) + "]", fault);
-  ReplicaEntry r;
+  Member r;
   r.id = ReplicaId(static_cast<std::uint32_t>(s.number("id", 0, kMaxSigners - 1)));
   if (s.number("incarnation", 0, UINT32_MAX, 0) != 0) {
     s.complain("incarnation", "must be 0 or absent; use the older program that wrote this file");
@@ -218,6 +104,7 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   r.key = s.hex<PublicKey>("key");
   r.curve_key = s.hex<CurvePublicKey>("curve_key");
   for (const auto& [id, other] : config.replicas) {
+    if (config.number > 1) break;  // the chain vouches for these members
     if (other.key == r.key) s.complain("key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
     if (other.curve_key == r.curve_key) {
       s.complain("curve_key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
@@ -230,30 +117,30 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
     }
   }
   if (r.replica_port == r.client_port) s.complain("client_port", "must differ from replica_port");
-  if (r.id.value != index) s.complain("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
+  if (r.id.value != index && config.number == 1) s.complain("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
   config.replicas[r.id] = r;
 }
 
-struct RoleName {
-  ClientRole role;
-  std::string_view name;
-};
-constexpr RoleName kRoles[] = {
-    {ClientRole::desk, "desk"}, {ClientRole::coordinator, "coordinator"}, {ClientRole::operator_role, "operator"}};
-
 void read_client(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
   Section s(table, "client[" + std::to_string(index) + "]", fault);
-  ClientConfigEntry c;
-  c.id = ClientId(static_cast<std::uint32_t>(s.number("id", 0, UINT32_MAX)));
+  const ClientId id(static_cast<std::uint32_t>(s.number("id", 0, kLastClient.value)));
+  ClientEntry c{};
   c.name = s.text("name");
-  const std::string role = s.text("role");
-  const auto* const known = std::ranges::find(kRoles, role, &RoleName::name);
-  if (known == std::end(kRoles)) s.complain("role", "must be \"operator\", \"coordinator\" or \"desk\"");
-  else c.role = known->role;
+  const std::optional<ClientRole> role = role_named(s.text("role"));
+  if (role) c.role = *role;
+  else s.complain("role", "must be \"operator\", \"coordinator\", \"desk\" or \"reader\"");
   c.key = s.hex<PublicKey>("key");
   c.curve_key = s.hex<CurvePublicKey>("curve_key");
+  c.is_revoked = s.flag("revoked", false);
+  for (const Bytes& keys : s.blobs("earlier_keys")) {
+    Reader in(keys);
+    c.earlier.push_back(decode_public_keys(in));
+    if (!in.finished()) s.complain("earlier_keys", "is damaged; take cluster.toml from another host");
+  }
+  c.version = KeyVersion(static_cast<std::uint32_t>(s.number("key_version", 0, c.earlier.size() + 1, 0)));
+  if (c.version.value < c.earlier.size()) s.complain("key_version", "must not be below the number of earlier_keys");
   if (config.client_named(c.name) != nullptr) s.complain("name", "is given twice");
-  if (!config.clients.emplace(c.id, c).second) s.complain("id", "is given twice");
+  if (!config.clients.emplace(id, c).second) s.complain("id", "is given twice");
 }
 
 template <class Read>
@@ -290,22 +177,36 @@ std::string BenchSettings::warning() const {
   return what.empty() ? "" : "INSECURE, for measurement only: " + what;
 }
 
-std::string_view name_of(ClientRole role) { return std::ranges::find(kRoles, role, &RoleName::role)->name; }
-
-Roster ClusterConfig::roster() const {
-  Roster out(cluster);
-  for (const auto& [id, r] : replicas) out.add_replica(id, r.key);
-  for (const auto& [id, c] : clients) out.add_client(id, {c.key, c.role});
-  return out;
+std::string misfit(const Configuration& configuration, const TransportLimits& limits) {
+  if (configuration.engine == "pbft") {
+    const pbft::BodyLimits largest = pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
+    if (largest.new_view <= static_cast<std::uint64_t>(limits.replica_message_bytes)) return "";
+    return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
+           "replica_message_bytes; lower the first or raise the second";
+  }
+  // A snapshot is sent in whole leaves. The largest leaf holds what one request listed.
+  constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
+  static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerClient} + (1 << 20));
+  if (limits.replica_message_bytes >= kLargestSnapshotFrame) return "";
+  return "limits.replica_message_bytes must be at least " + std::to_string(kLargestSnapshotFrame) +
+         ": a part of a snapshot might not fit";
 }
 
-GroupRules ClusterConfig::group_rules() const { return {protocol.checkpoint_interval, protocol.service}; }
+void ClusterConfig::move_to(const Chain& later) {
+  if (later.borders().empty()) return;
+  static_cast<Configuration&>(*this) = later.latest().configuration;
+  history = later;
+}
 
-const ClientConfigEntry* ClusterConfig::client_named(const std::string& name) const {
-  for (const auto& [id, c] : clients) {
-    if (c.name == name) return &c;
-  }
-  return nullptr;
+Roster ClusterConfig::roster() const {
+  Roster group(cluster);
+  for (const auto& [id, client] : clients) group.add_client(id, client);
+  return chain().latest().roster(group);
+}
+
+const Clients::value_type* ClusterConfig::client_named(const std::string& name) const {
+  const auto found = breakwater::client_named(clients, name);
+  return found == clients.end() ? nullptr : &*found;
 }
 
 std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string& toml_text,
@@ -333,7 +234,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     return found == nullptr ? none : *found;
   };
   for (const auto& [key, value] : root) {
-    static const std::set<std::string_view> kKnown = {"cluster", "bench", "protocol", "limits", "replica", "client"};
+    static const std::set<std::string_view> kKnown = {"cluster", "bench", "protocol", "limits", "replica", "client", "chain"};
     if (!kKnown.contains(key.str())) fault = std::string(key.str()) + " is not a known section; remove it";
   }
   std::uint64_t size = 0;
@@ -342,12 +243,14 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     config.cluster = s.hex<Digest>("id");
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
+    config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
+    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));
+    config.first = ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
     if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
   }
-  const EngineRules& rules = rules_of(config.engine);
-  read_bench(table("bench"), rules, config.bench, fault);
-  read_protocol(table("protocol"), rules, config.protocol, fault);
+  read_bench(table("bench"), config, fault);
+  read_protocol(table("protocol"), config, fault);
   read_limits(table("limits"), config.limits, fault);
   read_list(root, "replica", fault, [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, fault); });
   read_list(root, "client", fault, [&](const toml::table& t, std::size_t i) { read_client(t, i, config, fault); });
@@ -360,7 +263,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     fault = "a " + config.engine + " group needs at least " + std::to_string(config.kind().least_replicas) +
             " replicas (" + std::string(config.kind().sizes) + "); list the others";
   }
-  if (fault.empty()) fault = rules.misfit(config);
+  read_chain(table("chain"), config, fault);
+  if (fault.empty()) fault = misfit(config, config.limits);
   if (!fault.empty()) return std::unexpected(ConfigError{printable(file_name + ": " + fault)});
   return config;
 }
@@ -394,6 +298,47 @@ static void write_bench(std::ostream& out, const BenchSettings& b) {
   if (b.in_memory) out << "in_memory = true\n";
 }
 
+static void write_blobs(std::ostream& out, const char* key, const std::vector<Bytes>& blobs) {
+  constexpr std::size_t kBytesPerLine = 64;
+  out << key << " = [";
+  for (const Bytes& blob : blobs) {
+    out << "\"\"\"";
+    for (std::size_t at = 0; at < blob.size(); at += kBytesPerLine) {
+      out << "\n" << to_hex(ByteView(blob).subspan(at, std::min(kBytesPerLine, blob.size() - at)));
+    }
+    out << "\"\"\",";
+  }
+  out << "]\n";
+}
+
+static void write_client(std::ostream& out, ClientId id, const ClientEntry& c) {
+  out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \"" << name_of(c.role)
+      << "\"\nkey = \"" << to_hex(c.key.view()) << "\"\ncurve_key = \"" << to_hex(c.curve_key.view()) << "\"\n";
+  if (c.is_revoked) out << "revoked = true\n";
+  if (c.version != KeyVersion(0)) out << "key_version = " << c.version.value << "\n";
+  std::vector<Bytes> earlier;
+  for (const PublicKeys& keys : c.earlier) {
+    Writer bytes;
+    encode(bytes, keys);
+    earlier.push_back(bytes.take());
+  }
+  if (!earlier.empty()) write_blobs(out, "earlier_keys", earlier);
+}
+
+static void write_chain(std::ostream& out, const Chain& chain) {
+  Writer first;
+  encode(first, chain.eras().front().configuration);
+  std::vector<Bytes> links{first.take()};
+  for (const Border& border : chain.borders()) {
+    Writer link;
+    encode(link, border);
+    links.push_back(link.take());
+  }
+  out << "\n# The first configuration, and the signed borders that lead from it to the one above. 'breakwater group show'\n"
+         "# reads them.\n[chain]\n";
+  write_blobs(out, "links", links);
+}
+
 std::string to_toml(const ClusterConfig& config) {
   std::ostringstream out;
   const ProtocolSettings& p = config.protocol;
@@ -403,6 +348,8 @@ std::string to_toml(const ClusterConfig& config) {
       << "\"\nreplicas = " << config.replicas.size() << "\n"
       << "# Allows `start --byzantine`: for experiments only.\nfault_injection = "
       << (config.fault_injection ? "true" : "false") << "\n";
+  if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";
+  if (config.rules > 1) out << "rules = " << config.rules << "\n";
   write_bench(out, config.bench);
   out << "\n[protocol]\n"
       << "checkpoint_interval = " << p.checkpoint_interval << "  # slots\n"
@@ -414,7 +361,16 @@ std::string to_toml(const ClusterConfig& config) {
       << "max_clock_skew_ms = " << p.max_clock_skew_ms << "\n"
       << "# How long a hold may last, and how many one client may have at a time.\nmax_hold_seconds = "
       << p.service.max_hold_seconds << "\nmax_holds_per_client = " << p.service.max_holds_per_client << "\n";
-  rules_of(config.engine).write(out, p);
+  if (p.operators_needed > 1) out << "operators_needed = " << p.operators_needed << "\n";
+  if (p.lowest_request > 0) out << "lowest_request = " << p.lowest_request << "  # set by a restore\n";
+  if (config.engine == "raft") {
+    out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms = "
+        << p.election_timeout_ms << "\nheartbeat_ms = " << p.heartbeat_ms << "\n";
+  } else {
+    out << "view_change_timeout_ms = " << p.view_change_timeout_ms
+        << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms << "\nverify_threads = " << p.verify_threads
+        << "  # 0: signatures are checked on the event loop\n";
+  }
   out << "\n[limits]\nhigh_water_mark = " << config.limits.high_water_mark
       << "\nreplica_message_bytes = " << config.limits.replica_message_bytes
       << "\nclient_message_bytes = " << config.limits.client_message_bytes
@@ -424,16 +380,15 @@ std::string to_toml(const ClusterConfig& config) {
         << "\nclient_port = " << r.client_port << "\nkey = \"" << to_hex(r.key.view()) << "\"\ncurve_key = \""
         << to_hex(r.curve_key.view()) << "\"\n";
   }
-  for (const auto& [id, c] : config.clients) {
-    out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \"" << name_of(c.role)
-        << "\"\nkey = \"" << to_hex(c.key.view()) << "\"\ncurve_key = \"" << to_hex(c.curve_key.view()) << "\"\n";
-  }
+  for (const auto& [id, client] : config.clients) write_client(out, id, client);
+  if (config.history) write_chain(out, *config.history);
   return out.str();
 }
 
 std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config) {
   const std::string text = to_toml(config);
   const std::filesystem::path fresh = file.string() + ".new";
+  ::unlink(fresh.c_str());  // another user may have left it
   const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
   // The file is public, whatever the writer's umask is.
   const bool written = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
@@ -443,6 +398,26 @@ std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path
     return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
   }
   return {};
+}
+
+std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
+                                                                const Clients& clients) {
+  const int lock = ::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (lock >= 0) ::flock(lock, LOCK_EX);
+  auto config = load_cluster_config(file);
+  if (config) {
+    Chain known = config->chain();
+    const std::size_t borders = known.borders().size();
+    // After a restore, the file and the caller may have different histories, with different clients.
+    const bool is_same = known.follow(chain.borders(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
+    config->move_to(known);
+    const bool has_clients = is_same && merge(config->clients, clients);
+    if (has_clients || known.borders().size() > borders) {
+      if (const auto saved = save_cluster_config(file, *config); !saved) config = std::unexpected(saved.error());
+    }
+  }
+  if (lock >= 0) ::close(lock);
+  return config;
 }
 
 bool sync_directory(const std::filesystem::path& directory) {

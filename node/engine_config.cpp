@@ -4,12 +4,14 @@
 
 namespace breakwater {
 
-pbft::Config pbft_config(const ClusterConfig& cluster, ReplicaId self) {
-  const ProtocolSettings& p = cluster.protocol;
+pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
+  const ProtocolSettings& p = era.configuration.protocol;
   pbft::Config config;
-  config.quorums = Quorums::byzantine(static_cast<std::uint32_t>(cluster.replicas.size()));
+  config.quorums = era.configuration.quorums();
   config.self = self;
-  config.cluster = cluster.cluster;
+  config.cluster = era.name;
+  config.group = group;
+  config.base = era.base;
   config.lowest_request = RequestNumber(p.lowest_request);
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;
@@ -26,10 +28,11 @@ pbft::Config pbft_config(const ClusterConfig& cluster, ReplicaId self) {
   return config;
 }
 
-raft::Config raft_config(const ClusterConfig& cluster, ReplicaId self) {
-  const ProtocolSettings& p = cluster.protocol;
+raft::Config raft_config(const Era& era, ReplicaId self) {
+  const ProtocolSettings& p = era.configuration.protocol;
   raft::Config config;
-  config.quorums = Quorums::crash(static_cast<std::uint32_t>(cluster.replicas.size()));
+  config.quorums = era.configuration.quorums();
+  config.base = era.base;
   config.self = self;
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;
@@ -43,15 +46,18 @@ raft::Config raft_config(const ClusterConfig& cluster, ReplicaId self) {
 }
 
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
-  const ProtocolSettings& p = cluster.protocol;
-  Rules rules = {{"engine", cluster.engine},
-                 {"replicas", std::to_string(cluster.replicas.size())},
+  const Configuration& first = cluster.history ? cluster.history->eras().front().configuration : cluster;
+  const ProtocolSettings& p = first.protocol;
+  Rules rules = {{"engine", first.engine},
+                 {"replicas", std::to_string(first.replicas.size())},
                  {"checkpoint_interval", std::to_string(p.checkpoint_interval)},
                  {"log_window", std::to_string(p.log_window)},
                  {"max_batch_requests", std::to_string(p.max_batch_requests)},
                  {"max_hold_seconds", std::to_string(p.service.max_hold_seconds)},
                  {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
-  for (const auto& [id, client] : cluster.clients) {
+  if (first.rules > 1) rules["rules"] = std::to_string(first.rules);
+  if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
+  for (const auto& [id, client] : founders_among(cluster.clients)) {
     rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
   }
   return {cluster.cluster, self, std::move(rules)};

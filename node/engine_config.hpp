@@ -1,4 +1,4 @@
-// Derives an engine's configuration from the cluster's. Milliseconds become ticks here, rounded up.
+// Derives an engine's configuration from an era's. Milliseconds become ticks here, rounded up.
 #pragma once
 
 #include "node/cluster_config.hpp"
@@ -8,11 +8,11 @@
 
 namespace breakwater {
 
-pbft::Config pbft_config(const ClusterConfig& cluster, ReplicaId self);
-// The caller guarantees that `cluster` is the parsed configuration of a Raft group.
-raft::Config raft_config(const ClusterConfig& cluster, ReplicaId self);
+// The caller guarantees that the era has this engine. `group` is the group's id.
+pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self);
+raft::Config raft_config(const Era& era, ReplicaId self);
 
-// The identity includes the rules for checking and executing the store's slots.
+// The identity includes the rules that the group began with. The chain names all later ones.
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);
 // Returns a fingerprint of the rules. Replicas compare it to detect that their rules differ.
 std::uint32_t mark_of(const Rules& rules);

@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-// The engines of this program; node/engine_kind.hpp has a row for each.
+// The engines of this program; chain/engine_kind.hpp has a row for each.
 struct Row {
   std::string_view engine;
   std::unique_ptr<EngineKit> (*make)(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,

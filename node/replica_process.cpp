@@ -27,7 +27,7 @@ std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(Co
 // One replica's settings and keys, read from the harbor's files.
 struct Inputs {
   ClusterConfig cluster;
-  ReplicaEntry entry;
+  Member entry;
   SecretKeys keys;
   std::optional<adversary::Strategy> strategy;
   std::filesystem::path home;  // replica-N/
@@ -69,7 +69,7 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
     return fault((home / "key").string() + " is not the key that cluster.toml names for replica " + id +
                  "; restore the right one");
   }
-  const ReplicaEntry self = entry->second;
+  const Member self = entry->second;
   return Inputs{std::move(*cluster), self, *keys, std::move(*strategy), home, options.clocks};
 }
 

@@ -10,7 +10,9 @@ namespace breakwater::pbft {
 struct Config {
   Quorums quorums = Quorums::byzantine(4);
   ReplicaId self;
-  Digest cluster;
+  Digest cluster;               // the configuration's name
+  std::optional<Digest> group;  // the id that clients sign, if it differs from that name
+  SequenceNumber base;          // the last slot of the previous configuration; it counts as the first stable checkpoint
   // A restored group has forgotten which of the requests below this number it executed, so it orders none of them.
   RequestNumber lowest_request{0};
 
@@ -30,6 +32,7 @@ struct Config {
   std::uint64_t idle_status_interval_ticks = 100;
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
+  const Digest& signed_by_clients() const { return group ? *group : cluster; }
   ReplicaId primary_of(ViewNumber view) const { return quorums.in_turn(view.value); }
   Signatory signatory(ReplicaId id) const { return {SignerRole::replica, id.value}; }
   // Whether `signer` is a replica of the group.
@@ -37,7 +40,7 @@ struct Config {
     const ReplicaId id(signer.id);
     return quorums.has(id) && signer == signatory(id);
   }
-  bool is_checkpoint(SequenceNumber n) const { return n.value != 0 && n.value % checkpoint_interval == 0; }
+  bool is_checkpoint(SequenceNumber n) const { return n > base && n.value % checkpoint_interval == 0; }
 };
 
 }  // namespace breakwater::pbft

@@ -16,7 +16,9 @@ std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Confi
   BW_ASSERT(config.quorums.has(config.self) && config.pipeline > 0 && config.max_batch_requests > 0 &&
             config.max_batch_requests <= kMaxRequestsPerBatch);
   std::unique_ptr<PbftEngine> engine(new PbftEngine(std::move(config), signer));
-  engine->recollects_ = engine->config_.recollection_ticks > 0 && !recovered.journal.empty();
+  // A copy of the whole directory from before a border has an empty journal, and keys that have voted since.
+  const bool may_have_voted = !recovered.journal.empty() || (engine->config_.base.value > 0 && !recovered.keys_are_new);
+  engine->recollects_ = engine->config_.recollection_ticks > 0 && may_have_voted;
   if (std::optional<std::string> damage = engine->recover(recovered)) return std::unexpected(*damage);
   return engine;
 }
@@ -88,6 +90,7 @@ void PbftEngine::persisted(PersistToken) {}
 Ready PbftEngine::finish_round() {
   take_up_early();
   propose_batches();
+  if (executed_ == last_) persist_deferred();
   if (outbox_.has_records()) {
     if (archive_is_due_ || deferred_.size() >= kMaxDeferredRecords) persist_deferred();
   }

@@ -41,6 +41,8 @@ std::optional<EvidenceKind> same_kind_conflict(StatementKind kind) {
     case StatementKind::view_change: return EvidenceKind::conflicting_view_changes;
     case StatementKind::new_view: return EvidenceKind::conflicting_new_views;
     case StatementKind::reply:
+    case StatementKind::end_vote:
+    case StatementKind::ready:
     case StatementKind::request: return std::nullopt;
   }
   return std::nullopt;
@@ -138,7 +140,9 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
       return false;
     }
     std::vector<Carried> carried;
-    PrePrepare(header, batch).list_carried(carried, config.cluster);
+    PrePrepare(header, batch).list_carried(carried, config.signed_by_clients());
+    // More than f liars could tell a correct replica other keys than the roster's. Only the founders' keys are certain.
+    std::erase_if(carried, [](const Carried& c) { return c.signed_statement.statement.signer.version != KeyVersion(0); });
     return is_own_proposal(evidence, checker) && !all_hold(carried, checker);
   }
   if (evidence.kind == EvidenceKind::bad_view_change) {
@@ -226,7 +230,7 @@ std::optional<Evidence> decode_evidence(ByteView bytes) {
 Bytes evidence_key(const Evidence& evidence) {
   Writer key;
   key.u32(evidence.accused().value)
-      .u32(0)
+      .u32(Reader(evidence.first.statement.cluster.view()).u32())
       .u8(static_cast<std::uint8_t>(evidence.kind))
       .u64(evidence.view().value)
       .u64(evidence.sequence().value);

@@ -241,7 +241,7 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
 void PbftEngine::deliver() {
   if (installing_) return;
   const auto is_next = [&](SequenceNumber n) {
-    return follows_in_order(n, delivered_) && n <= executed_.plus(config_.log_window);
+    return follows_in_order(n, delivered_) && n <= executed_.plus(config_.log_window) && executed_ >= may_end_ && n <= last_;
   };
   for (auto it = decided_.begin(); it != decided_.end() && is_next(it->first); it = decided_.erase(it)) {
     Decision& decision = it->second;
@@ -252,6 +252,7 @@ void PbftEngine::deliver() {
     outbox_.ready().execute.push_back(
         {delivered_, decision.commits.statement.view, decision.batch, config_.is_checkpoint(delivered_)});
     if (decision.batch == nullptr) continue;
+    if (may_end_configuration(decision.batch)) may_end_ = delivered_;
     stop_timers_of(*decision.batch);
     if (!view_changing_ && decision.commits.statement.view == view_) {
       has_decided_ = true;

@@ -161,6 +161,7 @@ void PbftEngine::forget_own_checkpoint(SequenceNumber n) { outbox_.persist(forgo
 
 std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   delivered_ = executed_ = recovered.delivered;
+  stable_ = config_.base;
   archived_from_ = recovered.archived_from;
   oldest_archived_ = recovered.oldest_archived;
   // Read the view first, to tell which slot records belong to the current view. Unknown keys come last and mean damage.
@@ -172,6 +173,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   }
   for (const Bytes& bytes : recovered.evidence) {
     const std::optional<Evidence> evidence = decode_evidence(bytes);
+    if (evidence && evidence->first.statement.cluster != config_.cluster) continue;  // of an earlier configuration
     if (!evidence || !config_.knows(evidence->signer())) {  // useless, but not a reason to refuse to start
       reject(RejectReason::bad_evidence, "evidence", std::nullopt);
       continue;
@@ -182,6 +184,12 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
     if (slot.prepared && slot.prepared_batch == nullptr && slot.prepared->digest() != kNullDigest) {
       return "the body of prepared slot " + std::to_string(n.value) + " is missing from the journal";
     }
+  }
+  // The group may still need this replica's vote on the checkpoint at which it joins.
+  if (const SnapshotPtr& joined = recovered.checkpoint; joined && config_.is_checkpoint(joined->sequence)) {
+    own_checkpoints_[joined->sequence] = own_vote_on(joined->sequence, joined->root);
+    journal_own_checkpoint(own_checkpoints_[joined->sequence]);
+    count_own_vote(own_checkpoints_[joined->sequence]);
   }
   // A state that was found wrong before the restart is wrong after it.
   const auto own = own_checkpoints_.find(stable_);

@@ -51,7 +51,7 @@ BodyLimits body_limits(std::size_t quorum, std::uint64_t log_window) {
 
 bool is_commit_certificate(const Certificate& certificate, const Config& config) {
   return is_quorum_of(StatementKind::commit, certificate, config.quorums.quorum, config) &&
-         certificate.statement.sequence.value != 0;
+         certificate.statement.sequence > config.base;
 }
 
 bool is_stable_certificate(const Certificate& certificate, const Config& config) {
@@ -63,7 +63,7 @@ bool is_valid(const ViewChange& view_change, const Config& config) {
   const SequenceNumber low = view_change.sequence();
   const std::optional<Certificate>& stable = view_change.body.stable_checkpoint;
   if (!config.knows(view_change.header.statement.signer) || view_change.view() == ViewNumber(0)) return false;
-  const bool is_proved = low.value == 0 ? !stable.has_value()
+  const bool is_proved = low == config.base ? !stable.has_value()
                                         : stable && stable->statement.sequence == low &&
                                               (is_stable_certificate(*stable, config) || !low_watermark_needs_proof());
   if (!is_proved) return false;

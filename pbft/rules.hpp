@@ -24,7 +24,7 @@ bool is_valid(const ViewChange& view_change, const Config& config);
 // What V determines (section 4.4): min-s, its proof, and a digest per sequence in (min-s, max-s].
 struct NewViewPlan {
   SequenceNumber min_s;
-  std::optional<Certificate> stable_checkpoint;  // absent when min_s = 0
+  std::optional<Certificate> stable_checkpoint;  // absent when min_s is the base of the configuration
   std::vector<Digest> digests;                   // for min_s + 1 + index; kNullDigest for gaps
 
   SequenceNumber max_s() const { return min_s.plus(digests.size()); }

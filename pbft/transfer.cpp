@@ -93,7 +93,7 @@ void PbftEngine::installed(bool ok) {
     reject(RejectReason::bad_snapshot, "state", config_.self);
     return deliver();  // what was decided meanwhile
   }
-  delivered_ = executed_ = n;
+  delivered_ = executed_ = may_end_ = n;
   archive_begins(n.next());
   oldest_archived_ = first_to_keep(n);
   // Later slots are executed again. They are also fetched again if only their outcome is left here.

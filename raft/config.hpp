@@ -10,6 +10,7 @@ namespace breakwater::raft {
 struct Config {
   Quorums quorums = Quorums::crash(3);
   ReplicaId self;
+  SequenceNumber base;  // the last slot of the previous configuration; here it has term 0
 
   std::uint64_t checkpoint_interval = 128;    // slots between checkpoints
   std::uint64_t log_window = 512;             // entries kept in memory behind the last checkpoint, for slow followers
@@ -28,7 +29,7 @@ struct Config {
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   bool is_member(ReplicaId id) const { return quorums.has(id); }
-  bool is_checkpoint(SequenceNumber n) const { return n.value != 0 && n.value % checkpoint_interval == 0; }
+  bool is_checkpoint(SequenceNumber n) const { return n > base && n.value % checkpoint_interval == 0; }
 };
 
 }  // namespace breakwater::raft

@@ -18,6 +18,11 @@ bool first_term_needs_all_members() { return !mutant(Mutant::raft_begins_early);
 
 // The deadline is one to two timeouts away. It differs for each election and replica, so that votes do not stay split.
 void RaftEngine::set_election_deadline() {
+  // Clients wait for a later configuration to begin. So one member stands at once, and asks again until it is heard.
+  if (config_.base.value > 0 && term_.value == 0 && config_.self == config_.quorums.first) {
+    election_deadline_ = elections_ == 0 ? ticks_ : ticks_ + config_.heartbeat_ticks;
+    return;
+  }
   Random spread((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
   election_deadline_ = ticks_ + config_.election_timeout_ticks + spread.below(config_.election_timeout_ticks);
 }
@@ -43,9 +48,7 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
     requests_.clear();
     recess_ = {};
     progress_.clear();
-    reads_.clear();
-    new_reads_.clear();
-    readers_.clear();
+    drop_reads();
     append_is_due_ = false;
     set_election_deadline();
   }
@@ -93,7 +96,8 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 //    late it is and however often it crashed. And if a store is empty although a term has begun, it was claimed and
 //    then lost.
 std::size_t RaftEngine::votes_needed() const {
-  const bool begins_the_group = config_.begins_with_all && !has_been_in_a_term_ && first_term_needs_all_members();
+  // A later configuration has new keys, and each of them votes from one store only (replica/key_ring.hpp).
+  const bool begins_the_group = config_.begins_with_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
   return begins_the_group ? config_.quorums.n : config_.quorums.quorum;
 }
 

@@ -125,7 +125,14 @@ void RaftEngine::executed(const Committed& slot, const Execution& execution) {
     archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
     compact();
   }
+  deliver();
   if (role_ == Role::leader) confirm_reads();
+}
+
+void RaftEngine::end_at(SequenceNumber last) {
+  last_ = last;
+  drop_reads();
+  outbox_.ready().answer.clear();
 }
 
 Ready RaftEngine::finish_round() {
@@ -140,6 +147,7 @@ Ready RaftEngine::finish_round() {
         leader_);
   }
   catch_up_answer_is_due_ = false;
+  if (executed_ == last_) persist_deferred();
   if (outbox_.has_records()) {
     if (archive_is_due_ || deferred_.size() >= kMaxDeferredRecords) persist_deferred();
     pending_durable_ = log_.last();

@@ -50,6 +50,7 @@ class RaftEngine final : public Engine {
   void tick(AgreedTime wall_clock) override;
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
+  void end_at(SequenceNumber last) override;
   void archive_begins(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
   bool serves_reads() const override { return true; }
   bool read(const Verified<RequestPtr>& request) override;
@@ -128,6 +129,7 @@ class RaftEngine final : public Engine {
   // --- reads.cpp
   void begin_reads();
   void confirm_reads();
+  void drop_reads();
 
   // --- snapshots.cpp
   void on_install_snapshot(const InstallSnapshot& m);
@@ -184,6 +186,8 @@ class RaftEngine final : public Engine {
   SequenceNumber commit_;
   SequenceNumber delivered_;
   SequenceNumber executed_;
+  SequenceNumber may_end_;              // nothing more is delivered until this slot has executed
+  std::optional<SequenceNumber> last_;  // of the configuration, once that is known
   SequenceNumber checkpoint_;
   SequenceNumber archived_from_;
   SequenceNumber archived_;  // every slot up to here is in the archive, or in a transaction under way

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "raft/engine.hpp"
+#include "replication/mutant.hpp"
 
 namespace breakwater::raft {
 
@@ -9,6 +10,7 @@ namespace breakwater::raft {
 // tell whether a lease in that state has ended, so the read goes through the log.
 bool RaftEngine::read(const Verified<RequestPtr>& request) {
   if (role_ != Role::leader || executed_ < term_begins_) return false;
+  if (last_ && !mutant(Mutant::reads_after_the_end)) return false;  // the next configuration may have changed the state
   if (reads_.size() + new_reads_.size() >= kMaxWaitingReads) return false;
   if (readers_.count((*request)->client) >= kMaxReadsOfClient) return false;
   readers_.insert((*request)->client);
@@ -24,6 +26,12 @@ void RaftEngine::begin_reads() {
   for (RequestPtr& request : new_reads_) reads_.push_back({std::move(request), commit_, round_});
   new_reads_.clear();
   confirm_reads();
+}
+
+void RaftEngine::drop_reads() {
+  reads_.clear();
+  new_reads_.clear();
+  readers_.clear();
 }
 
 void RaftEngine::confirm_reads() {

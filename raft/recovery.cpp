@@ -2,7 +2,7 @@
 //
 // Keys of Table::journal (sequence numbers big-endian), and values:
 //   'v'           term u64, voted u8, for whom u32 (absent: in no term yet; then the term is that of the base)
-//   'b'           the base of the log: sequence u64, term u64 (absent: 0, 0)
+//   'b'           the base of the log: sequence u64, term u64 (absent: the base of the configuration, 0)
 //   'e' sequence  an entry
 #include "raft/engine.hpp"
 #include "replication/mutant.hpp"
@@ -37,6 +37,14 @@ void RaftEngine::forget_entry(SequenceNumber n) { outbox_.erase(Table::journal, 
 
 // Reads the base first, because the entries follow it. Unknown keys mean damage.
 std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
+  log_ = Log(config_.base, ViewNumber(0));
+  if (const SnapshotPtr& joined = recovered.checkpoint; joined && joined->sequence > config_.base) {
+    const std::optional<ArchivedEntry> slot = decode_archived(joined->slot);
+    if (!slot) return "the term of checkpoint " + std::to_string(joined->sequence.value) + " is not known";
+    term_ = slot->entry.term;
+    log_ = Log(joined->sequence, term_);
+    outbox_.persist(base_record(joined->sequence, term_));
+  }
   for (const char kind : {'b', 'v', 'e', '\0'}) {
     for (const auto& [key, value] : recovered.journal) {
       const char first = key.empty() ? '\0' : static_cast<char>(key[0]);
@@ -51,7 +59,7 @@ std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
     return "the journal holds entries " + std::to_string(log_.base().value + 1) + " to " +
            std::to_string(log_.last().value) + ", but slot " + std::to_string(delivered_.value) + " was executed";
   }
-  checkpoint_ = SequenceNumber(delivered_.value - delivered_.value % config_.checkpoint_interval);
+  checkpoint_ = std::max(log_.base(), SequenceNumber(delivered_.value - delivered_.value % config_.checkpoint_interval));
   durable_ = pending_durable_ = log_.last();
   set_election_deadline();
   return std::nullopt;

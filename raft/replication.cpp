@@ -108,7 +108,7 @@ void RaftEngine::submit(Verified<RequestPtr> request, bool) {
 }
 
 void RaftEngine::propose_batches() {
-  if (wall_clock_.value == 0) return;  // no tick has supplied the time yet
+  if (wall_clock_.value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
   for (;;) {
     const SequenceNumber n = log_.last().next();
     std::vector<RequestPtr> requests = proposer_.next_requests(n, requests_, look_at_log());
@@ -303,11 +303,12 @@ void RaftEngine::commit_up_to(SequenceNumber n) {
 }
 
 void RaftEngine::deliver() {
-  while (delivered_ < commit_) {
+  while (delivered_ < commit_ && executed_ >= may_end_ && !last_) {
     delivered_ = delivered_.next();
     proposer_.decided(delivered_);
     BW_ASSERT(log_.holds(delivered_));
     const Entry& entry = log_.at(delivered_);
+    if (may_end_configuration(entry.batch)) may_end_ = delivered_;
     outbox_.ready().execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
     deferred_.push_back({Table::archive, archive_key(delivered_), encode_archived({delivered_, entry})});
     if (archived_from_.value == 0) archived_from_ = delivered_;

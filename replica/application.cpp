@@ -52,12 +52,19 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
       answers.push_back(is_long ? without_results : *answered(request));
       continue;
     }
+    if (!group_.accepts(request->client, key_version_of(request->body))) {
+      answers.push_back({request, SessionVerdict::key_refused, SequenceNumber(0), {}});
+      continue;
+    }
     CommandContext context = context_of(request->client);
     if (context.role != ClientRole::operator_role && has_one_budget_per_slot()) {
       context.extra_work_left -= extra_work[request->client];
     }
+    bool is_next_first = true;
     Done done = run_all(*request, context, [&](ByteView command, const CommandContext& at_command) {
-      return machine_.apply(command, at_command);
+      const bool is_first = std::exchange(is_next_first, false);
+      if (!is_group_command(command)) return machine_.apply(command, at_command);
+      return Applied{encode(group_.apply(command, at_command, slot.sequence, is_first))};
     });
     extra_work[request->client] += done.work - kWorkPerCommand * done.results.size();
     const Results results(std::move(done.results));
@@ -81,7 +88,7 @@ void Application::remember(const Request& request, const Results& results, Seque
     std::vector<Bytes> kept;
     for (const ByteView command : *commands) {
       const Bytes& result = results[kept.size()];
-      const bool is_list = result.size() > kMaxSharedResultBytes && machine_.only_reads(command);
+      const bool is_list = result.size() > kMaxSharedResultBytes && changes_nothing(command);
       kept.push_back(is_list ? machine_.read(command, no_work).result : result);
     }
     cached.results = Results(std::move(kept));
@@ -89,14 +96,21 @@ void Application::remember(const Request& request, const Results& results, Seque
   sessions_.remember(request.client, request.number, cached);
 }
 
+void Application::enter(const Era& era) {
+  if (group_.end() && mutant(Mutant::sessions_end_too)) sessions_ = SessionTable();
+  group_.enter(era);
+  rules_ = era.configuration.protocol.service;
+  rules_version_ = era.configuration.rules;
+}
+
 CommandContext Application::context_of(ClientId id) const {
-  const ClientEntry* client = roster_.client(id);
-  return {id, client == nullptr ? ClientRole::desk : client->role, now_, kMaxExtraWork, rules_};
+  const ClientEntry* client = group_.client(id);
+  return {id, client == nullptr ? ClientRole::desk : client->role, now_, kMaxExtraWork, rules_, rules_version_};
 }
 
 bool Application::only_reads(const Request& request) const {
   const auto commands = decode_commands(request.body);
-  return commands && std::ranges::all_of(*commands, [&](ByteView command) { return machine_.only_reads(command); });
+  return commands && std::ranges::all_of(*commands, [&](ByteView command) { return changes_nothing(command); });
 }
 
 bool Application::is_light(const Request& request) const {
@@ -143,6 +157,7 @@ std::size_t Application::cost_of_answer(const Request& request, std::size_t resu
 
 std::optional<Bytes> Application::leaf(ByteView key) const {
   if (std::ranges::equal(key, kTimeKey)) return Writer().u64(now_.value).take();
+  if (GroupState::owns(key)) return group_.leaf(key);
   return SessionTable::owns(key) ? sessions_.leaf(key) : machine_.leaf(key);
 }
 
@@ -151,6 +166,7 @@ void Application::refresh_tree() {
   for (Bytes& key : sessions_.take_changed()) {
     if (hashes_sessions()) changed.push_back(std::move(key));
   }
+  for (Bytes& key : group_.take_changed()) changed.push_back(std::move(key));
   if (now_changed_) changed.push_back(kTimeKey);
   now_changed_ = false;
   refresh(changed);
@@ -200,6 +216,7 @@ std::vector<Record> Application::take_unsaved() {
 void Application::clear() {
   machine_.clear();
   sessions_ = SessionTable();
+  group_.clear();
   tree_ = StateTree();
   now_ = AgreedTime(0);
   now_changed_ = false;
@@ -213,6 +230,7 @@ bool Application::load(ByteView key, ByteView value) {
     now_ = AgreedTime(in.u64());
     return in.finished();
   }
+  if (GroupState::owns(key)) return group_.load_leaf(key, value);
   return SessionTable::owns(key) ? sessions_.load_leaf(key, value) : machine_.load_leaf(key, value);
 }
 

@@ -1,9 +1,10 @@
-// The replicated state of one replica: client sessions, the service and agreed time, under one Merkle root.
+// The replicated state of one replica: client sessions, the service, the group's own affairs and agreed time, under one Merkle root.
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include "chain/group_state.hpp"
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
 #include "replication/engine.hpp"
@@ -29,7 +30,7 @@ struct GroupRules {
 class Application {
  public:
   Application(StateMachine& machine, const Roster& roster, GroupRules rules)
-      : machine_(machine), roster_(roster), rules_(rules.service), unsaved_(StateTree::kBuckets) {}
+      : machine_(machine), group_(roster), rules_(rules.service), unsaved_(StateTree::kBuckets) {}
 
   // The outcome of one request in a slot. If the request had executed before, `results` comes from the cache.
   struct Answer {
@@ -67,6 +68,11 @@ class Application {
   };
   Done read(const Request& request) const;
 
+  // Later slots execute under this era's rules. No leaf changes.
+  void enter(const Era& era);
+  const GroupState& group() const { return group_; }
+  std::vector<ClientId> take_dismissed() { return group_.take_dismissed(); }
+
   Digest root();
   // The nodes of the state tree, as of the last root().
   const StateNodes& nodes() const { return tree_.nodes(); }
@@ -81,6 +87,7 @@ class Application {
   void clear();
 
  private:
+  bool changes_nothing(ByteView command) const { return !is_group_command(command) && machine_.only_reads(command); }
   CommandContext context_of(ClientId client) const;
   Done read(const Request& request, AgreedTime time) const;
   void remember(const Request& request, const Results& results, SequenceNumber slot);
@@ -90,8 +97,9 @@ class Application {
   void keep_unsaved(std::uint32_t bucket, Record leaf);
 
   StateMachine& machine_;
-  const Roster& roster_;
+  GroupState group_;
   ServiceRules rules_;
+  std::uint32_t rules_version_ = 1;
   SessionTable sessions_;
   StateTree tree_;
   AgreedTime now_;  // leaf "t": max(previous, proposed)

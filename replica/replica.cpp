@@ -47,12 +47,15 @@ Replica::Replica(const ReplicaParts& parts)
     : parts_(parts),
       application_(parts.machine, parts.roster, parts.rules),
       transfer_(parts.self, donors_in(parts.roster), parts.store, parts.outlet),
-      service_(parts.service_per_tick),
-      archive_room_(parts.store, parts.archive_bytes) {}
+      service_(std::in_place, parts.service_per_tick),
+      archive_room_(std::in_place, parts.store, parts.archive_bytes) {
+  if (parts.era != nullptr) application_.enter(*parts.era);
+  if (parts.donors) transfer_.change_donors(*parts.donors);
+}
 
 std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   if (is_paused()) return RejectReason::no_room;
-  if (parts_.roster.client(request.client) == nullptr) return RejectReason::unknown_client;
+  if (group().client(request.client) == nullptr) return RejectReason::unknown_client;
   if (repeated_.holds(request)) return RejectReason::already_pending;
   const std::optional<RejectReason> refusal = engine_->admit(request);
   // Only a flooding client exceeds its window, so checking its signature would be wasted too. Other refused requests
@@ -65,14 +68,21 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
 // Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message) const {
   if (is_paused()) return std::unexpected(RejectReason::no_room);
-  if (const RequestPtr request = message->passed_on(); request != nullptr && application_.knows_answer(*request)) {
-    return std::unexpected(RejectReason::already_executed);
-  }
+  if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
+  if (chain_body<Follow>(*message) != nullptr) return message;
   const auto* part = dynamic_cast<const TransferMessage*>(message.get());
   if (part == nullptr) message = engine_->worth_checking(std::move(message));
   const std::optional<RejectReason> reason = part == nullptr ? engine_->admit(*message) : transfer_.admit(*part);
   if (reason) return std::unexpected(*reason);
   return message;
+}
+
+std::optional<RejectReason> Replica::refusal_of_relay(const Message& message) const {
+  const RequestPtr request = message.passed_on();
+  if (request == nullptr) return std::nullopt;
+  if (application_.knows_answer(*request)) return RejectReason::already_executed;
+  if (group().is_outdated(request->client, key_version_of(request->body))) return RejectReason::not_permitted;
+  return std::nullopt;
 }
 
 bool Replica::step(Authenticated message) {
@@ -86,11 +96,13 @@ bool Replica::step(Authenticated message) {
 
 bool Replica::step(Verified<MessagePtr> verified) {
   const MessagePtr message = *verified;
-  std::optional<RejectReason> refusal;
-  if (const RequestPtr request = message->passed_on(); request != nullptr && application_.knows_answer(*request)) {
-    refusal = RejectReason::already_executed;
-  } else if (PeerService::is_question(*message)) {
-    if (!service_.ask(std::move(verified))) count_rejected(RejectReason::throttled);
+  std::optional<RejectReason> refusal = refusal_of_relay(*message);
+  if (refusal) {
+    count_rejected(*refusal);
+    return false;
+  }
+  if (PeerService::is_question(*message)) {
+    if (!service_->ask(std::move(verified))) count_rejected(RejectReason::throttled);
     return false;
   } else if (const auto* part = dynamic_cast<const TransferMessage*>(message.get())) {
     refusal = transfer_.step(*part);
@@ -106,7 +118,7 @@ void Replica::tick(AgreedTime wall_clock) {
   ++ticks_without_try_;
   wall_clock_ = wall_clock;
   transfer_.tick();
-  service_.tick();
+  service_->tick();
   repeated_.tick();
   if (!is_paused()) engine_->tick(wall_clock);
 }
@@ -120,6 +132,12 @@ bool Replica::request(Verified<RequestPtr> request) {
     const std::size_t cost = Application::cost_of_answer(**request, *bytes);
     if (cost <= kShortAnswerBytes) answer_again(*request);
     else if (!repeated_.add(*request, cost)) count_rejected(RejectReason::throttled);
+    return false;
+  }
+  if (const KeyVersion key = key_version_of((*request)->body); !group().accepts((*request)->client, key)) {
+    count_rejected(RejectReason::not_permitted);
+    // A later key may still come into force here.
+    if (group().is_outdated((*request)->client, key) && engine_->status().answers) turn_away(**request, ReplyStatus::key_refused);
     return false;
   }
   if (const std::optional<RejectReason> refusal = engine_->admit(**request)) {
@@ -141,7 +159,7 @@ void Replica::answer_again(const RequestPtr& request) {
   if (status.quarantined || status.silent) return count_rejected(RejectReason::quarantined);
   // A long answer takes a while to copy. Skip that for a client that does not read its answers.
   const std::optional<std::size_t> bytes = application_.knows_answer(*request);
-  if (!bytes || !parts_.outlet.reaches(request->client, request->number, *bytes)) return;
+  if (!bytes || !parts_->outlet.reaches(request->client, request->number, *bytes)) return;
   answer(*application_.answered(request), status.view);
 }
 
@@ -154,7 +172,7 @@ bool Replica::may_be_read(const Request& request) const {
 
 Reply Replica::reply_for(const Request& request, ReplyStatus status, ViewNumber view) const {
   Reply reply{};
-  reply.replica = parts_.self;
+  reply.replica = parts_->self;
   reply.client = request.client;
   reply.number = request.number;
   reply.request = request.digest;
@@ -166,14 +184,14 @@ Reply Replica::reply_for(const Request& request, ReplyStatus status, ViewNumber 
 void Replica::turn_away(const Request& request, ReplyStatus status) {
   Reply reply = reply_for(request, status, engine_->status().view);
   if (status == ReplyStatus::redirected) reply.leader = engine_->redirect();
-  parts_.outlet.reply(reply);
+  parts_->outlet.reply(reply);
 }
 
 std::expected<void, StoreError> Replica::run() {
   // Retrying a large transaction can take longer than a tick, and input has priority.
   if (is_paused() && ticks_without_try_ < kRetryTicks) return {};
   ticks_without_try_ = 0;
-  if (is_paused() && !parts_.store.may_have_room()) return {};
+  if (is_paused() && !parts_->store.may_have_room()) return {};
   if (!is_paused() || transfer_is_short_) run_transfer();
   if (!failure_ && !transfer_is_short_) perform();
   serve_peers();
@@ -186,20 +204,21 @@ std::expected<void, StoreError> Replica::run() {
 void Replica::perform() {
   const std::expected<void, Unsaved> done = effects_.run(*engine_, *this);
   BW_ASSERT(done || failure_ || (shortage_ && done.error() == Unsaved::no_room));
+  if (done && owes_transaction_ && !persist({})) return;
   if (done) run_transfer();  // a fetch that the engine asked for begins at once
 }
 
 void Replica::serve(const ArchiveRead& read) {
-  if (!service_.ask(read)) count_rejected(RejectReason::throttled);
+  if (!service_->ask(read)) count_rejected(RejectReason::throttled);
 }
 
 // Runs last, because votes have priority over the questions of peers.
 void Replica::serve_peers() {
   while (!failure_ && !is_paused()) {
-    std::optional<PeerService::Turn> turn = service_.next();
+    std::optional<PeerService::Turn> turn = service_->next();
     if (!turn) return;
     const ReplicaId peer = turn->peer;
-    service_.charge(peer, serve(std::move(*turn)));
+    service_->charge(peer, serve(std::move(*turn)));
   }
 }
 
@@ -212,23 +231,24 @@ std::size_t Replica::serve(PeerService::Turn turn) {
     if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
     return cost.value_or(0);
   }
-  const std::uint64_t messages = counters_.messages_sent, bytes = parts_.outlet.bytes_sent();
+  if (const auto* follow = chain_body<Follow>(**question)) return serve_learner(turn.peer, *follow);
+  const std::uint64_t messages = counters_.messages_sent, bytes = parts_->outlet.bytes_sent();
   engine_->step(std::move(question));
   perform();
-  return (counters_.messages_sent - messages) * kAnswerCost + (parts_.outlet.bytes_sent() - bytes);
+  return (counters_.messages_sent - messages) * kAnswerCost + (parts_->outlet.bytes_sent() - bytes);
 }
 
 // Serves only the first slot. The others wait for the peer's next turn.
 std::size_t Replica::serve_slot(const ArchiveRead& read) {
-  const auto record = parts_.store.get(Table::archive, sequence_key(read.first));
+  const auto record = parts_->store.get(Table::archive, sequence_key(read.first));
   if (!record) {
     failure_ = record.error();  // damaged data is never served; run() reports it
     return 0;
   }
   if (!*record) return 0;  // not archived yet, or past its retention
-  if (const MessagePtr message = parts_.factory.slot_message(**record)) {
+  if (const MessagePtr message = parts_->factory.slot_message(**record)) {
     ++counters_.messages_sent;
-    parts_.outlet.send(read.to, message);
+    parts_->outlet.send(read.to, message);
   }
   if (read.first < read.last) serve(ArchiveRead{read.to, read.first.next(), read.last});
   return 2 * (*record)->size();  // read and sent
@@ -258,7 +278,7 @@ EngineStatus Replica::status() const {
 }
 
 std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
-  const auto expired = archive_room_.make_room(records);
+  const auto expired = archive_room_->make_room(records);
   if (!expired) {
     failure_ = expired.error();
     return std::unexpected(Unsaved::failed);
@@ -266,8 +286,8 @@ std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
   if (!expired->empty()) engine_->archive_begins(sequence_of_key(expired->back().key)->next());
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
-  parts_.outlet.flush();  // messages that are ready must not wait for the disk
-  const std::expected<void, StoreError> done = parts_.store.commit_sealed(with_next_transaction_);
+  parts_->outlet.flush();  // messages that are ready must not wait for the disk
+  const std::expected<void, StoreError> done = parts_->store.commit_sealed(with_next_transaction_);
   if (!done && done.error().no_room) {
     shortage_ = done.error();  // the same records are retried, and counted only once
     return std::unexpected(Unsaved::no_room);
@@ -280,6 +300,7 @@ std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
   ++counters_.transactions;
   counters_.records += with_next_transaction_.size();
   with_next_transaction_ = {};
+  owes_transaction_ = false;
   if (!unsaved_checkpoint_) return {};
   const auto held = transfer_.hold(unsaved_checkpoint_->sequence, unsaved_checkpoint_->nodes);
   unsaved_checkpoint_.reset();
@@ -290,14 +311,14 @@ std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
 
 void Replica::send(const Outbound& outbound) {
   ++counters_.messages_sent;
-  parts_.outlet.send(outbound.to, outbound.message);
+  parts_->outlet.send(outbound.to, outbound.message);
 }
 
 Execution Replica::execute(const Committed& slot) {
   BW_ASSERT(slot.sequence == executed_.next() || !executes_in_order());
-  parts_.outlet.flush();  // votes must not wait while the slot executes
+  parts_->outlet.flush();  // votes must not wait while the slot executes
   const std::vector<Application::Answer> answers =
-      keeps_order_of_batch() ? application_.apply(slot) : application_.apply(shuffled(slot, parts_.self));
+      keeps_order_of_batch() ? application_.apply(slot) : application_.apply(shuffled(slot, parts_->self));
   executed_ = slot.sequence;
   ++counters_.slots;
   counters_.requests += answers.size();
@@ -306,6 +327,10 @@ Execution Replica::execute(const Committed& slot) {
   reply_to(answers, slot.sequence);
   Execution execution;
   if (slot.checkpoint_due) execution.state = checkpoint(slot.sequence);
+  note_group_affairs(slot.checkpoint_due);
+  if (group().end()) engine_->end_at(*group().end());
+  // No primary takes their waiting requests, so no timer may run for them.
+  for (const ClientId id : application_.take_dismissed()) execution.spent.emplace_back(id, RequestNumber(UINT64_MAX));
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::fresh) continue;  // it moves no window and costs no work
     execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
@@ -334,7 +359,7 @@ Digest Replica::checkpoint(SequenceNumber sequence) {
 void Replica::reply_to(const std::vector<Application::Answer>& answers, SequenceNumber sequence) {
   const EngineStatus status = engine_->status();
   if (status.quarantined || status.silent || !status.answers) return;
-  if (parts_.signer != nullptr) sign_results(answers, sequence);
+  if (parts_->signer != nullptr) sign_results(answers, sequence);
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::duplicate || !a.results.empty()) answer(a, status.view);
   }
@@ -351,8 +376,8 @@ void Replica::sign_results(const std::vector<Application::Answer>& answers, Sequ
   }
   if (leaves.empty()) return;
   MerkleTree results(leaves);
-  const Signature signature = parts_.signer->sign(
-      reply_statement(parts_.roster.cluster(), parts_.signer->identity(), sequence, results.root()));
+  const Signature signature = parts_->signer->sign(
+      reply_statement(parts_->roster.cluster(), parts_->signer->identity(), sequence, results.root()));
   proofs_.emplace(sequence, SlotProof{std::move(results), std::move(place), signature});
   if (proofs_.size() > kProofsKept) proofs_.erase(proofs_.begin());
 }
@@ -361,9 +386,10 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
   ++counters_.replies;
   std::size_t bytes = 0;
   for (const Bytes& result : a.results) bytes += result.size();
-  if (!parts_.outlet.reaches(a.request->client, a.request->number, bytes)) return;
+  if (!parts_->outlet.reaches(a.request->client, a.request->number, bytes)) return;
   const ReplyStatus status = a.verdict == SessionVerdict::expired         ? ReplyStatus::expired
                              : a.verdict == SessionVerdict::number_reused ? ReplyStatus::number_reused
+ : a.verdict == SessionVerdict::key_refused ? ReplyStatus::key_refused
                                                                           : ReplyStatus::executed;
   Reply reply = reply_for(*a.request, status, view);
   reply.sequence = a.sequence;
@@ -379,7 +405,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
     reply.path_leaves = path.leaves;
     reply.path = std::move(path.siblings);
   }
-  parts_.outlet.reply(reply);
+  parts_->outlet.reply(reply);
 }
 
 // Answers a read. The state includes everything decided before the read arrived. The request number stays unspent.
@@ -391,7 +417,7 @@ void Replica::answer(const RequestPtr& read) {
 
 SnapshotPtr Replica::load_snapshot() {
   const auto read = [&](Table table, ByteView key) -> std::optional<Bytes> {
-    auto value = parts_.store.get(table, key);
+    auto value = parts_->store.get(table, key);
     if (value) return std::move(*value);
     failure_ = value.error();
     return std::nullopt;
@@ -417,13 +443,13 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
     return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from && keeps_past_history();
   };
   // Do not read the slots that stay. They may be gigabytes, and meanwhile the group would get a window ahead again.
-  const auto expired = parts_.store.scan_keys(Table::archive, [&](ByteView key) {
+  const auto expired = parts_->store.scan_keys(Table::archive, [&](ByteView key) {
     if (is_kept(key)) return false;
     erase(Table::archive, key);
     return true;
   });
   if (!expired) return expired;
-  const auto slots = parts_.store.scan(Table::archive, sequence_key(last.next()), [&](ByteView key, ByteView record) {
+  const auto slots = parts_->store.scan(Table::archive, sequence_key(last.next()), [&](ByteView key, ByteView record) {
     if (!is_kept(key)) return true;
     erase(Table::archive, key);
     records.push_back(
@@ -432,27 +458,27 @@ std::expected<void, StoreError> Replica::give_up_history(const Install& install,
   });
   if (!slots) return slots;
   bool keeps_older_past = false;
-  const auto past = parts_.store.scan_keys(Table::transcripts, [&](ByteView key) {
+  const auto past = parts_->store.scan_keys(Table::transcripts, [&](ByteView key) {
     if (!is_past_slot(key)) return true;
     if (Reader(key).ordered_u64() < install.keeps_slots_from.value_or(last).value) erase(Table::transcripts, key);
     else keeps_older_past = true;
     return true;
   });
   if (!past) return past;
-  auto checkpoints = taken_over(parts_.store);
+  auto checkpoints = taken_over(parts_->store);
   if (!checkpoints) return std::unexpected(checkpoints.error());
   // Forget the boundaries between histories whose slots are no longer kept.
   checkpoints->erase(checkpoints->begin(), checkpoints->lower_bound(install.keeps_slots_from.value_or(last)));
   checkpoints->insert(last);
   records.push_back(taken_over_record(*checkpoints));
-  auto states = installed_states(parts_.store);
+  auto states = installed_states(parts_->store);
   if (!states) return std::unexpected(states.error());
   // A state stays as long as a slot that was executed on it. An abandoned slot may have run on any earlier state.
   const auto first_kept = states->lower_bound({install.keeps_slots_from.value_or(last), Digest{}});
   if (first_kept != states->begin() && !keeps_older_past) states->erase(states->begin(), std::prev(first_kept));
   states->emplace(last, install.snapshot.root);
   records.push_back(installed_states_record(*states));
-  return parts_.store.scan(Table::roots, {}, [&](ByteView key, ByteView) {
+  return parts_->store.scan(Table::roots, {}, [&](ByteView key, ByteView) {
     erase(Table::roots, key);
     return true;
   });
@@ -487,7 +513,7 @@ std::expected<bool, Unsaved> Replica::reload(const Snapshot& snapshot) {
   application_.clear();
   std::expected<void, StoreError> loaded = load_leaves();
   if (loaded && application_.root() != snapshot.root && checks_installed_state()) {
-    loaded = std::unexpected(StoreError{parts_.store.where() + ": the leaves of checkpoint " +
+    loaded = std::unexpected(StoreError{parts_->store.where() + ": the leaves of checkpoint " +
                                         std::to_string(snapshot.sequence.value) + " do not hash to its root"});
   }
   if (loaded) loaded = transfer_.hold(snapshot.sequence, application_.nodes());
@@ -497,6 +523,8 @@ std::expected<bool, Unsaved> Replica::reload(const Snapshot& snapshot) {
   }
   executed_ = snapshot.sequence;
   proofs_.clear();
+  at_roll_call_.reset();
+  if (group().end()) engine_->end_at(executed_);
   if (on_install) on_install(executed_);
   return true;
 }

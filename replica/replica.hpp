@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 
+#include "chain/messages.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/signer.hpp"
 #include "replica/application.hpp"
@@ -50,6 +51,10 @@ struct ReplicaParts {
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
   std::uint64_t archive_bytes = 0;  // the disk space limit for decided slots; 0 limits only their number
   std::size_t service_per_tick = kServicePerTick;
+  // These three come from a Succession. Without an era, the group cannot change.
+  const Era* era = nullptr;
+  std::optional<std::vector<ReplicaId>> donors = {};  // of state; by default, the others in the roster
+  bool keys_are_new = false;                          // see Recovered
 };
 
 // Named counters, for metrics and tests.
@@ -90,6 +95,16 @@ class Replica final : private World {
   // error: it pauses the replica. A paused replica neither votes nor answers. Every kRetryTicks, it retries its
   // transaction if there is more room. Once the transaction is durable, it continues as if the disk had been slow.
   std::expected<void, StoreError> run();
+  // A change of the engine takes three calls (replica/succession.hpp). The replica must not be paused. After close(),
+  // run() saves what the engine has executed, together with `records`. Once that is done, leave() destroys the engine,
+  // and enter() must come next. The state, and the receipts of recent slots, stay in memory.
+  void close(std::vector<Record> records);
+  void leave() { engine_.reset(); }
+  std::expected<void, StoreError> enter(const ReplicaParts& parts);
+  const GroupState& group() const { return application_.group(); }
+  // The slot and root of the latest roll call, if this process has executed it.
+  const std::optional<Fetch>& state_at_roll_call() const { return at_roll_call_; }
+
   bool is_paused() const { return shortage_.has_value(); }
 
   EngineStatus status() const;
@@ -119,12 +134,16 @@ class Replica final : private World {
   bool step(Verified<MessagePtr> message);
   std::expected<void, StoreError> restore();
   std::expected<void, StoreError> load_leaves();
-  std::expected<Recovered, StoreError> read_journal() const;
+  std::expected<Recovered, StoreError> read_journal();
+  std::expected<void, StoreError> create_engine();
+  void note_group_affairs(bool has_checkpoint);
+  std::optional<RejectReason> refusal_of_relay(const Message& message) const;
   void run_transfer();
   void perform();
   void serve_peers();
   std::size_t serve(PeerService::Turn turn);
   std::size_t serve_slot(const ArchiveRead& read);
+  std::size_t serve_learner(ReplicaId learner, const Follow& question);
 
   std::expected<void, Unsaved> persist(std::span<const Record> records) override;
   void send(const Outbound& outbound) override;
@@ -154,7 +173,7 @@ class Replica final : private World {
     Signature signature;
   };
 
-  ReplicaParts parts_;
+  std::optional<ReplicaParts> parts_;  // always set; optional only so that enter() can replace it
   Application application_;
   std::unique_ptr<Engine> engine_;
   EffectLoop effects_;
@@ -164,7 +183,7 @@ class Replica final : private World {
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   StateTransfer transfer_;
-  PeerService service_;
+  std::optional<PeerService> service_;
   RepeatedRequests repeated_;
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;
@@ -174,7 +193,9 @@ class Replica final : private World {
   };
   std::optional<UnsavedCheckpoint> unsaved_checkpoint_;
   std::map<SequenceNumber, SlotProof> proofs_;  // of the last kProofsKept slots
-  ArchiveRoom archive_room_;
+  bool owes_transaction_ = false;  // those records must not wait for the engine's next transaction
+  std::optional<Fetch> at_roll_call_;
+  std::optional<ArchiveRoom> archive_room_;
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
 };

@@ -35,6 +35,13 @@ StateFetcher::StateFetcher(ReplicaId self, const std::vector<ReplicaId>& donors)
   }
 }
 
+void StateFetcher::change_donors(const std::vector<ReplicaId>& donors) {
+  stop();
+  staged_.clear();
+  donors_.clear();
+  for (const ReplicaId id : donors) donors_[id];
+}
+
 void StateFetcher::start(const Fetch& target) {
   for (auto& [id, donor] : donors_) {
     donor.strikes = std::min(donor.strikes, 1u);  // a silent donor ranks last until it answers

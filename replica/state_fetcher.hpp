@@ -29,6 +29,8 @@ class StateFetcher {
   const std::optional<Fetch>& target() const { return target_; }
   void start(const Fetch& target);
   void stop();
+  // Stops. A learner may have the id of one of its donors: it is to take that member's place.
+  void change_donors(const std::vector<ReplicaId>& donors);
 
   std::optional<RejectReason> admit(const StateAnswer& answer) const;
   // Returns the reason if the answer was useless, otherwise nothing.

@@ -27,6 +27,11 @@ class StateTransfer {
   std::expected<void, StoreError> hold(SequenceNumber sequence, const StateNodes& nodes);
 
   void fetch(const Fetch& target);
+  // Ends a fetch that is under way.
+  void change_donors(const std::vector<ReplicaId>& donors) {
+    is_over_ = true;
+    fetcher_.change_donors(donors);
+  }
   struct Outcome {
     SequenceNumber sequence;
     bool whole;

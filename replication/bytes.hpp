@@ -107,6 +107,12 @@ class Reader {
   std::uint16_t u16() { return little_endian<std::uint16_t>(); }
   std::uint32_t u32() { return little_endian<std::uint32_t>(); }
   std::uint64_t u64() { return little_endian<std::uint64_t>(); }
+  // A byte that is 0 or 1.
+  bool flag() {
+    const std::uint8_t byte = u8();
+    if (byte > 1) failed_ = true;
+    return byte == 1;
+  }
   std::uint64_t ordered_u64() { return __builtin_bswap64(u64()); }
   ByteView raw(std::size_t size) {
     if (failed_ || size > rest_.size()) {

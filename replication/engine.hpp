@@ -216,6 +216,10 @@ class Engine {
   virtual void persisted(PersistToken token) = 0;
   // The slot was applied.
   virtual void executed(const Committed& slot, const Execution& execution) = 0;
+  // No slot after `last` may be proposed, handed out, archived or read from any more. `last` is executing or has
+  // executed. The engine still votes and answers, and its next effects archive all slots up to `last`. It hands out no
+  // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
+  virtual void end_at(SequenceNumber last) = 0;
   // The world dropped the archived slots below the given one because it ran out of room.
   virtual void archive_begins(SequenceNumber) {}
   // Whether read() ever takes a request. The world asks this before it checks whether a request is read-only.
@@ -247,6 +251,9 @@ struct Recovered {
   SequenceNumber archived_from;    // the first slot in the archive; 0 when it is empty
   SequenceNumber oldest_archived;  // the same, with the slots from before a state transfer
   std::vector<Bytes> evidence;     // values of Table::evidence
+  // Set if the journal is empty: the replica may have joined its configuration at this checkpoint.
+  SnapshotPtr checkpoint = nullptr;
+  bool keys_are_new = false;  // this process knows that its keys have never voted
 };
 
 // Makes an engine and reads the records it left in the archive. One per process; any thread may read.

@@ -57,6 +57,22 @@ namespace breakwater {
   X(unread_not_counted, "answers wait for a client however much it leaves unread")   \
   X(connections_unbounded, "a key may have any number of connections")               \
   X(pace_not_kept, "clients are read as fast as they send")                          \
+  /* configurations */ \
+  X(void_slot_delivered, "slots after the last one of a configuration execute") \
+  X(begins_uncertified, "one end vote begins the next configuration") \
+  X(end_vote_unnamed, "an end vote does not name the next configuration") \
+  X(old_keys_kept, "a replica without a vote keeps the keys of an ended configuration") \
+  X(sessions_end_too, "a new configuration forgets which requests have executed") \
+  X(journal_crosses, "the journal of one configuration is used in the next") \
+  X(unready_counted, "f members need neither be ready nor be named as absent") \
+  X(readiness_lasts, "readiness never goes stale") \
+  X(ready_for_any_rules, "a member is ready for rules that its program lacks") \
+  X(plans_after_the_end, "group commands still work in the rest of the last slot") \
+  X(one_operator_enough, "one operator's approval is always enough") \
+  X(old_client_key_counts, "a request under a replaced or revoked key executes") \
+  X(learner_believes, "a learner believes one member") \
+  X(leaves_at_once, "a member that leaves does not wait for the next to begin") \
+  X(reads_after_the_end, "a leader answers reads after its configuration has ended") \
   /* proofs */                                                                       \
   X(anybody_convicts, "a client's signature convicts the replica of its number")     \
   X(repeating_convicts, "a new primary is blamed for proposals that it repeats")     \

@@ -14,6 +14,7 @@ enum class ReplyStatus : std::uint8_t {
   number_reused = 2,  // the number was executed with another body
   overloaded = 3,     // not admitted now: try again later; not an outcome
   redirected = 4,     // another replica orders requests: `leader`, if known; not an outcome
+  key_refused = 5,    // the client was revoked, or has newer keys: the request did not run, and spent no number
 };
 
 // One replica's answer to one request. The channel authenticates it. With a signature, it can become part of a receipt.

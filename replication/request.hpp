@@ -37,10 +37,12 @@ using RequestPtr = std::shared_ptr<const Request>;
 // there is a nonce, the highest bit of the count is set, and the nonce (u64, not 0) follows the count. Decoding refuses
 // an empty list, an oversized command or list, and left-over bytes. A client may use one number twice by mistake, for
 // example after its counter was restored from a copy. The nonce tells the two requests apart: even with equal commands,
-// the second gets `number_reused` and is not treated as a repetition.
-Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0);
+// the second gets `number_reused` and is not treated as a repetition. Unless the client's key has version 0, the
+// next bit of the count is set, and the version (u32) follows the nonce.
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0, KeyVersion key = {});
 std::optional<std::vector<ByteView>> decode_commands(ByteView body);
 std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
+KeyVersion key_version_of(ByteView body);
 
 // Identifies a request within the group.
 using RequestKey = std::pair<ClientId, RequestNumber>;
@@ -56,6 +58,11 @@ struct Batch {
   std::vector<RequestKey> keys;  // of the requests; sorted, because each new request is looked up in every open slot
 };
 using BatchPtr = std::shared_ptr<const Batch>;
+
+// The first byte of the command that ends a configuration (chain/commands.hpp).
+inline constexpr std::uint8_t kReconfigureCommand = 0x84;
+// Whether executing this batch might end the configuration. The next slot must then wait until it has executed.
+bool may_end_configuration(const BatchPtr& batch);
 
 // The digest that stands for a null request (OSDI '99, section 4.4): a slot that executes nothing.
 inline constexpr Digest kNullDigest{};

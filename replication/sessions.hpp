@@ -38,7 +38,8 @@ struct CachedResult {
   Results results;  // one per command; none once they were dropped
 };
 
-enum class SessionVerdict { fresh, duplicate, number_reused, expired };
+// The session table never says `key_refused`; the application does, for a fresh request.
+enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refused };
 
 // A request is judged when it is applied, so all replicas reach the same verdict, whatever they knew when they voted.
 // The table is part of the checkpoint. Leaf "s" + client id (u32, little-endian): floor u64 | count u32 | per cached

@@ -11,8 +11,9 @@
 
 namespace breakwater {
 
-// A coordinator is a desk that may also say who may write: it leads background jobs.
-enum class ClientRole : std::uint8_t { desk = 0, operator_role = 1, coordinator = 2 };
+// A coordinator is a desk that may also say who may write: it leads background jobs. A reader changes nothing, but
+// may follow the log as a learner.
+enum class ClientRole : std::uint8_t { desk = 0, operator_role = 1, coordinator = 2, reader = 3 };
 
 // Work is counted, not timed, so that every replica comes to the same number and refuses the same commands. One unit is
 // what it costs to list one suite: some 2,000 instructions from the state to the client's socket. Every command
@@ -40,6 +41,7 @@ struct CommandContext {
   // What is left of kMaxExtraWork. A command that needs more must be refused before it does the work.
   std::uint64_t extra_work_left = kMaxExtraWork;
   ServiceRules rules = {};
+  std::uint32_t rules_version = 1;  // of the configuration; a newer program must act as the older ones did
 };
 
 struct Applied {

@@ -89,7 +89,8 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   }
   Reader in(**value);
   const std::uint32_t format = in.u32();
-  if (format != kStoreFormat) {
+  store.is_of_previous_format_ = format == kPreviousStoreFormat;
+  if (format != kStoreFormat && format != kPreviousStoreFormat) {
     return std::unexpected(StoreError{disk.where() + " has store format " + std::to_string(format) +
                                       ", this program knows format " + std::to_string(kStoreFormat) +
                                       "; use the program that wrote it"});
@@ -165,6 +166,13 @@ std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
   auto written = write_identity();
   if (!written) identity_.rules.clear();  // so that the next try writes them
   return written;
+}
+
+std::expected<bool, StoreError> Store::bring_forward() {
+  if (!is_of_previous_format_) return false;
+  if (auto written = write_identity(); !written) return std::unexpected(written.error());
+  is_of_previous_format_ = false;
+  return true;
 }
 
 std::expected<void, StoreError> Store::write_identity(std::vector<Record> besides) {

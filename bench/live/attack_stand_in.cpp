@@ -46,7 +46,7 @@ class StandIn : public LiveAttack {
   void listen(std::chrono::milliseconds patience, std::size_t frames, const ReplicaTransport::ReplicaHandler& handler) {
     transport_->poll(patience, frames, handler, [](const FromClient&, ByteView) {});
   }
-  const ReplicaEntry& self() const { return self_; }
+  const Member& self() const { return self_; }
   const SecretKeys& keys() const { return keys_; }
 
  private:
@@ -68,7 +68,7 @@ class StandIn : public LiveAttack {
     if (heard.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
   }
 
-  const ReplicaEntry self_;
+  const Member self_;
   const SecretKeys keys_;
   std::vector<ReplicaId> peers_;
   std::unique_ptr<ReplicaTransport> transport_;

@@ -221,7 +221,7 @@ BOOST_AUTO_TEST_CASE(ports_in_use) {
   const HarborRig rig;
   const auto config = breakwater::load_cluster_config(rig.cluster_file());
   BOOST_REQUIRE(config.has_value());
-  const breakwater::ReplicaEntry replica = config->replicas.at(breakwater::ReplicaId(1));
+  const breakwater::Member replica = config->replicas.at(breakwater::ReplicaId(1));
   for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
     const Squatter squatter(port);
     expect_refusal(rig.run({"replica", "--id", "1"}), std::to_string(port));

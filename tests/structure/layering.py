@@ -5,19 +5,20 @@ import re
 ALLOWED = {
     "replication": set(),
     "crypto": {"replication"},
+    "chain": {"replication", "crypto"},
     "booking": {"replication", "crypto"},
     "pbft": {"replication", "crypto"},
     "raft": {"replication", "crypto"},
     "store": {"replication", "crypto"},
-    "replica": {"replication", "crypto", "store"},
-    "adversary": {"replication", "crypto", "pbft", "raft", "replica"},
-    "net": {"replication", "crypto", "pbft", "raft"},
-    "node": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "adversary", "net"},
-    "audit": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica"},
-    "client": {"replication", "crypto", "net"},
-    "sim": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "adversary", "audit"},
-    "bench": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "adversary", "net", "audit", "sim"},
-    "harbor": {"replication", "crypto", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
+    "replica": {"replication", "crypto", "chain", "store"},
+    "adversary": {"replication", "crypto", "chain", "pbft", "raft", "replica"},
+    "net": {"replication", "crypto", "chain", "pbft", "raft"},
+    "node": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "net"},
+    "audit": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica"},
+    "client": {"replication", "crypto", "chain", "net"},
+    "sim": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "audit"},
+    "bench": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "net", "audit", "sim"},
+    "harbor": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
 }
 ALLOWED["bench/live"] = set(ALLOWED)
 ALLOWED["cli"] = set(ALLOWED)
@@ -33,7 +34,7 @@ READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSyst
 # An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
 NO_WORLD = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
             "unordered_map", "unordered_set"}
-PURE = {"replication", "booking", "pbft", "raft"}
+PURE = {"replication", "chain", "booking", "pbft", "raft"}
 # The exception is the map that cannot be iterated.
 UNORDERED = ("replication/look_up.hpp", "unordered_map")
 # This file changes often. If a header included it, each change would recompile everything.

@@ -139,7 +139,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_TEST(parsed->limits.linger_ms == 50);
   BOOST_REQUIRE(parsed->replicas.size() == 4u);
   for (const auto& [id, r] : written.replicas) {
-    const ReplicaEntry& read = parsed->replicas.at(id);
+    const Member& read = parsed->replicas.at(id);
     BOOST_TEST((read.id == id && read.incarnation == r.incarnation && read.host == r.host && read.key == r.key &&
                 read.replica_port == r.replica_port && read.client_port == r.client_port &&
                 read.curve_key == r.curve_key));

@@ -23,13 +23,14 @@ struct EngineKind {
   // If true, nothing is decided until a leader is elected. If false, a quorum replaces a missing primary as soon as a
   // request arrives.
   bool needs_a_leader;
+  bool signs;  // its members sign their votes and replies, and clients sign their requests
 };
 
 inline constexpr EngineKind kEngineKinds[] = {
-    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false},
-    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true},
+    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false, true},
+    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true, false},
 };
-inline constexpr std::uint32_t kMostReplicas = 64;
+inline constexpr std::uint32_t kMostReplicas = Quorums::kIdLimit;
 
 // Null for a name that no engine has.
 constexpr const EngineKind* engine_kind(std::string_view name) {

@@ -1,4 +1,4 @@
-#include "node/engine_kind.hpp"
+#include "chain/engine_kind.hpp"
 
 namespace breakwater {
 
