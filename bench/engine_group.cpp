@@ -6,6 +6,7 @@
 #include "booking/commands.hpp"
 #include "crypto/batch.hpp"
 #include "replication/assert.hpp"
+#include "sim/rosters.hpp"
 
 namespace breakwater::bench {
 
@@ -46,6 +47,7 @@ struct EngineGroup::Member {
   ReplicaId id;
   std::unique_ptr<sim::StandInSigner> signer;
   std::unique_ptr<EngineFactory> factory;
+  std::unique_ptr<GateAuthenticator> gate;
   std::unique_ptr<Engine> engine;
   std::uint64_t requests = 0;  // executed
 };
@@ -54,12 +56,13 @@ EngineGroup::EngineGroup(sim::Engines engine, std::uint32_t replicas)
     : options_(options_of(engine, replicas)),
       cluster_(hash("bench", {})),
       crypto_(cluster_),
-      protocol_(sim::make_protocol(options_, cluster_, crypto_)) {
+      protocol_(sim::make_protocol(options_, cluster_, {sim::first_configuration(options_), cluster_, {}}, crypto_)) {
   for (std::uint32_t id = 0; id < replicas; ++id) {
     auto member = std::make_unique<Member>();
     member->id = ReplicaId(id);
     member->signer = std::make_unique<sim::StandInSigner>(crypto_, Signatory{SignerRole::replica, id});
     member->factory = protocol_->factory(member->id, *member->signer);
+    member->gate = protocol_->authenticator(member->id, crypto_);
     auto created = member->factory->create({});
     BW_ASSERT(created);
     member->engine = std::move(*created);
@@ -98,7 +101,7 @@ void EngineGroup::order(const std::vector<RequestPtr>& requests) {
   now_us_ += 1000;
   for (const auto& member : members_) member->engine->tick(AgreedTime(now_us_));
   for (const RequestPtr& request : requests) {
-    auto verified = protocol_->authenticator(members_[0]->id).authenticate(request);
+    auto verified = members_[members_[0]->id.value]->gate->authenticate(request);
     BW_ASSERT(verified);
     const Stopwatch watch(spent_.step_ns);
     ++spent_.steps;
@@ -124,7 +127,7 @@ void EngineGroup::run() {
     letters_.pop_front();
     Member& to = *members_[letter.to.value];
     if (to.engine->admit(*letter.message)) continue;
-    Authenticated result = protocol_->authenticator(to.id).authenticate(letter.message, letter.from);
+    Authenticated result = members_[to.id.value]->gate->authenticate(letter.message, letter.from);
     BW_ASSERT(result.good);
     {
       const Stopwatch watch(spent_.step_ns);

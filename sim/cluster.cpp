@@ -4,7 +4,6 @@
 #include <cstdio>
 
 #include "replication/assert.hpp"
-#include "replication/mutant.hpp"
 #include "sim/message_bytes.hpp"
 #include "sim/rosters.hpp"
 #include "store/repair.hpp"
@@ -12,10 +11,13 @@
 namespace breakwater::sim {
 
 namespace {
-std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
 constexpr std::uint32_t kLyingClients = 2;
 constexpr std::size_t kHeldInputs = 4096;  // how many inputs the sockets of a paused process buffer
 constexpr std::size_t kOldMessages = 256;
+
+Roster roster_of(const ClusterOptions& options, const Digest& cluster) {
+  return make_roster(cluster, options.replicas, options.may_change ? kSecondOperator : Cluster::kDesks + kLyingClients);
+}
 }  // namespace
 
 // Sits between a replica and the network. It simulates a crash between persisting and sending.
@@ -40,9 +42,9 @@ class Cluster::NodeOutlet final : public Outlet {
     if (node.processor) world_.charge(costs::kByte * message_bytes(*message));
     for (std::uint32_t other = 0; other < world_.nodes_.size(); ++other) {
       const ReplicaId receiver = world_.nodes_[other].id;
-      if (receiver == node.id || (to && *to != receiver)) continue;
+      if (receiver == node.id || (to ? *to != receiver : !node.protocol->quorums().has(receiver))) continue;
       world_.charge(costs::kMessage);
-      world_.transmit(place_, other, message);
+      if (const MessagePtr said = world_.falsify(node, message)) world_.transmit(place_, other, said);
     }
   }
   void reply(const Reply& reply) override {
@@ -52,13 +54,13 @@ class Cluster::NodeOutlet final : public Outlet {
     for (const Bytes& result : reply.results) world_.charge(costs::kByte * result.size());
     if (world_.observer_ != nullptr && reply.signed_reply && !world_.is_byzantine(node.id.value)) {
       world_.observer_->has_signed(node.id, {StatementKind::reply,
-                                             world_.cluster_id_,
+                                             node.roster.cluster(),
                                              {SignerRole::replica, node.id.value},
                                              ViewNumber(0),
                                              reply.sequence,
                                              reply.root});
     }
-    world_.on_reply(reply);
+    world_.on_reply(node, reply);
   }
 
  private:
@@ -133,19 +135,21 @@ Cluster::Cluster(ClusterOptions options)
       random_(options_.seed),
       cluster_id_(hash("simulated cluster", as_bytes(std::to_string(options_.seed)))),
       crypto_(cluster_id_, options_.real_crypto),
-      roster_(make_roster(cluster_id_, options_.replicas, kDesks + kLyingClients)),
-      protocol_(make_protocol(options_, cluster_id_, crypto_)),
+      roster_(roster_of(options_, cluster_id_)),
+      history_(found_group()),
+      protocol_(&protocol_of(history_.latest())),
       network_({options_.min_delay_ms, options_.max_delay_ms, options_.tail_percent, options_.tail_ms,
                 options_.drop_percent, options_.duplicate_percent},
                random_, counts_) {
-  nodes_.resize(options_.replicas + options_.twins.size());
-  for (std::uint32_t id = 0; id < options_.replicas; ++id) make_node(nodes_[id], id, ReplicaId(id));
+  BW_ASSERT(options_.may_change ? options_.twins.empty() : options_.spare_hosts == 0);
+  nodes_.resize(options_.hosts() + options_.twins.size());
+  for (std::uint32_t id = 0; id < options_.hosts(); ++id) make_node(nodes_[id], id, ReplicaId(id));
   std::uint32_t place = options_.replicas;
   for (const std::uint32_t id : options_.twins) {
     make_node(nodes_[place], place, ReplicaId(id));
     ++place;
   }
-  for (Node& node : nodes_) BW_ASSERT(start(node));
+  for (Node& node : nodes_) revive(node);
   if (options_.costly_liar) {
     costly_liar_ = std::make_unique<CostlyLiar>(*this, ReplicaId(*options_.costly_liar), options_.seed);
   }
@@ -159,7 +163,22 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.place = place;
   node.disk = std::make_unique<MemoryDisk>();
   node.gate = std::make_unique<NodeDisk>(*this, place);
-  if (options_.has_processor) node.processor = std::make_unique<Processor>();
+  if (options_.has_processor) {
+    node.processor = std::make_unique<Processor>();
+    node.priced_checker = std::make_unique<PricedChecker>(crypto_);
+  }
+  node.host = make_host(node);
+  node.protocol = protocol_;
+  node.known = history_;
+  node.is_off = id.value >= options_.replicas;
+  node.keys = std::make_unique<MemoryKeyRing>(cluster_id_, id.value, !node.is_off, [this, &node] {
+    const bool may_die = node.commits_left && node.commit_fault == FaultKind::crash_at_commit;
+    if (may_die && (*node.commits_left)-- == 0) {
+      node.dying = true;
+      took_effect(FaultKind::crash_at_commit);
+    }
+    return !node.dying;
+  });
   node.signer = std::make_unique<StandInSigner>(crypto_, Signatory{SignerRole::replica, id.value});
   if (const auto strategy = options_.byzantine.find(id.value); strategy != options_.byzantine.end()) {
     const bool raft = options_.engine == Engines::raft;
@@ -181,32 +200,35 @@ bool Cluster::start(Node& node) {
     note("  " + store.error().message);
     return false;
   }
-  if (store->was_empty()) BW_ASSERT(store->claim());
+  if (store->was_empty() && node.keys->current()) BW_ASSERT(store->claim());
   node.store = std::make_unique<Store>(*store);
-  node.factory = protocol_->factory(node.id, *node.signer);
+  node.roster = roster_of(options_, cluster_id_);
   if (node.strategy) node.adversary_outlet = adversary::decorate_outlet(*node.outlet, *node.strategy);
   Outlet& outlet = node.adversary_outlet ? *node.adversary_outlet : *node.outlet;
-  ReplicaParts parts{node.id, *node.store, *node.machine, nullptr, roster_, outlet, *node.factory, group_rules(), {}};
-  if (protocol_->signs_replies()) parts.signer = node.signer.get();
-  if (node.strategy) {
-    parts.decorate = [this, &node](std::unique_ptr<Engine> correct) {
-      return protocol_->decorate(std::move(correct), *node.strategy, node.id, *node.signer);
-    };
-  }
+  Succession::Parts parts{node.id, *node.store, *node.machine, outlet, *node.keys, *node.host};
+  parts.far_behind = options_.far_behind;
   if (observer_ != nullptr && !is_byzantine(node.id.value)) {
     parts.on_replay = [this, &node](const Committed& slot, const std::vector<Application::Answer>& answers) {
       observer_->replayed(node.id, slot, answers);
     };
   }
-  auto replica = Replica::recover(parts);
-  if (!replica) {
-    note("  " + replica.error().message);
+  auto succession = Succession::recover(std::move(parts), *node.known);
+  if (!succession) {
+    note("  " + succession.error().message);
     node.store = nullptr;
+    node.refusal = succession.error().message;
     return false;
   }
-  node.replica = std::move(*replica);
+  node.succession = std::move(*succession);
+  node.replica = &node.succession->replica();
   watch(node);
   return true;
+}
+
+void Cluster::revive(Node& node) {
+  if (node.replica != nullptr || node.lost || node.is_off || start(node)) return;
+  BW_ASSERT(options_.may_change);
+  if (!node.disk->is_full()) stop(node, node.refusal);
 }
 
 // Checks the simulated disk as a real process checks its store at startup (node/store_guard.hpp).
@@ -226,7 +248,13 @@ std::expected<Store, StoreError> Cluster::open_checked(Node& node) {
 
 void Cluster::observe(Observer& observer) {
   observer_ = &observer;
-  for (Node& node : nodes_) watch(node);
+  for (Node& node : nodes_) {
+    if (node.replica != nullptr && !is_byzantine(node.id.value)) {
+      const Succession& at = *node.succession;
+      observer.stationed(node.id, {at.chain(), at.era(), at.duty(), {}}, node.keys->signing_keys());
+    }
+    watch(node);
+  }
 }
 
 void Cluster::watch(Node& node) {
@@ -243,7 +271,7 @@ void Cluster::watch(Node& node) {
   node.replica->on_evidence = [this, &node](const EvidenceFound& found) {
     const auto evidence = pbft::decode_evidence(found.bytes);
     BW_ASSERT(evidence);
-    if (const auto conviction = pbft::judge(*evidence, crypto_, config(node.id.value)))
+    if (const auto conviction = pbft::judge(*evidence, crypto_, node.protocol->pbft_config(node.id)))
       observer_->convicted(node.id, *conviction);
   };
 }
@@ -251,19 +279,22 @@ void Cluster::watch(Node& node) {
 void Cluster::settle(Node& node) {
   node.has_input = false;
   if (node.replica == nullptr) return;
-  const auto done = node.replica->run();
-  BW_ASSERT(done || node.dying);
+  const auto done = node.succession->run();
+  BW_ASSERT(done || node.dying || options_.may_change);
   if (node.dying) crash(node.place);
+  else if (!done) stop(node, done.error().message);
+  else if (node.succession->is_released()) stop(node, "it is released");
 }
 
 void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
   if (on_send) on_send(now_ms_, from, to, *message);
   add_to_hash(*message, from, to);
   if (costly_liar_ && is_byzantine(nodes_[to].id.value)) costly_liar_->hear(message);
+  const Sent sent{from, to, message, nodes_[from].channel};
   if (sent_++ % 8 == 0) {
     // Half of the old messages are kept forever, so that they grow old.
-    if (old_.size() < kOldMessages) old_.push_back({from, to, message});
-    else old_[kOldMessages / 2 + sent_ / 8 % (kOldMessages / 2)] = {from, to, message};
+    if (old_.size() < kOldMessages) old_.push_back(sent);
+    else old_[kOldMessages / 2 + sent_ / 8 % (kOldMessages / 2)] = sent;
   }
   if (filter_ && !filter_(nodes_[from].id, nodes_[to].id, *message)) return;
   for (std::uint64_t when : network_.arrivals({from, to}, now_ms_)) {
@@ -271,7 +302,7 @@ void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& m
       when += options_.quorum_delay_ms;
       ++counts_["quorum-delayed"];
     }
-    schedule(from, to, message, when);
+    schedule(sent, when);
   }
 }
 
@@ -279,34 +310,32 @@ void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint3
   const auto add = [this](std::uint64_t part) { trace_hash_ = (trace_hash_ ^ part) * 0x100000001b3ull; };
   for (const std::uint64_t part : {now_ms_, std::uint64_t{from}, std::uint64_t{to}}) add(part);
   for (const char c : message.name()) add(static_cast<std::uint8_t>(c));
-  protocol_->add_to_hash(message, add);
+  nodes_[from].protocol->add_to_hash(message, add);
 }
 
-void Cluster::schedule(std::uint32_t from, std::uint32_t to, const MessagePtr& message, std::uint64_t when_ms,
-                       const OnCost& on_cost) {
-  at(when_ms, [this, from = nodes_[from].id, to, message, on_cost] {
-    const std::size_t bytes = nodes_[to].processor ? message_bytes(*message) : 0;  // only for the memory model
-    arrive(
-        to, Payer::of(from), bytes,
-        [this, from, to, message, on_cost] {
-          const std::uint64_t cost = cost_of([&] { deliver(from, to, message); });
-          if (on_cost) on_cost(cost);
-        },
-        message);
+void Cluster::schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost) {
+  at(when_ms, [this, sent, on_cost] {
+    const std::size_t bytes = nodes_[sent.to].processor ? message_bytes(*sent.message) : 0;  // for the memory model
+    const auto input = [this, sent, on_cost] {
+      const std::uint64_t cost = cost_of([&] { deliver(sent); });
+      if (on_cost) on_cost(cost);
+    };
+    arrive(sent.to, Payer::of(nodes_[sent.from].id), bytes, input, sent.message);
   });
 }
 
 // Whether this vote completes a quorum at the receiver, counting the votes in transit and the receiver's own vote.
 bool Cluster::completes_quorum(std::uint32_t to, const Message& message) {
-  const std::optional<VoteKey> vote = protocol_->vote(message);
+  const Protocol& protocol = *nodes_[to].protocol;
+  const std::optional<VoteKey> vote = protocol.vote(message);
   if (!vote) return false;
   auto& senders = votes_[{to, *vote}];
   const bool is_new = senders.insert(message.sender()).second;
-  return is_new && senders.size() + 1 == protocol_->quorums().quorum;
+  return is_new && senders.size() + 1 == protocol.quorums().quorum;
 }
 
 void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms, const OnCost& on_cost) {
-  schedule(from.value, to.value, message, now_ms_ + delay_ms, on_cost);
+  schedule({from.value, to.value, message, nodes_[from.value].channel}, now_ms_ + delay_ms, on_cost);
 }
 
 // Delivers an input to a process now, or at the end of its pause.
@@ -319,13 +348,16 @@ void Cluster::arrive(std::uint32_t place, const Payer& payer, std::size_t bytes,
   node.held.push_back({[this, &node, payer, bytes, input] { take_in(node, payer, bytes, input); }, std::move(message)});
 }
 
-void Cluster::deliver(ReplicaId from, std::uint32_t to, const MessagePtr& message) {
-  Node& node = nodes_[to];
-  if (node.replica == nullptr) return;
+void Cluster::deliver(const Sent& sent) {
+  Node& node = nodes_[sent.to];
+  if (node.replica == nullptr || !connects(sent)) return;
+  const ReplicaId from = nodes_[sent.from].id;
+  const MessagePtr& message = sent.message;
   if (node.processor) charge(costs::kMessage + costs::kByte * message_bytes(*message));
+  if (deliver_to_succession(sent)) return took_input(node);
   const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message);
   if (!admitted) return node.replica->count_rejected(admitted.error());
-  Authenticated result = protocol_->authenticator(node.id).authenticate(*admitted, from);
+  Authenticated result = node.authenticator->authenticate(*admitted, from);
   if (result.dropped) note_fault(node, Payer::of(from), *result.dropped);
   node.replica->step(std::move(result));
   took_input(node);
@@ -359,6 +391,7 @@ void Cluster::tick_all() {
     }
   }
   if (costly_liar_) costly_liar_->act();
+  for (const auto& at_work : operators_) at_work->act();
   drive_clients();
   at(now_ms_ + kTickMs, [this] { tick_all(); });
 }
@@ -410,6 +443,7 @@ void Cluster::crash(std::uint32_t id) {
   note("crash " + std::to_string(id));
   Node& node = nodes_[id];
   node.replica = nullptr;
+  node.succession = nullptr;
   node.store = nullptr;
   node.machine = nullptr;
   node.held.clear();
@@ -432,127 +466,14 @@ void Cluster::crash_at_commit(std::uint32_t id, std::uint64_t k) {
 }
 void Cluster::skew_clock(std::uint32_t id, std::int64_t us) { nodes_[id].clock_skew_us = us; }
 
-// --- clients
-
-RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
-                                        std::uint64_t nonce) {
-  Request request = make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce), {});
-  request.signature = crypto_.sign(request_statement(cluster_id_, request));
-  if (observer_ != nullptr) observer_->submitted(request);
-  return std::make_shared<const Request>(std::move(request));
-}
-
-std::size_t Cluster::submit(std::uint32_t client, booking::Command command) {
-  auto call = std::make_unique<Call>();
-  call->client = ClientId(client);
-  call->number = RequestNumber(++next_number_[call->client]);
-  call->request = make_signed_request(client, call->number.value, booking::encode(command), 1 + calls_.size());
-  call->command = std::move(command);
-  call->submitted_ms = call->last_sent_ms = now_ms_;
-  call->asked_after = answered_;
-  open_calls_[{call->client, call->number}] = call.get();
-  send_request(call->request, believed_primary());
-  calls_.push_back(std::move(call));
-  return calls_.size() - 1;
-}
-
-ReplicaId Cluster::believed_primary() const {
-  if (options_.engine == Engines::raft) return believed_leader_;
-  std::vector<ViewNumber> claims(options_.replicas, ViewNumber(0));
-  for (const auto& [replica, view] : claimed_views_) claims[replica.value] = view;
-  std::ranges::sort(claims, std::greater{});
-  const Quorums& quorums = protocol_->quorums();
-  return quorums.in_turn(claims[quorums.weak - 1].value);
-}
-
-void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
-  const auto judge = [this, request, from, place = to.value] {
-    Node& node = nodes_[place];
-    if (node.replica == nullptr) return;
-    charge(costs::kMessage + costs::kByte * request->body.size());
-    if (from != request->client) return node.replica->count_rejected(RejectReason::sender_mismatch);
-    if (const auto reason = node.replica->admit(*request)) return node.replica->count_rejected(*reason);
-    auto verified = protocol_->authenticator(node.id).authenticate(request);
-    if (!verified) {
-      note_fault(node, Payer::of(from), verified.error());
-      return node.replica->count_rejected(verified.error());
-    }
-    node.replica->request(std::move(*verified));
-    took_input(node);
-  };
-  const auto input = [this, judge, on_cost] {
-    const std::uint64_t cost = cost_of(judge);
-    if (on_cost) on_cost(cost);
-  };
-  at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
-     [this, input, from, bytes = request->body.size(), place = to.value] {
-       arrive(place, Payer::of(from), bytes, input);
-     });
-}
-
-void Cluster::drive_clients() {
-  for (const auto& [key, call] : open_calls_) {
-    if (now_ms_ - call->last_sent_ms < (call->broadcast ? 600u : 300u)) continue;
-    call->last_sent_ms = now_ms_;
-    call->broadcast = true;
-    for (std::uint32_t id = 0; id < options_.replicas; ++id) send_request(call->request, ReplicaId(id));
-  }
-}
-
-void Cluster::on_reply(const Reply& reply) {
-  claimed_views_[reply.replica] = reply.view;
-  const auto it = open_calls_.find({reply.client, reply.number});
-  if (it == open_calls_.end()) return;
-  Call& call = *it->second;
-  if (reply.status == ReplyStatus::redirected && reply.leader && *reply.leader != believed_leader_) {
-    believed_leader_ = *reply.leader;
-    return send_request(call.request, believed_leader_);
-  }
-  if (reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused) return;
-  if (reply.request != call.request->digest) return;
-  call.replies.insert_or_assign(reply.replica, reply);
-  std::size_t agreeing = 0;
-  for (const auto& [replica, other] : call.replies) {
-    agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
-  }
-  const std::size_t needed = replies_needed(protocol_->quorums());
-  if (agreeing < needed) return;
-  if (reply.status == ReplyStatus::number_reused) return ask_under_next_number(call);
-  if (reply.results.size() != 1) return;
-  call.result = booking::decode_result(reply.results[0]);
-  call.sequence = reply.sequence;
-  believed_leader_ = reply.replica;
-  ++answered_;
-  if (observer_ != nullptr) observer_->answered(*call.request, reply.sequence, reply.results[0], call.asked_after);
-  open_calls_.erase(it);
-}
-
-// Another request has used this call's number. The call has not run under that number, and never will.
-void Cluster::ask_under_next_number(Call& call) {
-  open_calls_.erase({call.client, call.number});
-  const auto commands = decode_commands(call.request->body);
-  const Bytes command(commands->front().begin(), commands->front().end());
-  call.number = RequestNumber(++next_number_[call.client]);
-  call.request = make_signed_request(call.client.value, call.number.value, command, nonce_of(call.request->body));
-  call.replies.clear();
-  open_calls_[{call.client, call.number}] = &call;
-  send_request(call.request, believed_primary());
-}
-
-bool Cluster::all_answered() const { return open_calls_.empty(); }
-
-std::uint64_t Cluster::longest_wait_ms() const {
-  std::uint64_t longest = 0;
-  for (const auto& [key, call] : open_calls_) longest = std::max(longest, now_ms_ - call->submitted_ms);
-  return longest;
-}
-
 std::vector<pbft::Conviction> Cluster::convictions(std::uint32_t id) const {
   std::vector<pbft::Conviction> out;
   const auto scanned = nodes_[id].store->scan(Table::evidence, {}, [&](ByteView, ByteView value) {
     const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(value);
     BW_ASSERT(evidence);
-    const auto conviction = pbft::judge(*evidence, crypto_, config(nodes_[id].id.value));
+    const auto of_era = protocols_.find(evidence->first.statement.cluster);
+    const Protocol& protocol = of_era == protocols_.end() ? *protocol_ : *of_era->second;
+    const auto conviction = pbft::judge(*evidence, crypto_, protocol.pbft_config(nodes_[id].id));
     if (conviction) out.push_back(*conviction);
     return true;
   });

@@ -16,12 +16,16 @@
 #include "booking/booking_machine.hpp"
 #include "booking/commands.hpp"
 #include "pbft/evidence.hpp"
-#include "replica/replica.hpp"
+#include "replica/succession.hpp"
 #include "sim/costly_liar.hpp"
 #include "sim/faults.hpp"
+#include "sim/member_checker.hpp"
+#include "sim/memory_key_ring.hpp"
 #include "sim/network.hpp"
 #include "sim/observer.hpp"
+#include "sim/operator.hpp"
 #include "sim/options.hpp"
+#include "sim/priced_checker.hpp"
 #include "sim/processor.hpp"
 #include "sim/protocol.hpp"
 #include "sim/random.hpp"
@@ -45,9 +49,11 @@ class Cluster {
   struct Call {
     ClientId client;
     RequestNumber number;
-    booking::Command command;
+    booking::Command command;  // meaningless for a group command
     RequestPtr request;
     std::optional<booking::Result> result;  // set once f+1 replicas agree
+    std::optional<GroupResult> group_result;  // the same for a group command
+    bool is_refused = false;  // its client was revoked
     SequenceNumber sequence;
     std::map<ReplicaId, Reply> replies;
     std::uint64_t submitted_ms = 0, last_sent_ms = 0;
@@ -56,6 +62,7 @@ class Cluster {
   };
   // Submits under the client's next number. Returns an index that identifies the call.
   std::size_t submit(std::uint32_t client, booking::Command command);
+  std::size_t submit_to_group(std::uint32_t client, const GroupCommand& command);
   const Call& call(std::size_t index) const { return *calls_[index]; }
   std::size_t calls() const { return calls_.size(); }
   bool all_answered() const;
@@ -78,6 +85,36 @@ class Cluster {
   // Restores the client's counter from an old copy: its next request has the number after `last`. The caller guarantees
   // that the client is not waiting for an answer.
   void restore_counter(std::uint32_t client, std::uint64_t last) { next_number_[ClientId(client)] = last; }
+
+  // The client gets its next key. It uses that key when the present one is refused, or after use_key().
+  void give_next_key(std::uint32_t client) { client_of(ClientId(client)).newest_key = key_of(client).next(); }
+  void use_key(std::uint32_t client, KeyVersion version);
+  KeyVersion key_of(std::uint32_t client) { return client_of(ClientId(client)).key; }
+
+  // --- configurations; only if ClusterOptions::may_change. A replica's id is also the number of its host.
+  // An operator sets to work on it. The result lives as long as the cluster.
+  const Operator& change(Change change);
+  const Operator& propose(std::uint32_t client, Proposal proposal);
+  bool are_operators_done() const;
+  const Chain& chain_of(std::uint32_t client) { return client_of(ClientId(client)).chain; }
+  void ask_for_chain(std::uint32_t client);  // asks the next host in turn, as a guest
+  // Returns nothing unless the host runs, and has the client's latest configuration.
+  std::optional<GroupReport> ask(std::uint32_t client, std::uint32_t host, const GroupQuestion& question);
+  // Whether the host is unused, was switched off, or lost its store.
+  bool is_free(std::uint32_t host) const { return nodes_[host].is_off || nodes_[host].lost; }
+  // Starts a free host with an empty store, new keys, and the client's chain.
+  void add_newcomer(std::uint32_t client, std::uint32_t host);
+  void install_program(std::uint32_t host, std::uint32_t latest_rules) { nodes_[host].latest_rules = latest_rules; }
+  // Returns false if the plan would exceed its fault budget. Otherwise no later fault makes it do so.
+  bool reserve_budget(const PlannedChange& plan);
+  // The longest chain that a correct replica has had.
+  const Chain& history() const { return history_; }
+  const Succession& succession(std::uint32_t host) const { return *nodes_[host].succession; }
+  const MemoryKeyRing& key_ring(std::uint32_t host) const { return *nodes_[host].keys; }
+  // Whether the member lies, is vacant, or has lost its store or its keys.
+  bool is_faulty(const Member& member) const;
+  // Whether all other members of the latest configuration vote in it.
+  bool has_begun() const;
 
   // --- time
   std::uint64_t now_ms() const { return now_ms_; }
@@ -126,14 +163,10 @@ class Cluster {
   MemoryDisk& disk(std::uint32_t id) { return *nodes_[id].disk; }
   StandInSigner& signer(std::uint32_t id) { return *nodes_[id].signer; }
   const StandInCrypto& crypto() const { return crypto_; }
-  // For PBFT groups only.
+  // These four describe the first configuration. config() is for PBFT groups only.
   const pbft::Config& config(std::uint32_t id) const { return protocol_->pbft_config(ReplicaId(id)); }
   const Quorums& quorums() const { return protocol_->quorums(); }
-  GroupRules group_rules() const {
-    GroupRules rules = protocol_->group_rules();
-    rules.service = options_.service;
-    return rules;
-  }
+  GroupRules group_rules() const { return {options_.checkpoint_interval, options_.service}; }
   const Roster& roster() const { return roster_; }
   std::uint64_t rejected(std::uint32_t id, RejectReason reason) const {
     return nodes_[id].replica->counters().rejected[static_cast<std::size_t>(reason)];
@@ -161,7 +194,8 @@ class Cluster {
   }
   // Null in most worlds.
   const CostlyLiar* costly_liar() const { return costly_liar_.get(); }
-  std::uint32_t replicas() const { return options_.replicas; }
+  std::uint32_t replicas() const { return options_.replicas; }  // the founders
+  const ClusterOptions& options() const { return options_; }
 
  private:
   struct Node;
@@ -173,6 +207,29 @@ class Cluster {
   };
   class NodeOutlet;
   class NodeDisk;
+  class NodeHost;
+  // What the transport knows about one end of a connection.
+  struct Channel {
+    Digest latest;  // the name of its latest configuration
+    CurvePublicKey key;
+    bool is_member = false;  // the key is one of that configuration
+    bool leaves = false;
+  };
+  struct Sent {
+    std::uint32_t from, to;
+    MessagePtr message;
+    Channel channel;  // of the sender
+  };
+  struct Client {
+    Chain chain;
+    KeyVersion key = {}, newest_key = {};
+    std::uint32_t questions = 0;
+  };
+  // What clients have heard about the leader of one configuration.
+  struct Hearsay {
+    std::map<ReplicaId, ViewNumber> views;
+    std::optional<ReplicaId> leader;  // used if the engine redirects clients
+  };
   struct Node {
     ReplicaId id;
     std::uint32_t place = 0;
@@ -184,7 +241,21 @@ class Cluster {
     std::unique_ptr<Outlet> adversary_outlet;
     std::unique_ptr<Store> store;
     std::unique_ptr<EngineFactory> factory;
-    std::unique_ptr<Replica> replica;
+    std::unique_ptr<MemoryKeyRing> keys;
+    std::optional<Chain> known;  // as in its cluster.toml
+    std::uint32_t latest_rules = 1;
+    Roster roster;                       // with the clients' keys that this process has learned
+    const Protocol* protocol = nullptr;  // of its era
+    std::unique_ptr<PricedChecker> priced_checker;  // used if checks cost processor time
+    std::unique_ptr<MemberChecker> checker;
+    std::unique_ptr<GateAuthenticator> authenticator;
+    std::unique_ptr<Host> host;
+    std::unique_ptr<Succession> succession;
+    Replica* replica = nullptr;  // of the succession; null while it is down
+    Channel channel;
+    std::uint32_t questions = 0;  // that it asked as a guest
+    std::string refusal;  // why it last did not start
+    bool is_off = false;          // it was never started, or has left
     std::optional<adversary::Strategy> strategy;
     std::optional<std::uint64_t> sends_left, commits_left;
     FaultKind commit_fault = FaultKind::crash_at_commit;  // what happens when commits_left runs out
@@ -208,7 +279,35 @@ class Cluster {
   void at(std::uint64_t ms, std::function<void()> act);
   void make_node(Node& node, std::uint32_t place, ReplicaId id);
   bool start(Node& node);  // false: its store is damaged
+  void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
   void watch(Node& node);
+  // cluster_chain.cpp
+  Chain found_group();
+  const Protocol& protocol_of(const Era& era);
+  std::unique_ptr<Host> make_host(Node& node);
+  Equipment equip(Node& node, const Station& station);
+  void say_farewell(const Node& node, const Chain& chain, const Digest& ended);
+  bool connects(const Sent& sent) const;
+  bool deliver_to_succession(const Sent& sent);
+  void ask_around(Node& node);
+  bool reaches_quorum(const Node& node) const;
+  void stop(Node& node, const std::string& why);
+  bool is_within_budget(const Configuration& configuration, std::set<ReplicaId> faulty) const;
+  bool may_lose(const Node& node) const;
+  // cluster_chain_lies.cpp
+  MessagePtr falsify(const Node& liar, const MessagePtr& message);
+  MessagePtr falsify(const Node& liar, Followed answer);
+  ChainAnswer falsify(const Node& liar, ChainAnswer answer);
+  Border forge_border(const Era& era, const std::vector<SecretKeys>& keys) const;
+  void leak_keys();
+  // cluster_clients.cpp
+  Client& client_of(ClientId id);
+  bool connects(ClientId client, const Node& node);
+  void tell_client(ClientId id, const ChainAnswer& answer);
+  std::size_t submit(std::uint32_t client, booking::Command command, const Bytes& encoded);
+  void ask_again(Call& call, RequestNumber number);
+  void send_to_all(const Call& call);
+
   void took_input(Node& node);
   void note_fault(Node& node, const Payer& payer, RejectReason reason);
   void end_round();
@@ -226,12 +325,11 @@ class Cluster {
     return work_ns_ + crypto_.work_ns() - before;
   }
   void charge(std::uint64_t ns) { work_ns_ += ns; }
-  void deliver(ReplicaId from, std::uint32_t to, const MessagePtr& message);
+  void deliver(const Sent& sent);
   void transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message);
   void add_to_hash(const Message& message, std::uint32_t from, std::uint32_t to);
   std::string check_archive(const Node& node, std::map<SequenceNumber, Digest>& decided) const;
-  void schedule(std::uint32_t from, std::uint32_t to, const MessagePtr& message, std::uint64_t when_ms,
-                const OnCost& on_cost = nullptr);
+  void schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost = nullptr);
   bool completes_quorum(std::uint32_t to, const Message& message);
   std::uint64_t wall_clock_us(const Node& node) const;
   void resume(Node& node);
@@ -243,9 +341,8 @@ class Cluster {
   void lie_as_client(std::uint64_t how);
   void impersonate(std::uint64_t how);
   void took_effect(FaultKind kind) { ++counts_[std::string(kFaultNames[static_cast<std::size_t>(kind)])]; }
-  ReplicaId believed_primary() const;
-  void on_reply(const Reply& reply);
-  void ask_under_next_number(Call& call);
+  ReplicaId believed_primary(ClientId client);
+  void on_reply(const Node& from, const Reply& reply);
   void tick_all();
   void drive_clients();
   void note(const std::string& line) {
@@ -257,7 +354,9 @@ class Cluster {
   Digest cluster_id_;
   StandInCrypto crypto_;
   Roster roster_;
-  std::unique_ptr<Protocol> protocol_;
+  Chain history_;
+  std::map<Digest, std::unique_ptr<Protocol>> protocols_;  // by the name of the configuration
+  const Protocol* protocol_;  // of the first one
   std::vector<Node> nodes_;
   std::priority_queue<Event, std::vector<Event>, std::greater<>> events_;
   std::uint64_t next_order_ = 0;
@@ -268,21 +367,19 @@ class Cluster {
   std::uint64_t work_ns_ = 0;  // of all replicas so far, without signatures
   Observer* observer_ = nullptr;
   std::uint64_t trace_hash_ = 0xcbf29ce484222325ull;
-  struct Sent {
-    std::uint32_t from, to;
-    MessagePtr message;
-  };
   std::vector<Sent> old_;  // some messages of the past, for replays
   std::uint64_t sent_ = 0;
   std::map<std::pair<std::uint32_t, VoteKey>, std::set<ReplicaId>> votes_;  // the voters, by receiver and vote
   std::size_t answered_ = 0;
   std::uint64_t lies_ = 0;
-  std::string unnoticed_damage_;  // reports a replica that started on a damaged store; otherwise empty
+  std::string mishap_;  // reports a replica that started on a damaged store, or a member that cannot go on
   std::vector<std::unique_ptr<Call>> calls_;
   std::map<std::pair<ClientId, RequestNumber>, Call*> open_calls_;
   std::map<ClientId, std::uint64_t> next_number_;
-  std::map<ReplicaId, ViewNumber> claimed_views_;
-  ReplicaId believed_leader_;  // used if the engine redirects clients
+  std::map<ClientId, Client> clients_;
+  std::map<Digest, Hearsay> hearsay_;  // by the name of the configuration
+  std::vector<PlannedChange> plans_;   // all that operators have made
+  std::vector<std::unique_ptr<Operator>> operators_;
   std::unique_ptr<CostlyLiar> costly_liar_;
 };
 

@@ -4,9 +4,14 @@
 #include "crypto/batch.hpp"
 #include "replication/assert.hpp"
 #include "sim/cluster.hpp"
+#include "sim/rosters.hpp"
 #include "store/content_check.hpp"
 
 namespace breakwater::sim {
+
+namespace {
+std::uint32_t operator_of(const FaultEvent& fault) { return fault.other % 2 == 0 ? 0 : kSecondOperator; }
+}  // namespace
 
 std::string describe(const FaultEvent& event) {
   const std::string_view name = kFaultNames[static_cast<std::size_t>(event.kind)];
@@ -27,8 +32,8 @@ void Cluster::apply(const FaultEvent& fault) {
       return took_effect(fault.kind);
     case FaultKind::restart:
       for (Node& down : nodes_) {
-        if (down.replica != nullptr || down.lost) continue;
-        BW_ASSERT(start(down));
+        if (down.replica != nullptr || down.lost || down.is_off) continue;
+        revive(down);
         took_effect(fault.kind);
       }
       return;
@@ -44,8 +49,11 @@ void Cluster::apply(const FaultEvent& fault) {
       if (!node.disk->is_full()) return;
       node.disk->set_full(false);
       return took_effect(fault.kind);
-    case FaultKind::flip_bit: return flip_bit(node, fault.value);
+    case FaultKind::flip_bit:
+      if (may_lose(node)) flip_bit(node, fault.value);
+      return;
     case FaultKind::wipe_disk:
+      if (!may_lose(node)) return;
       if (up) crash(fault.place);
       node.disk->wipe();
       node.lost = true;  // it would find that the group has a history, and refuse to start
@@ -76,6 +84,13 @@ void Cluster::apply(const FaultEvent& fault) {
     case FaultKind::freeze_clock: node.frozen_at_us = wall_clock_us(node); return took_effect(fault.kind);
     case FaultKind::lying_client: return lie_as_client(fault.value);
     case FaultKind::impersonate: return impersonate(fault.value);
+    case FaultKind::change_group:
+      change(draw_change(*this, operator_of(fault), fault.value));
+      return took_effect(fault.kind);
+    case FaultKind::change_client:
+      propose(operator_of(fault), draw_proposal(*this, fault.value));
+      return took_effect(fault.kind);
+    case FaultKind::leak_keys: return leak_keys();
   }
 }
 
@@ -101,7 +116,7 @@ void Cluster::end_faults() {
     node.clock_skew_us = 0;
     node.frozen_at_us.reset();
     if (node.paused_until_ms > now_ms_) resume(node);
-    if (node.replica == nullptr && !node.lost) BW_ASSERT(start(node));
+    revive(node);
   }
 }
 
@@ -140,7 +155,7 @@ void Cluster::flip_bit(Node& node, std::uint64_t which) {
   ++counts_[node.lost ? "damage-refused" : "damage-repaired"];
   const auto check = check_content(*node.disk);
   if (!node.lost && (!check || !check->sound()))
-    unnoticed_damage_ = "replica " + std::to_string(node.place) + " runs on a damaged store";
+    mishap_ = "replica " + std::to_string(node.place) + " runs on a damaged store";
 }
 
 void Cluster::split(std::uint64_t sides) {
@@ -164,7 +179,9 @@ void Cluster::swizzle(std::uint32_t place, std::uint64_t within_ms) {
 
 void Cluster::replay_old(std::uint64_t how_many) {
   for (std::size_t i = 0; i < std::min<std::size_t>(how_many, old_.size()); ++i) {
-    schedule(old_[i].from, old_[i].to, old_[i].message, now_ms_ + 1 + i % 5);
+    Sent sent = old_[i];
+    if (is_byzantine(sent.from)) sent.channel = nodes_[sent.from].channel;  // a liar takes them across a border
+    schedule(sent, now_ms_ + 1 + i % 5);
     took_effect(FaultKind::replay_old);
   }
 }
@@ -177,7 +194,7 @@ void Cluster::lie_as_client(std::uint64_t how) {
   const auto reserve = [&](std::uint64_t n, booking::BookingNumber b) {
     return make_signed_request(client, n, booking::Reserve{target, b});
   };
-  for (std::uint32_t id = 0; id < options_.replicas; ++id) {
+  for (std::uint32_t id = 0; id < options_.hosts(); ++id) {
     switch (how % 6) {
       case 0: send_request(reserve(number, 900'000 + id % 2), ReplicaId(id)); break;
       case 1: send_request(reserve(UINT64_MAX, 910'000), ReplicaId(id)); break;
@@ -186,7 +203,7 @@ void Cluster::lie_as_client(std::uint64_t how) {
         Request forged = *reserve(number, 930'000);
         forged.client = ClientId(1);  // another desk's name under its own signature
         // If requests are unsigned, only the channel identifies the client.
-        const ClientId channel(options_.engine == Engines::raft ? client : 1);
+        const ClientId channel(options_.engine == Engines::raft || options_.may_change ? client : 1);
         send_request(std::make_shared<const Request>(std::move(forged)), ReplicaId(id), channel);
         break;
       }
@@ -212,7 +229,7 @@ void Cluster::impersonate(std::uint64_t how) {
   if (options_.byzantine.empty() || options_.engine != Engines::pbft) return;
   const ReplicaId liar(options_.byzantine.begin()->first);
   const auto tell_all = [&](const MessagePtr& message) {
-    for (std::uint32_t id = 0; id < options_.replicas; ++id) {
+    for (std::uint32_t id = 0; id < options_.hosts(); ++id) {
       if (ReplicaId(id) != liar) inject(liar, ReplicaId(id), message);
     }
     took_effect(FaultKind::impersonate);
@@ -220,19 +237,21 @@ void Cluster::impersonate(std::uint64_t how) {
   for (const Node& node : nodes_) {
     if (node.replica == nullptr || is_byzantine(node.id.value)) continue;
     const EngineStatus status = node.replica->status();
-    const Signatory primary = config(0).signatory(config(0).primary_of(status.view));
+    if (node.succession->duty() != Duty::votes) continue;
+    const pbft::Config& config = node.protocol->pbft_config(node.id);
+    const Signatory primary = config.signatory(config.primary_of(status.view));
     if (how % 3 == 0) {
       // Forge two proposals for one slot. A replica that believed both would accuse an innocent replica.
       for (std::uint64_t k = 0; k < 2; ++k) {
         const auto request = make_signed_request(kDesks + 1, 500'000 + lies_++, booking::Cancel{950'000 + k});
         const BatchPtr batch = make_batch(AgreedTime(wall_clock_us(node)), {request});
-        const Statement s{StatementKind::pre_prepare, cluster_id_,  primary, status.view,
+        const Statement s{StatementKind::pre_prepare, config.cluster,  primary, status.view,
                           status.chosen.next(),       batch->digest};
         tell_all(std::make_shared<pbft::PrePrepare>(SignedStatement{s, {}}, batch));
       }
     } else if (how % 3 == 1) {
       const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
-      const Statement s{StatementKind::view_change, cluster_id_,       config(0).signatory(node.id),
+      const Statement s{StatementKind::view_change, config.cluster, config.signatory(node.id),
                         status.view.next(),         SequenceNumber(0), pbft::view_change_body_digest(body)};
       tell_all(std::make_shared<pbft::ViewChange>(SignedStatement{s, {}}, pbft::ViewChange::Body{}, body));
     }

@@ -29,7 +29,8 @@ void Cluster::tick(Node& node) {
   const AgreedTime wall_clock(wall_clock_us(node));
   if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
   const std::uint64_t cost = cost_of([&] {
-    node.replica->tick(wall_clock);
+    node.succession->tick(wall_clock);
+    if (options_.may_change) ask_around(node);
     settle(node);
   });
   if (node.processor) node.processor->spend(now_ns(), cost);

@@ -20,7 +20,7 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
       problem = who + "damaged";
       return false;
     }
-    const auto slot = protocol_->read_decided(*value);
+    const auto slot = protocols_.at(history_.of_slot(sequence_of_key(key).value()).name)->read_decided(*value);
     if (!slot) {
       problem = who + slot.error();
       return false;
@@ -38,7 +38,7 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
 }
 
 std::string Cluster::violation() const {
-  if (!unnoticed_damage_.empty()) return unnoticed_damage_;
+  if (!mishap_.empty()) return mishap_;
   std::map<SequenceNumber, Digest> decided;
   std::map<Bytes, Bytes> roots;
   for (std::uint32_t id = 0; id < nodes_.size(); ++id) {
@@ -58,7 +58,7 @@ std::string Cluster::violation() const {
     if (nodes_[id].replica != nullptr && nodes_[id].replica->status().role == "quarantined") {
       return "correct replica " + std::to_string(id) + " is quarantined: " + nodes_[id].replica->status().waiting_for;
     }
-    if (nodes_[id].store != nullptr && options_.engine == Engines::pbft) {
+    if (nodes_[id].store != nullptr && (options_.engine == Engines::pbft || options_.may_change)) {
       for (const pbft::Conviction& conviction : convictions(id)) {
         if (!is_byzantine(conviction.accused.value)) return "an innocent replica is convicted: " + conviction.why;
       }

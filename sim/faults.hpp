@@ -34,14 +34,18 @@ enum class FaultKind : std::uint8_t {
   impersonate,      // a liar sends messages in the names of others, without their signatures
   // This kind is not drawn at random. It follows disk_full.
   disk_room,  // there is room on its disk again
+  // Only in worlds that may change. `other` chooses one of two operators, and `value` seeds what it wants.
+  change_group,   // an operator begins to change the configuration
+  change_client,  // an operator adds, rotates or revokes a client that has requests in flight
+  leak_keys,      // a thief forges borders with the keys of ended configurations, and shows them to everybody
 };
 inline constexpr std::size_t kDrawnFaultKinds = 22;
-inline constexpr std::size_t kFaultKinds = 23;
+inline constexpr std::size_t kFaultKinds = 26;
 inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
     "crash",      "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
     "disk-full",  "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
     "partition",  "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
-    "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "disk-room"};
+    "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "disk-room", "group-change", "client-change", "leaked-keys"};
 
 // One fault at one moment of a plan. A place is a process: replica ids first, then the second copies of twins.
 struct FaultEvent {

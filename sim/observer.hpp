@@ -2,7 +2,7 @@
 #pragma once
 
 #include "pbft/evidence.hpp"
-#include "replica/replica.hpp"
+#include "replica/succession.hpp"
 
 namespace breakwater::sim {
 
@@ -10,6 +10,9 @@ namespace breakwater::sim {
 class Observer {
  public:
   virtual ~Observer() = default;
+  // The replica starts or moves. It can sign with `keys`. At a start, this comes before replayed() and started().
+  virtual void stationed(ReplicaId, const Station&, const std::vector<PublicKey>& /*keys*/) {}
+  virtual void client_follows(ClientId, const Chain&) {}  // the chain of a client has grown
   virtual void started(ReplicaId id, SequenceNumber executed) = 0;
   virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;  // a snapshot of the state after this slot
   // The replica sent a message to `to`, or to all replicas.

@@ -69,7 +69,7 @@ void Oracles::note_execution(ReplicaId id, const Committed& slot, const std::vec
   agree(id, slot.sequence, slot.batch == nullptr ? kNullDigest : slot.batch->digest);
   const auto [held, is_first] = results_.try_emplace(slot.sequence, digest_of(answers));
   if (is_first) {
-    note_first_execution(slot, answers);
+    if (sees_all_) note_first_execution(slot, answers);
   } else if (held->second != digest_of(answers)) {
     violated("agreement", text_of(id) + " disagrees with others on the results of " + text_of(slot.sequence));
   }

@@ -30,6 +30,8 @@ class Oracles : public Observer {
  public:
   // Call this before the first slot if the replicas do not use the default service rules.
   void expect(const ServiceRules& service) { rights_ = audit::Rights(service); }
+  // Call this if the oracle sees only some slots. It then does not judge requests and their results.
+  void sees_only_part() { sees_all_ = false; }
   const std::optional<Violation>& violation() const { return violation_; }
   // The names of all violated properties, including those that followed from the first violation.
   const std::set<std::string>& violated_properties() const { return violated_; }
@@ -52,6 +54,7 @@ class Oracles : public Observer {
   void agree(ReplicaId id, SequenceNumber sequence, const Digest& digest);
   const std::map<SequenceNumber, Digest>& decided() const { return decided_; }
   SequenceNumber executed_by(ReplicaId id) const;
+  void forget_view(ReplicaId id) { views_.erase(id); }
   // Records that a correct replica's archive holds this decision.
   void kept(SequenceNumber sequence, const Digest& digest);
   // Whether some correct replica has executed the slot.
@@ -77,6 +80,7 @@ class Oracles : public Observer {
   void note_execution(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers);
   void note_first_execution(const Committed& slot, const std::vector<Application::Answer>& answers);
 
+  bool sees_all_ = true;
   std::optional<Violation> violation_;
   std::set<std::string> violated_;
 

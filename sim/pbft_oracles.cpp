@@ -8,11 +8,12 @@ namespace breakwater::sim {
 
 PbftOracles::PbftOracles(std::uint32_t replicas, Digest cluster, const SignatureChecker& checker,
                          std::function<bool(ReplicaId)> is_byzantine)
-    : replicas_(replicas),
-      quorum_((replicas + (replicas - 1) / 3 + 2) / 2),
+    : quorum_((replicas + (replicas - 1) / 3 + 2) / 2),
       cluster_(cluster),
       checker_(checker),
-      is_byzantine_(std::move(is_byzantine)) {}
+      is_byzantine_(std::move(is_byzantine)) {
+  for (std::uint32_t id = 0; id < replicas; ++id) members_.emplace(id);
+}
 
 void PbftOracles::has_said(ReplicaId id, std::optional<ReplicaId>, const Message& message) {
   const auto* statement = dynamic_cast<const pbft::StatementMessage*>(&message);
@@ -74,7 +75,7 @@ void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
   std::set<ReplicaId> signers;
   for (const Certificate::Entry& entry : commits.entries) {
     const SignedStatement vote = commits.signed_by(entry);
-    if (entry.signer.value < replicas_ && checker_.holds(vote)) signers.insert(entry.signer);
+    if (members_.contains(entry.signer) && checker_.holds(vote)) signers.insert(entry.signer);
   }
   const bool sound =
       statement.kind == StatementKind::commit && statement.cluster == cluster_ && signers.size() >= quorum_;

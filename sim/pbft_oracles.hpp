@@ -12,6 +12,8 @@ class PbftOracles final : public Oracles {
   // `replicas`: n. Quorums are computed here, from the paper's definition.
   PbftOracles(std::uint32_t replicas, Digest cluster, const SignatureChecker& checker,
               std::function<bool(ReplicaId)> is_byzantine);
+  // For members that are not numbered from 0.
+  void expect_members(std::set<ReplicaId> ids) { members_ = std::move(ids); }
 
   void reads_clock(AgreedTime wall_clock) override { latest_clock_ = std::max(latest_clock_, wall_clock); }
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
@@ -24,7 +26,7 @@ class PbftOracles final : public Oracles {
   void check_certificate(ReplicaId id, const Certificate& commits);
   void archived(ReplicaId id, ByteView record);
 
-  std::uint32_t replicas_;
+  std::set<ReplicaId> members_;
   std::size_t quorum_;
   Digest cluster_;
   const SignatureChecker& checker_;

@@ -2,25 +2,26 @@
 #include "pbft/evidence.hpp"
 #include "pbft/factory.hpp"
 #include "pbft/rules.hpp"
-#include "sim/priced_checker.hpp"
 #include "sim/protocol.hpp"
 
 namespace breakwater::sim {
 
 namespace {
 
-pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, ReplicaId self) {
+pbft::Config make_config(const ClusterOptions& options, const Digest& group, const Era& era, ReplicaId self) {
   pbft::Config config;
-  config.quorums = Quorums::byzantine(options.replicas);
+  config.quorums = era.configuration.quorums();
   if (options.weakened_quorum) {
     config.quorums.quorum = *options.weakened_quorum;
     config.quorums.weak = std::min(config.quorums.weak, *options.weakened_quorum);
   }
   config.self = self;
   config.checks_all_invariants = options.checks_all_invariants;
-  config.cluster = cluster;
-  config.checkpoint_interval = options.checkpoint_interval;
-  config.log_window = options.log_window;
+  config.cluster = era.name;
+  if (era.name != group) config.group = group;
+  config.base = era.base;
+  config.checkpoint_interval = era.configuration.protocol.checkpoint_interval;
+  config.log_window = era.configuration.protocol.log_window;
   config.archive_retention = options.archive_retention.value_or(config.archive_retention);
   config.max_batch_requests = options.max_batch_requests;
   config.view_change_timeout_ticks = options.view_change_timeout_ticks;
@@ -31,20 +32,19 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& cluster, R
 
 class PbftProtocol final : public Protocol {
  public:
-  PbftProtocol(const ClusterOptions& options, const Digest& cluster, const StandInCrypto& crypto)
-      : quorums_(Quorums::byzantine(options.replicas)), crypto_(crypto) {
-    for (std::uint32_t id = 0; id < options.replicas; ++id) {
-      configs_.push_back(make_config(options, cluster, ReplicaId(id)));
-      const SignatureChecker* checker = &crypto;
-      if (options.has_processor) checker = checkers_.emplace_back(std::make_unique<PricedChecker>(crypto)).get();
-      authenticators_.push_back(std::make_unique<SignatureAuthenticator>(
-          *checker, cluster, [this, id](const Message& m) { return pbft::is_sound(m, configs_[id]); }));
+  PbftProtocol(const ClusterOptions& options, const Digest& group, const Era& era, const StandInCrypto& crypto)
+      : quorums_(era.configuration.quorums()), crypto_(crypto) {
+    for (std::uint32_t id = 0; id < options.hosts(); ++id) {
+      configs_.push_back(make_config(options, group, era, ReplicaId(id)));
     }
   }
 
   const Quorums& quorums() const override { return quorums_; }
-  const GateAuthenticator& authenticator(ReplicaId self) const override { return *authenticators_[self.value]; }
-  GroupRules group_rules() const override { return {configs_[0].checkpoint_interval}; }
+  std::unique_ptr<GateAuthenticator> authenticator(ReplicaId self, const SignatureChecker& checker) const override {
+    const pbft::Config& config = configs_[self.value];
+    return std::make_unique<SignatureAuthenticator>(checker, config.signed_by_clients(),
+                                                    [&config](const Message& m) { return pbft::is_sound(m, config); });
+  }
   bool signs_replies() const override { return true; }
   const pbft::Config& pbft_config(ReplicaId id) const override { return configs_[id.value]; }
 
@@ -81,6 +81,7 @@ class PbftProtocol final : public Protocol {
     if (!slot) return std::unexpected("does not decode");
     bool sound = pbft::is_commit_certificate(slot->commits, configs_[0]);
     for (const auto& entry : slot->commits.entries) sound = sound && crypto_.holds(slot->commits.signed_by(entry));
+    sound = sound && slot->commits.statement.digest == (slot->batch == nullptr ? kNullDigest : slot->batch->digest);
     if (!sound) return std::unexpected("unsound certificate");
     return std::pair(slot->commits.statement.sequence, slot->commits.statement.digest);
   }
@@ -89,15 +90,13 @@ class PbftProtocol final : public Protocol {
   const Quorums quorums_;  // for clients and oracles; never weakened
   const StandInCrypto& crypto_;
   std::vector<pbft::Config> configs_;
-  std::vector<std::unique_ptr<PricedChecker>> checkers_;  // used if checks cost processor time
-  std::vector<std::unique_ptr<SignatureAuthenticator>> authenticators_;
 };
 
 }  // namespace
 
-std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& cluster,
+std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& group, const Era& era,
                                              const StandInCrypto& crypto) {
-  return std::make_unique<PbftProtocol>(options, cluster, crypto);
+  return std::make_unique<PbftProtocol>(options, group, era, crypto);
 }
 
 }  // namespace breakwater::sim

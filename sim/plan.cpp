@@ -6,6 +6,7 @@
 #include <set>
 
 #include "adversary/strategies.hpp"
+#include "sim/plan_changes.hpp"
 #include "sim/rosters.hpp"
 
 namespace breakwater::sim {
@@ -17,6 +18,7 @@ constexpr std::uint64_t kCostlyPhaseMs = 5'000;  // such worlds are slow: they a
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kRecollectionTicks = 30;  // in the same proportion as on real nodes
 constexpr std::uint64_t kColludersEvery = 16;     // one mixed seed in this many has colluders
+constexpr std::uint64_t kChangesEvery = 8;
 constexpr std::uint64_t kTwinPartitions = 8;      // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::size_t kJobs = 2;  // few, so that their candidates compete
@@ -59,8 +61,9 @@ class Planner {
   }
 
   Plan make() {
-    const bool calm = given_.profile == Profile::calm || (given_.profile == Profile::mixed && random_.percent(8));
-    brutal_ = given_.profile == Profile::brutal || (given_.profile == Profile::mixed && random_.percent(8));
+    const bool is_mixed = given_.profile == Profile::mixed || given_.profile == Profile::changes;
+    const bool calm = given_.profile == Profile::calm || (is_mixed && random_.percent(8));
+    brutal_ = given_.profile == Profile::brutal || (is_mixed && random_.percent(8));
     const bool may_collude = given_.engine == Engines::pbft && given_.byzantine.empty();
     if (given_.profile == Profile::twins) {
       twins();
@@ -69,6 +72,8 @@ class Planner {
       collude();
     } else if (given_.profile == Profile::costly) {
       costly();
+    } else if (given_.profile == Profile::border) {
+      plan_border(plan_);
     } else if (!calm) {
       network();
       liars();
@@ -76,6 +81,8 @@ class Planner {
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     commands();
+    const bool changes_too = given_.profile == Profile::mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
+    if (given_.profile == Profile::changes || changes_too) plan_changes(plan_, kFaultPhaseMs);
     in_order(plan_.faults);
     return std::move(plan_);
   }
@@ -364,6 +371,8 @@ std::optional<Profile> profile_named(std::string_view name) {
   if (name == "colluders") return Profile::colluders;
   if (name == "twins") return Profile::twins;
   if (name == "costly") return Profile::costly;
+  if (name == "changes") return Profile::changes;
+  if (name == "border") return Profile::border;
   return std::nullopt;
 }
 

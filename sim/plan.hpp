@@ -15,6 +15,15 @@ struct PlannedCommand {
   booking::Command command;
 };
 
+// What happens at the first border of a group of four with one liar. A set has a bit for each correct founder.
+struct BorderSchedule {
+  std::uint32_t liar = 0;
+  std::uint32_t gets_commits = 0;     // of the last slot; the others do not get the decided slot either
+  std::uint32_t hears_liar = 0;       // its end vote
+  std::uint32_t is_heard = 0;         // whose end vote and farewell reach the other correct members
+  std::optional<FaultEvent> crash;  // applied when the last slot is proposed
+};
+
 struct Plan {
   ClusterOptions options;
   std::vector<FaultEvent> faults;        // in order of time
@@ -22,6 +31,7 @@ struct Plan {
   std::uint64_t faults_end_ms = 0;       // then everything heals, and liveness is judged
   // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
   bool is_beyond_budget = false;
+  std::optional<BorderSchedule> border;
 };
 
 // - mixed: a swarm. Each seed picks its own faults and liars, from calm to brutal.
@@ -31,7 +41,10 @@ struct Plan {
 // - twins: one replica runs twice under one key (Twins, Bano et al. 2020). Seeds 1 to 16,384 enumerate all two-sided
 //   partitions of four views, for each of four replicas. Later seeds are random.
 // - costly: processor time and memory can run out, and a liar searches for the costliest attack.
-enum class Profile { mixed, calm, brutal, colluders, twins, costly };
+// - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
+// - border: a member of four is exchanged. Seeds 1 to 16,384 enumerate all BorderSchedules. Later seeds repeat them with
+//   other delays.
+enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, border };
 std::optional<Profile> profile_named(std::string_view name);
 
 struct PlanOptions {

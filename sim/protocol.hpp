@@ -17,17 +17,17 @@ namespace breakwater::sim {
 // What a vote is for: kind, view or term, sequence, digest.
 using VoteKey = std::tuple<std::uint8_t, std::uint64_t, std::uint64_t, Digest>;
 
-// Each world has one Protocol. The objects that it was built from must outlive it.
+// Each configuration of a world has one Protocol. The objects that it was built from must outlive it.
 class Protocol {
  public:
   virtual ~Protocol() = default;
 
   virtual const Quorums& quorums() const = 0;
-  virtual const GateAuthenticator& authenticator(ReplicaId self) const = 0;
+  // `checker` must outlive the result.
+  virtual std::unique_ptr<GateAuthenticator> authenticator(ReplicaId self, const SignatureChecker& checker) const = 0;
   // True when answers to clients are signed, and so bind the replica that gave them.
   virtual bool signs_replies() const = 0;
   virtual std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer& signer) const = 0;
-  virtual GroupRules group_rules() const = 0;
   virtual std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy,
                                            ReplicaId self, Signer& signer) const = 0;
   // Adds what a message says to a hash, part by part.
@@ -40,10 +40,11 @@ class Protocol {
   virtual const pbft::Config& pbft_config(ReplicaId id) const;
 };
 
-std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& cluster,
+// The era gives the members, the checkpoint interval and the window. The options give the other settings.
+std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& group, const Era& era,
                                              const StandInCrypto& crypto);
-std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options);
-std::unique_ptr<Protocol> make_protocol(const ClusterOptions& options, const Digest& cluster,
+std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options, const Era& era);
+std::unique_ptr<Protocol> make_protocol(const ClusterOptions& options, const Digest& group, const Era& era,
                                         const StandInCrypto& crypto);
 
 }  // namespace breakwater::sim

@@ -6,14 +6,15 @@ namespace breakwater::sim {
 
 namespace {
 
-raft::Config make_raft_config(const ClusterOptions& options, ReplicaId self) {
+raft::Config make_raft_config(const ClusterOptions& options, const Era& era, ReplicaId self) {
   raft::Config config;
-  config.quorums = Quorums::crash(options.replicas);
+  config.quorums = era.configuration.quorums();
   if (options.weakened_quorum) config.quorums.quorum = *options.weakened_quorum;
   config.self = self;
+  config.base = era.base;
   config.checks_all_invariants = options.checks_all_invariants;
-  config.checkpoint_interval = options.checkpoint_interval;
-  config.log_window = options.log_window;
+  config.checkpoint_interval = era.configuration.protocol.checkpoint_interval;
+  config.log_window = era.configuration.protocol.log_window;
   config.snapshot_lag = options.snapshot_lag;
   config.archive_retention = options.archive_retention.value_or(config.archive_retention);
   config.max_batch_requests = options.max_batch_requests;
@@ -25,16 +26,15 @@ raft::Config make_raft_config(const ClusterOptions& options, ReplicaId self) {
 
 class RaftProtocol final : public Protocol {
  public:
-  explicit RaftProtocol(const ClusterOptions& options) : quorums_(Quorums::crash(options.replicas)) {
-    for (std::uint32_t id = 0; id < options.replicas; ++id)
-      configs_.push_back(make_raft_config(options, ReplicaId(id)));
+  RaftProtocol(const ClusterOptions& options, const Era& era) : quorums_(era.configuration.quorums()) {
+    for (std::uint32_t id = 0; id < options.hosts(); ++id)
+      configs_.push_back(make_raft_config(options, era, ReplicaId(id)));
   }
 
   const Quorums& quorums() const override { return quorums_; }
-  const GateAuthenticator& authenticator(ReplicaId) const override { return authenticator_; }
+  std::unique_ptr<GateAuthenticator> authenticator(ReplicaId, const SignatureChecker&) const override { return std::make_unique<ChannelAuthenticator>(); }
   bool signs_replies() const override { return false; }
 
-  GroupRules group_rules() const override { return {configs_[0].checkpoint_interval}; }
   std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer&) const override {
     return std::make_unique<raft::RaftFactory>(configs_[self.value]);
   }
@@ -80,13 +80,12 @@ class RaftProtocol final : public Protocol {
  private:
   const Quorums quorums_;  // for clients and oracles; never weakened
   std::vector<raft::Config> configs_;
-  ChannelAuthenticator authenticator_;
 };
 
 }  // namespace
 
-std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options) {
-  return std::make_unique<RaftProtocol>(options);
+std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options, const Era& era) {
+  return std::make_unique<RaftProtocol>(options, era);
 }
 
 }  // namespace breakwater::sim

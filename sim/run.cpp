@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "sim/chain_oracles.hpp"
 #include "sim/pbft_oracles.hpp"
+#include "sim/plan_changes.hpp"
 #include "sim/proofs.hpp"
 #include "sim/raft_oracles.hpp"
 
@@ -14,6 +16,7 @@ namespace {
 constexpr std::uint64_t kTransferMs = 5000;  // time to catch up, in addition to the view changes
 constexpr std::uint64_t kAuditedEvery = 4;   // one world in this many is audited
 constexpr std::uint64_t kElections = 10;     // how many elections a healed Raft group may need
+constexpr std::uint32_t kLastAttempts = 4;
 constexpr std::uint64_t kServedWithinMs = 3000;
 
 class Run {
@@ -23,6 +26,7 @@ class Run {
     if (prepare) prepare(world_);
     oracles_->expect(plan.options.service);
     world_.observe(*oracles_);
+    if (plan.border) stage_border(world_, *plan.border);
   }
 
   Outcome outcome() {
@@ -35,6 +39,7 @@ class Run {
     out.violation = found_;
     out.faults = world_.faults();
     if (const std::size_t slots = oracles_->decided_twice().size(); slots > 0) out.faults["slot-decided-twice"] = slots;
+    if (const std::size_t borders = world_.history().borders().size(); borders > 0) out.faults["border"] = borders;
     out.commands = world_.calls();
     out.slots = oracles_->slots();
     out.simulated_ms = world_.now_ms();
@@ -45,6 +50,7 @@ class Run {
 
  private:
   std::unique_ptr<Oracles> make_oracles() {
+    if (plan_.options.may_change) return std::make_unique<ChainOracles>(world_);
     if (plan_.options.engine == Engines::raft) return std::make_unique<RaftOracles>();
     return std::make_unique<PbftOracles>(plan_.options.replicas, world_.config(0).cluster, world_.crypto(),
                                          [this](ReplicaId id) { return world_.is_byzantine(id.value); });
@@ -53,8 +59,9 @@ class Run {
   // How long the healed world may take to answer every request.
   std::uint64_t patience_ms() const {
     const ClusterOptions& o = plan_.options;
-    const std::uint64_t ticks = o.engine == Engines::raft ? kElections * 2 * o.election_timeout_ticks
-                                                          : (world_.quorums().f + 2) * o.view_change_timeout_cap_ticks;
+    const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.quorums().f;
+    const bool is_raft = o.engine == Engines::raft && !o.may_change;
+    const std::uint64_t ticks = is_raft ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
     return ticks * Cluster::kTickMs + kTransferMs;
   }
 
@@ -99,7 +106,7 @@ class Run {
   }
 
   // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited.
-  bool is_audited() const { return plan_.is_beyond_budget || plan_.options.seed % kAuditedEvery == 0; }
+  bool is_audited() const { return plan_.is_beyond_budget || (plan_.options.seed % kAuditedEvery == 0 && !plan_.options.may_change); }
 
   void after_faults() {
     world_.end_faults();
@@ -107,7 +114,27 @@ class Run {
       advance(world_.now_ms() + kTransferMs);
       return;
     }
+    judge_liveness();
+    if (!found_ && plan_.options.may_change && !plan_.border) change_once_more();
+    if (!found_) judge_stores();
+  }
+
+  // No change may leave the group in a dead end.
+  void change_once_more() {
+    Change change;
+    change.attempts = kLastAttempts;
+    const Operator& at_work = world_.change(change);
+    judge_liveness();
+    if (found_ || at_work.has_succeeded()) return;
+    found_ = Violation{"liveness", "the healed group cannot be changed: " + at_work.trouble() + "\n" + standing()};
+  }
+
+  void judge_liveness() {
     const std::uint64_t limit_ms = patience_ms();
+    const std::uint64_t last_order = world_.now_ms() + kLastAttempts * limit_ms;
+    while (!world_.are_operators_done() && world_.now_ms() < last_order && advance(world_.now_ms() + Cluster::kTickMs)) {
+    }
+    if (!found_ && !world_.are_operators_done()) found_ = Violation{"liveness", "an operator still waits\n" + standing()};
     const std::uint64_t end = world_.now_ms() + limit_ms;
     while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
@@ -117,7 +144,6 @@ class Run {
     }
     if (!found_ && !converged())
       found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + standing()};
-    if (!found_) judge_stores();
   }
 
   void judge_stores() {
@@ -128,8 +154,8 @@ class Run {
 
   template <class Visit>
   void each_correct(Visit visit) {
-    for (std::uint32_t id = 0; id < plan_.options.replicas; ++id) {
-      if (world_.is_up(id) && !world_.is_byzantine(id)) visit(id);
+    for (const auto& [id, member] : world_.history().latest().configuration.replicas) {
+      if (world_.is_up(id.value) && !world_.is_faulty(member)) visit(id.value);
     }
   }
 
@@ -139,18 +165,34 @@ class Run {
       states.emplace(world_.replica(id).executed(), world_.replica(id).state_digest());
       highest_view_ = std::max(highest_view_, world_.status(id).view.value);
     });
-    return states.size() <= 1;
+    return states.size() <= 1 && (!plan_.options.may_change || is_change_over());
+  }
+
+  // An ordered change has begun, and those who left are released.
+  bool is_change_over() {
+    for (std::uint32_t id = 0; id < plan_.options.hosts(); ++id) {
+      if (!world_.is_up(id) || world_.is_byzantine(id)) continue;
+      const Duty duty = world_.succession(id).duty();
+      if (duty == Duty::votes && world_.replica(id).group().end()) return false;
+      if (duty == Duty::leaves) return false;
+    }
+    return world_.has_begun();
   }
 
   std::string standing() {
     std::string out;
-    for (std::uint32_t id = 0; id < plan_.options.replicas; ++id) {
+    for (std::uint32_t id = 0; id < plan_.options.hosts(); ++id) {
       out += "  " + std::to_string(id) + ": ";
       if (!world_.is_up(id)) {
         out += "down\n";
         continue;
       }
       const EngineStatus s = world_.status(id);
+      if (plan_.options.may_change) {
+        const Succession& at = world_.succession(id);
+        const Configuration& latest = at.chain().latest().configuration;
+        out += "in configuration " + std::to_string(at.era().configuration.number) + " of " + std::to_string(latest.number) + " (" + latest.engine + ", " + std::to_string(latest.replicas.size()) + " members), ";
+      }
       out += s.role + ", view " + std::to_string(s.view.value) + ", chosen " + std::to_string(s.chosen.value) +
              ", executed " + std::to_string(s.executed.value) + ", stable " +
              std::to_string(s.stable_checkpoint.value) + (world_.is_byzantine(id) ? ", a liar" : "") +

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
@@ -30,7 +31,7 @@ class StandInCrypto final : public SignatureChecker {
   }
   bool holds(const SignedStatement& s) const override {
     ++checks_;
-    if (s.statement.cluster != cluster_) return false;
+    if (s.statement.cluster != cluster_ && !later_names_.contains(s.statement.cluster)) return false;
     if (real_) {
       const auto bytes = s.statement.encode();
       const Digest key = hash("held", bytes, s.signature.view());
@@ -41,6 +42,8 @@ class StandInCrypto final : public SignatureChecker {
     }
     return s.signature == sign(s.statement);
   }
+  // Accepts the statements of a later configuration too.
+  void admit(const Digest& name) { later_names_.insert(name); }
   // The number of signature checks so far.
   std::uint64_t checks() const { return checks_; }
   // Processor time of the checks and signatures that were charged for (sim/priced_checker.hpp), in nanoseconds.
@@ -60,6 +63,7 @@ class StandInCrypto final : public SignatureChecker {
   }
 
   Digest cluster_;
+  std::set<Digest> later_names_;
   bool real_;
   mutable std::uint64_t checks_ = 0;
   mutable std::uint64_t work_ns_ = 0;

@@ -1,0 +1,28 @@
+// The signatures that one simulated replica accepts in one configuration.
+#pragma once
+
+#include "crypto/roster.hpp"
+
+namespace breakwater::sim {
+
+// Simulated signatures depend only on their signer's name. This adds what real keys would: a statement must belong to
+// the roster's configuration, and a client's later key must be known. Its arguments must outlive it. One thread.
+class MemberChecker final : public SignatureChecker {
+ public:
+  MemberChecker(const SignatureChecker& crypto, const Roster& roster) : crypto_(crypto), roster_(roster) {}
+
+  bool holds(const SignedStatement& s) const override {
+    const bool is_clients = s.statement.signer.role == SignerRole::client;
+    const Digest& name = is_clients ? roster_.group() : roster_.cluster();
+    return crypto_.holds(s) && s.statement.cluster == name && knows(s.statement.signer);
+  }
+  bool knows(const Signatory& signer) const override {
+    return signer.version == KeyVersion(0) || roster_.key_of(signer) != nullptr;
+  }
+
+ private:
+  const SignatureChecker& crypto_;
+  const Roster& roster_;
+};
+
+}  // namespace breakwater::sim
