@@ -1,0 +1,78 @@
+#include "node/key_files.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+
+#include "node/cluster_config.hpp"
+
+namespace breakwater {
+
+namespace {
+constexpr std::string_view kSpare = "key.next-";
+}
+
+std::optional<SecretKeys> KeyFiles::current() const {
+  const auto keys = load_secret_keys(home_ / "key");
+  return keys ? std::optional(*keys) : std::nullopt;
+}
+
+std::vector<SecretKeys> KeyFiles::spares() const {
+  std::set<std::filesystem::path> files;
+  std::error_code none;
+  for (const auto& entry : std::filesystem::directory_iterator(home_, none)) {
+    if (entry.path().filename().string().starts_with(kSpare)) files.insert(entry.path());
+  }
+  std::vector<SecretKeys> spares;
+  for (const std::filesystem::path& file : files) {
+    const auto keys = load_secret_keys(file);
+    if (keys && file == file_of_spare(*keys)) spares.push_back(*keys);
+  }
+  return spares;
+}
+
+std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {
+  return home_ / (std::string(kSpare) + to_hex(keys.public_keys().key.view().first(8)));
+}
+
+KeyRing::Changed KeyFiles::make_spare() {
+  const SecretKeys keys = SecretKeys::random();
+  std::error_code reported_below;
+  std::filesystem::create_directories(home_, reported_below);
+  return write(file_of_spare(keys), keys);
+}
+
+KeyRing::Changed KeyFiles::make_current(const SecretKeys& keys) {
+  std::error_code none;
+  if (std::filesystem::exists(file_of_spare(keys), none)) return destroy(home_ / "key", file_of_spare(keys));
+  return write(home_ / "key", keys);
+}
+
+KeyRing::Changed KeyFiles::erase(const SecretKeys& keys) {
+  return current() == keys ? erase_current() : destroy(file_of_spare(keys));
+}
+
+KeyRing::Changed KeyFiles::erase_current() { return destroy(home_ / "key"); }
+
+// The file appears whole or not at all.
+KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const SecretKeys& keys) const {
+  const std::filesystem::path fresh = home_ / ("new-key-" + std::to_string(::getpid()));
+  ::unlink(fresh.c_str());
+  if (const auto written = write_secret_keys(fresh, keys); !written) return std::unexpected(written.error().message);
+  return destroy(file, fresh);
+}
+
+KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::filesystem::path& successor) const {
+  const int fd = ::open(old.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+  const bool is_gone = successor.empty() ? ::unlink(old.c_str()) == 0 || errno == ENOENT
+                                         : ::rename(successor.c_str(), old.c_str()) == 0;
+  const bool is_durable = is_gone && sync_directory(home_);
+  constexpr std::array<char, 256> kZeros{};
+  if (fd >= 0 && is_durable && ::write(fd, kZeros.data(), kZeros.size()) > 0) ::fdatasync(fd);
+  if (fd >= 0) ::close(fd);
+  if (is_durable) return {};
+  return std::unexpected(old.string() + " cannot be changed; its directory must belong to the user of this process");
+}
+
+}  // namespace breakwater

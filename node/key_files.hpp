@@ -1,0 +1,34 @@
+// A replica's keys as files: `key` holds the current ones, and each `key.next-*` a spare.
+#pragma once
+
+#include <filesystem>
+
+#include "replica/key_ring.hpp"
+
+namespace breakwater {
+
+// It reads the files each time, because an operator's command may add a spare. A file that cannot be read counts as
+// missing. Erased keys are overwritten, but a disk or a backup may still hold them.
+class KeyFiles final : public KeyRing {
+ public:
+  explicit KeyFiles(std::filesystem::path home) : home_(std::move(home)) {}
+
+  std::optional<SecretKeys> current() const override;
+  std::vector<SecretKeys> spares() const override;
+  Changed make_spare() override;
+  Changed make_current(const SecretKeys& keys) override;
+  Changed erase(const SecretKeys& keys) override;
+  std::string where() const override { return (home_ / "key").string(); }
+  // Also if the file is damaged.
+  Changed erase_current();
+
+ private:
+  std::filesystem::path file_of_spare(const SecretKeys& keys) const;
+  Changed write(const std::filesystem::path& file, const SecretKeys& keys) const;
+  // Removes `old`, or puts `successor` in its place.
+  Changed destroy(const std::filesystem::path& old, const std::filesystem::path& successor = {}) const;
+
+  std::filesystem::path home_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,13 @@
+// Which ports of this machine are free.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace breakwater {
+
+// Whether a replica at `host` could listen on this port now. Port 0 asks only about the host. For a name, and for an
+// empty host, the answer is about every IPv4 interface.
+bool can_listen(const std::string& host, std::uint16_t port);
+
+}  // namespace breakwater
