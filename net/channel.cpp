@@ -44,7 +44,11 @@ Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server
   return channel;
 }
 
-Channel Channel::of_server(const CurveKeyPair& own, std::size_t most_bytes) { return {own, true, most_bytes}; }
+Channel Channel::of_server(const CurveKeyPair& own, std::size_t most_bytes, const CurveKeyPair* guest) {
+  Channel channel(own, true, most_bytes);
+  channel.guest_ = guest;
+  return channel;
+}
 
 Bytes Channel::opening() {
   Bytes greeting(kGreetingBytes);
@@ -58,7 +62,9 @@ Bytes Channel::opening() {
 }
 
 void Channel::arrived(ByteView bytes) {
-  if (!is_open() && input_.size() - consumed_ + bytes.size() > kMostHandshakeBytes) fail();
+  // A server's farewell may arrive in the same read as its READY.
+  const std::size_t most = state_ == State::ready ? kUsualRoom : kMostHandshakeBytes;
+  if (!is_open() && input_.size() - consumed_ + bytes.size() > most) fail();
   if (is_broken()) return;
   input_.insert(input_.end(), bytes.begin(), bytes.end());
   if (state_ == State::greeting && !input_.empty()) read_greeting();

@@ -18,9 +18,10 @@ namespace breakwater {
 // the channel permanently. The channel learns a message's size before it buffers the message. No clock; one thread.
 class Channel {
  public:
-  // `own` must outlive the channel. `most_bytes` limits the size of one incoming message.
+  // `own` and `guest` must outlive the channel. `most_bytes` limits the size of one incoming message.
   static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes);
-  static Channel of_server(const CurveKeyPair& own, std::size_t most_bytes);
+  // With `guest`, the server also answers a HELLO for that key, but then only to a client that has the same key.
+  static Channel of_server(const CurveKeyPair& own, std::size_t most_bytes, const CurveKeyPair* guest = nullptr);
 
   // Returns the bytes that this side sends first. Call it once.
   Bytes opening();
@@ -28,10 +29,12 @@ class Channel {
 
   // True when the peer's next handshake command has arrived. This check is cheap.
   bool has_step();
-  // Processes that command, which costs up to two key exchanges. Returns the bytes to send; there are none after the
+  // Processes that command, which costs up to three key exchanges. Returns the bytes to send; there are none after the
   // last command, or if the channel broke. A server sends its last answer only if it admits peer().
   Bytes step();
   bool has_answered_hello() const { return state_ == State::initiate; }
+  // True if this server has answered with the guest's key.
+  bool serves_as_guest() const { return guest_ != nullptr && own_->public_key == guest_->public_key; }
   bool is_open() const { return state_ == State::open; }
   bool is_broken() const { return state_ == State::broken; }
   // The peer's key, which is authenticated once the channel is open.
@@ -71,6 +74,7 @@ class Channel {
   void agree_on_key();
 
   const CurveKeyPair* own_;
+  const CurveKeyPair* guest_ = nullptr;
   bool is_server_;
   std::size_t most_bytes_;
   State state_ = State::greeting;

@@ -68,8 +68,17 @@ std::optional<Bytes> Channel::hello() {
 std::optional<Bytes> Channel::on_hello(Reader& in) {
   in.raw(kPaddingBytes);
   peer_transient_ = read_key(in);
-  key_ = BoxKey::between(peer_transient_, own_->secret_key);
-  if (read_box(kHelloNonce, in) != Bytes(kHelloZeros)) return std::nullopt;
+  const std::optional<BoxKey::Nonce> their_nonce = read_nonce(kHelloNonce, in);
+  if (!their_nonce) return std::nullopt;
+  const ByteView zeros = in.raw(in.remaining());
+  const auto is_for = [&](const CurveKeyPair& keys) {
+    key_ = BoxKey::between(peer_transient_, keys.secret_key);
+    return key_ && key_->open(*their_nonce, zeros) == Bytes(kHelloZeros);
+  };
+  if (!is_for(*own_)) {
+    if (guest_ == nullptr || !is_for(*guest_)) return std::nullopt;
+    own_ = guest_;
+  }
   transient_ = new_curve_key_pair();
   cookie_ = random_bytes(kCookieBytes);
   const Bytes nonce = random_bytes(kRandomNonceBytes);
@@ -114,6 +123,8 @@ std::optional<Bytes> Channel::on_initiate(Reader& in) {
   const std::optional<BoxKey> vouching = BoxKey::between(peer_, transient_.secret_key);
   wipe(transient_.secret_key);
   if (inside.failed() || !vouching) return std::nullopt;
+  // Anybody can pose as a server with the guest's key, so a real client must not be heard on such a connection.
+  if (serves_as_guest() && peer_ != guest_->public_key) return std::nullopt;
   if (vouching->open(nonce_of(kVouchNonce, nonce), vouch) != vouch_for(peer_transient_, own_->public_key)) {
     return std::nullopt;
   }

@@ -98,6 +98,16 @@ void TcpConnection::let_buffer_grow() const {
             [&](int socket) { ::setsockopt(socket, SOL_SOCKET, SO_BUF_LOCK, &none_fixed, sizeof none_fixed); });
 }
 
+HeldSocket TcpConnection::hold() const {
+  HeldSocket held;
+  to_socket(descriptor_, cookie_, [&](int socket) { held = HeldSocket(::fcntl(socket, F_DUPFD_CLOEXEC, 0)); });
+  return held;
+}
+
+HeldSocket::~HeldSocket() {
+  if (descriptor_ >= 0) ::close(descriptor_);
+}
+
 void discard_at_close(int descriptor) {
   const linger none{1, 0};
   ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &none, sizeof none);

@@ -5,8 +5,24 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace breakwater {
+
+// A second descriptor of a socket. While it exists, the connection stays open even if ZeroMQ closes its own.
+class HeldSocket {
+ public:
+  explicit HeldSocket(int descriptor = -1) : descriptor_(descriptor) {}
+  HeldSocket(HeldSocket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+  HeldSocket& operator=(HeldSocket&& other) noexcept {
+    std::swap(descriptor_, other.descriptor_);
+    return *this;
+  }
+  ~HeldSocket();
+
+ private:
+  int descriptor_;
+};
 
 // ZeroMQ's I/O thread may close the descriptor at any moment, and another connection may reuse its number. The kernel's
 // socket cookie shows whether it is still the socket that the constructor saw.
@@ -24,6 +40,8 @@ class TcpConnection {
   // behind a gap, which no reader ever sees. Returns the memory that the buffer uses now; the limit frees none of it.
   std::size_t limit_buffer(int bytes) const;
   void let_buffer_grow() const;
+  // Holds nothing if the connection is gone or no descriptor is free.
+  HeldSocket hold() const;
 
  private:
   int descriptor_;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <variant>
@@ -63,21 +64,33 @@ std::string tcp_endpoint(const std::string& host, std::uint16_t port);
 // True for a name or an address without a port.
 bool is_host(const std::string& host);
 
+// The client id of everybody who connects with ReplicaTransportConfig::guest.
+inline constexpr ClientId kGuest{0xFFFF'FFFF};
+
 struct ReplicaTransportConfig {
   ReplicaId self;
   CurveKeyPair keys;
   // Endpoints from tcp_endpoint(). If the host is a name, the replica listens on every IPv4 interface (for `localhost`,
-  // only on 127.0.0.1).
+  // only on 127.0.0.1). If an endpoint is empty, that door does not listen.
   std::string bind_replicas;
   std::string bind_clients;
   struct Peer {
     std::string endpoint;
     CurvePublicKey key;
+    // The endpoint is the peer's client door, and this process is a learner. Frames for the peer have a client's size
+    // limit, and poll() gives its answers to the ReplicaHandler. Its key is not admitted at our replicas' door.
+    bool answers = false;
+
+    bool operator==(const Peer&) const = default;
   };
   std::map<ReplicaId, Peer> peers;             // all others
   std::map<ClientId, CurvePublicKey> clients;  // who may connect to the client port
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
+  // A key pair that everybody knows. The client door admits it as client kGuest. A guest that knows no current key of
+  // this replica may also use it as the server's key; such a connection proves nothing about either side. All guests
+  // share the limits of one client, and are the first to lose a connection when room is short.
+  std::optional<CurveKeyPair> guest;
 };
 
 // One thread. Sends never block: if a peer is not connected or is at its high-water mark, the frame is dropped and
@@ -114,9 +127,19 @@ class ReplicaTransport {
   // Sets a descriptor that also wakes poll (an eventfd of the verification pool), or -1 for none. It is not read here.
   virtual void watch(int wake_fd) = 0;
   virtual const TransportCounters& counters() const = 0;
-  // Replaces the peer's key. The old key is no longer admitted, and outgoing frames use the new key. Does nothing if
-  // the key belongs to somebody else, or if `peer` is this replica.
-  virtual void change_key(ReplicaId peer, const CurvePublicKey& key) = 0;
+  // Moves to the next configuration; limits, rules and guest stay as they are. It flushes, and then sends `farewell`
+  // (unless empty) on every open connection of the client door and on every open link that is not `answers`.
+  // - A connection stays if the keys of both ends, its owner and its address stay. Any other delivers nothing more and
+  //   takes no more frames. It is closed a second later, so that the peer can read what was sent.
+  // - For two seconds, a new link retries quickly and queues its frames, because its peer may switch a moment later.
+  // - The old secret key is wiped. A door whose address changes may block briefly, until the address is free.
+  // After an error, the rest of `config` is in effect all the same. A handler of poll() may call this.
+  virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView farewell) = 0;
+  // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in
+  // renew(). A handler of poll() may call this.
+  virtual void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) = 0;
+  // The number of peers whose link has finished its handshake and has not ended, as of the last poll().
+  virtual std::size_t open_links() const = 0;
   // The peers whose messages show that their rules differ from this replica's. Their frames are not delivered.
   virtual const std::set<ReplicaId>& under_other_rules() const = 0;
 };
@@ -131,6 +154,8 @@ struct ClientTransportConfig {
   struct Server {
     std::string endpoint;
     CurvePublicKey key;
+
+    bool operator==(const Server&) const = default;
   };
   std::map<ReplicaId, Server> servers;
   TransportLimits limits;
@@ -152,6 +177,12 @@ class ClientTransport {
   // Like ReplicaTransport::poll. The connection's CURVE server key identifies the replica.
   virtual std::size_t poll(std::chrono::milliseconds timeout,
                            const std::function<void(ReplicaId, ByteView frame)>& on_frame) = 0;
+  // Replaces the servers. Drops all unsent frames, and the links whose endpoint or key changes. For two seconds, a new
+  // link retries quickly. After an error, the other servers are in effect. Never call it from poll()'s callback.
+  virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
+                                              std::size_t liars) = 0;
+  // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().
+  virtual std::size_t open_links() const = 0;
 };
 
 }  // namespace breakwater

@@ -28,17 +28,23 @@ class ClientIo {
   // `socket` must not move until remove().
   void add(StreamSocket& socket) {
     // Edge-triggered, so that a client that is not being polled does not keep waking the others.
-    epoll_event event{EPOLLIN | EPOLLET, {.ptr = &socket}};
-    BW_ASSERT(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, socket.descriptor(), &event) == 0);
+    for (StreamSocket::Signal* signal : {&socket.input_signal(), &socket.end_signal()}) {
+      epoll_event event{EPOLLIN | EPOLLET, {.ptr = signal}};
+      BW_ASSERT(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, signal->descriptor, &event) == 0);
+    }
   }
-  void remove(StreamSocket& socket) { ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, socket.descriptor(), nullptr); }
+  void remove(StreamSocket& socket) {
+    for (const StreamSocket::Signal* signal : {&socket.input_signal(), &socket.end_signal()}) {
+      ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, signal->descriptor, nullptr);
+    }
+  }
   // Marks the sockets that may have input. Waits at most `timeout` for the first one.
   void wait(std::chrono::milliseconds timeout) {
     std::array<epoll_event, 256> events;
     const int wait_ms = static_cast<int>(std::clamp(timeout, {}, kBetweenLooks).count());
     const int count = ::epoll_wait(epoll_fd_, events.data(), static_cast<int>(events.size()), wait_ms);
     for (int i = 0; i < count; ++i) {
-      static_cast<StreamSocket*>(events[static_cast<std::size_t>(i)].data.ptr)->wake();
+      static_cast<StreamSocket::Signal*>(events[static_cast<std::size_t>(i)].data.ptr)->is_set = true;
     }
   }
 
@@ -88,19 +94,30 @@ class ZmqClientTransport final : public ClientTransport {
   std::optional<TransportError> start();
   void send(ReplicaId to, ByteView frame) override;
   std::size_t poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) override;
+  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
+                                      std::size_t liars) override;
+  std::size_t open_links() const override {
+    return std::ranges::count_if(servers_, [](const Server& server) { return server.link->is_connected(); });
+  }
   // Advances the handshakes, and sends the queued packs.
   void tend(Clock::time_point now);
   bool may_have_input() const {
     return std::ranges::any_of(servers_, [&](const Server& server) {
-      if (!server.link->is_open() && server.link->socket().may_have_input()) return true;
-      return server.may_have_frames() && room_of(server) > 0;
+      return server.link->has_work() || (server.may_have_frames() && room_of(server) > 0);
     });
+  }
+  // The time at which the next link wants to connect again.
+  Clock::time_point due() const {
+    Clock::time_point first = Clock::time_point::max();
+    for (const Server& server : servers_) first = std::min(first, server.link->due());
+    return first;
   }
   ClientIo& io() { return *io_; }
 
  private:
   std::size_t place_of(const Server& server) const { return static_cast<std::size_t>(&server - servers_.data()); }
   std::uint64_t room_of(const Server& server) const { return pace_.room(place_of(server), io_->clients); }
+  std::optional<TransportError> connect(ReplicaId id, const ClientTransportConfig::Server& server);
   void send_pack(Server& server) const;
   std::size_t hand_over(Server& server, const FrameHandler& on_frame);
 
@@ -116,14 +133,44 @@ std::optional<TransportError> ZmqClientTransport::start() {
   limits.linger_ms = 0;  // a client leaves when it has its answers or has given up
   limits.high_water_mark = std::min(limits.high_water_mark, kPacksPerReplica);
   for (const auto& [id, server] : config_.servers) {
-    const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
-    auto link = std::make_unique<Link>(io_->context, io_->resolver, config_.keys, peer, limits,
-                                       StreamSocket::Options{kPiecesAheadOfClient, 0, kKernelBufferOfClient});
-    if (auto error = link->start()) return error;
-    io_->add(link->socket());
-    servers_.push_back({id, std::move(link), FramePack(limits.client_message_bytes)});
+    if (auto error = connect(id, server)) return error;
   }
   return std::nullopt;
+}
+
+std::optional<TransportError> ZmqClientTransport::connect(ReplicaId id, const ClientTransportConfig::Server& server) {
+  const TransportLimits& limits = config_.limits;
+  const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
+  auto link = Link::open(io_->context, io_->resolver, config_.keys, peer, limits,
+                         {kPiecesAheadOfClient, 0, kKernelBufferOfClient});
+  if (!link) return link.error();
+  io_->add((*link)->socket());
+  servers_.push_back({id, std::move(*link), FramePack(limits.client_message_bytes)});
+  return std::nullopt;
+}
+
+std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
+                                                        std::size_t liars) {
+  for (Server& server : std::exchange(servers_, {})) {
+    const auto next = servers.find(server.id);
+    if (next == servers.end() || next->second != config_.servers.at(server.id)) {
+      io_->remove(server.link->socket());
+      continue;
+    }
+    server.waiting.clear();
+    server.unsent.clear();
+    servers_.push_back(std::move(server));
+  }
+  config_.servers = std::move(servers);
+  config_.liars = liars;
+  pace_ = AnswerPace(config_.servers.size(), liars);
+  std::optional<TransportError> failure;
+  for (const auto& [id, server] : config_.servers) {
+    if (std::ranges::find(servers_, id, &Server::id) != servers_.end()) continue;
+    if (auto error = connect(id, server)) failure = std::move(error);
+    else servers_.back().link->hurry();
+  }
+  return failure;
 }
 
 void ZmqClientTransport::send(ReplicaId to, ByteView frame) {
@@ -135,7 +182,7 @@ void ZmqClientTransport::send(ReplicaId to, ByteView frame) {
 
 void ZmqClientTransport::send_pack(Server& server) const {
   const ByteView pack = server.waiting.bytes();
-  if (server.link->is_open()) server.link->send(pack);
+  if (server.link->is_connected()) server.link->send(pack);
   else if (std::ssize(server.unsent) < config_.limits.high_water_mark)
     server.unsent.emplace_back(pack.begin(), pack.end());
   server.waiting.clear();
@@ -146,7 +193,7 @@ void ZmqClientTransport::tend(Clock::time_point now) {
   for (Server& server : servers_) {
     server.link->set_links_to_peer(io_->clients);
     server.link->tend(now);
-    for (; !server.unsent.empty() && server.link->is_open(); server.unsent.pop_front()) {
+    for (; !server.unsent.empty() && server.link->is_connected(); server.unsent.pop_front()) {
       server.link->send(server.unsent.front());
     }
     if (!server.waiting.empty()) send_pack(server);
@@ -190,7 +237,8 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
       if (server.may_have_frames()) handed_over += hand_over(server, on_frame);
     }
     if (handed_over > 0 || now >= deadline) return handed_over;
-    io_->wait(std::chrono::ceil<std::chrono::milliseconds>(may_have_input() ? Clock::duration() : deadline - now));
+    const Clock::time_point until = may_have_input() ? now : std::min(deadline, due());
+    io_->wait(std::chrono::ceil<std::chrono::milliseconds>(until - now));
   }
 }
 
@@ -203,10 +251,12 @@ std::vector<ClientTransport*> ClientTransport::wait_any(const std::vector<Client
   const auto own = [](ClientTransport* transport) { return static_cast<ZmqClientTransport*>(transport); };
   const auto has_input = [&](ClientTransport* transport) { return own(transport)->may_have_input(); };
   const Clock::time_point now = Clock::now();
-  for (ClientTransport* transport : transports) own(transport)->tend(now);
-  own(transports.front())
-      ->io()
-      .wait(std::ranges::any_of(transports, has_input) ? std::chrono::milliseconds(0) : timeout);
+  Clock::time_point until = now + std::min(timeout, kBetweenLooks);
+  for (ClientTransport* transport : transports) {
+    own(transport)->tend(now);
+    until = std::min(until, has_input(transport) ? now : own(transport)->due());
+  }
+  own(transports.front())->io().wait(std::chrono::ceil<std::chrono::milliseconds>(until - now));
   std::vector<ClientTransport*> found;
   std::ranges::copy_if(transports, std::back_inserter(found), has_input);
   return found;
@@ -219,8 +269,7 @@ std::expected<std::unique_ptr<ClientTransport>, TransportError> ClientTransport:
     if (auto error = transport->start()) return std::unexpected(std::move(*error));
     return transport;
   } catch (const zmq::error_t& error) {
-    return std::unexpected(TransportError{std::string("cannot set up ZeroMQ: ") + error.what() +
-                                          "; check the limits in cluster.toml and the open-file limit (ulimit -n)"});
+    return std::unexpected(setup_error(error));
   }
 }
 

@@ -1,12 +1,14 @@
 #include "net/zmq_door.hpp"
 
+#include <thread>
 #include <utility>
 
 namespace breakwater {
 
 namespace {
-constexpr int kStepsAtOnce = 16;                        // handshake steps; they delay votes
-constexpr auto kLongestEnd = std::chrono::seconds(10);  // ZeroMQ reports a close within this time, or never
+constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
+constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the door moves
+constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
 // ZeroMQ numbers connections in 32 bits. It aborts the process if the counter wraps to a number that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
 }  // namespace
@@ -21,10 +23,48 @@ Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLim
       backlog_(rules_.room.strangers / 2),
       connections_(rules_.room) {}
 
-bool Door::change_key(std::uint32_t owner, const CurvePublicKey& key) {
-  if (rules_.admitted.emplace(key, owner).first->second != owner) return false;
-  std::erase_if(rules_.admitted, [&](const auto& entry) { return entry.second == owner && entry.first != key; });
-  return true;
+// --- renewal
+
+void Door::admit(Admitted admitted, bool has_new_keys) {
+  rules_.admitted = std::move(admitted);
+  std::vector<Id> unfinished;
+  for (auto& [id, connection] : by_id_) {
+    const Channel& channel = connection.channel;
+    const bool has_old_key = has_new_keys && !channel.serves_as_guest();
+    if (has_old_key && channel.has_answered_hello()) unfinished.push_back(id);
+    if (!connection.is_in_use()) continue;
+    const auto entry = rules_.admitted.find(channel.peer());
+    if (has_old_key || entry == rules_.admitted.end() || entry->second != connection.owner) retire(id, connection);
+  }
+  counters_.refused_handshakes += unfinished.size();
+  for (const Id id : unfinished) end(id);
+}
+
+void Door::retire(Id id, Connection& connection) {
+  connection.is_retired = true;
+  connection.until = Clock::now() + kLastWords;
+  if (std::exchange(connection.waits, false)) connection.tcp.keep_waiting(false);
+  if (reading_ == id) reading_.reset();
+  connections_.retire(id);
+}
+
+// ZeroMQ drops what it has not written yet. The kernel delivers the rest, as long as we hold the sockets open.
+void Door::stop_listening() {
+  const Clock::time_point now = Clock::now();
+  while (unread_->bytes > 0 && Clock::now() < now + kLongestWrite) {
+    std::this_thread::sleep_for(std::chrono::microseconds(200));
+  }
+  while (!by_id_.empty()) {
+    auto& [id, connection] = *by_id_.begin();
+    const StreamSocket::Route route = connection.route;
+    if (connection.is_in_use()) retire(id, connection);
+    if (connection.is_retired) held_.emplace(connection.until, connection.tcp.hold());
+    end(Id{id});
+    to_shut_down_.erase(route);
+    shut_down_.emplace(route, now);
+  }
+  kept_waiting_.clear();
+  socket_.stop_listening();
 }
 
 // --- receiving
@@ -64,6 +104,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   if (known == ids_.end()) return backlog_.piece_of_new_or_ended(address_of(socket_.host_of_last_piece()));
   const Id id = known->second;
   Connection& connection = by_id_.at(id);
+  if (connection.is_retired) return;
   // The wait does not stop what is buffered already, and one client may have many connections full of junk.
   if (rules_.has_pace && connection.waits && pace_.has_wasted_most(*connection.owner)) return displace(id);
   connection.channel.arrived(piece.bytes);
@@ -88,7 +129,7 @@ void Door::accept(StreamSocket::Route route) {
   const TcpConnection tcp = socket_.connection_of_last_piece();
   const std::string address = address_of(socket_.host_of_last_piece());
   backlog_.piece_of_new_or_ended(address);
-  Channel channel = Channel::of_server(keys_, rules_.most_bytes);
+  Channel channel = Channel::of_server(keys_, rules_.most_bytes, rules_.guest);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
   by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
@@ -147,11 +188,11 @@ void Door::tend(Clock::time_point now) {
   arrived_.clear();
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {
-    if (connection.owner) keep_pace(connection);
-    if (connection.owner ? last_id_ - id > kMostNewerConnections : now >= connection.handshake_until)
-      too_old.push_back(id);
+    if (connection.is_in_use()) keep_pace(connection);
+    if (connection.is_in_use() ? last_id_ - id > kMostNewerConnections : now >= connection.until) too_old.push_back(id);
   }
   for (const Id id : too_old) end(id);
+  held_.erase(held_.begin(), held_.upper_bound(now));
   bound_memory();
   shut_down_ended(now);
   std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kLongestEnd; });
@@ -169,7 +210,7 @@ void Door::keep_pace(Connection& connection) {
 }
 
 // Closes a large connection of the owner that uses the most memory, and repeats until the rest fits. It takes the
-// oldest, which may be left from a crash.
+// oldest, which may be left from a crash. If the total is too large, guests go first.
 void Door::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
@@ -184,8 +225,10 @@ void Door::bound_memory() {
     held[connection.owner].connections.emplace(connection.channel.held_bytes(), id);
   }
   for (;;) {
-    Holding& largest = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
-    if (all <= kMaxUnfinished && largest.bytes <= kMaxUnfinishedOfOne) return;
+    Holding& most = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
+    if (all <= kMaxUnfinished && most.bytes <= kMaxUnfinishedOfOne) return;
+    Holding& guests = held[Connections::kGuests];
+    Holding& largest = all > kMaxUnfinished && guests.bytes > 0 ? guests : most;
     const auto large = largest.connections.lower_bound({largest.connections.rbegin()->first / 2, Id()});
     const auto [bytes, id] =
         *std::ranges::min_element(large, largest.connections.end(), {}, [](const auto& c) { return c.second; });
@@ -205,7 +248,7 @@ void Door::displace(std::optional<Id> id) {
 void Door::end(Id id) {
   const Connection& connection = by_id_.at(id);
   // The bytes of an unfinished or forged message reach no caller. The clients' door has counted them already.
-  if (connection.owner && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
+  if (connection.is_in_use() && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
   to_shut_down_.emplace(connection.route, connection.tcp);
   for (const bool has_answered_hello : {false, true}) handshakes_.remove({connection.address, has_answered_hello}, id);
   if (reading_ == id) reading_.reset();
@@ -223,14 +266,22 @@ void Door::shut_down_ended(Clock::time_point now) {
 
 // --- sending
 
+std::vector<Door::Id> Door::open_connections() const {
+  std::vector<Id> ids;
+  for (const auto& [id, connection] : by_id_) {
+    if (connection.is_in_use()) ids.push_back(id);
+  }
+  return ids;
+}
+
 const Receiver* Door::receiver_at(Id id) const {
   const auto found = by_id_.find(id);
-  return found == by_id_.end() || !found->second.owner ? nullptr : receivers_.at(*found->second.owner).get();
+  return found == by_id_.end() || !found->second.is_in_use() ? nullptr : receivers_.at(*found->second.owner).get();
 }
 
 bool Door::send(Id id, ByteView message) {
   const auto found = by_id_.find(id);
-  if (found == by_id_.end() || !found->second.channel.is_open()) return false;
+  if (found == by_id_.end() || !found->second.is_in_use() || !found->second.channel.is_open()) return false;
   Connection& connection = found->second;
   return socket_.send(connection.route, connection.channel.seal(message), receivers_.at(*connection.owner));
 }

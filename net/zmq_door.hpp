@@ -22,13 +22,19 @@ class Door {
     std::size_t most_bytes;  // per message
     bool has_pace;           // an owner that sends too fast has to wait, even if its frames are useful
     StreamSocket::Options socket;
+    const CurveKeyPair* guest = nullptr;  // see Channel::of_server; it must outlive the door
   };
   Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
        TransportCounters& counters);
 
   StreamSocket& socket() { return socket_; }
-  // Applies to new connections. Returns false if the key belongs to another owner.
-  bool change_key(std::uint32_t owner, const CurvePublicKey& key);
+  // Replaces the admitted keys, and retires the connections that lose their right: they deliver and take nothing more,
+  // and are closed after kLastWords. `has_new_keys` says that the door's own `keys` have just changed.
+  void admit(Admitted admitted, bool has_new_keys);
+  // Frees the door's address. All its connections are retired, because ZeroMQ cannot keep them without their listener.
+  void stop_listening();
+  // The connections that send() can use.
+  std::vector<Id> open_connections() const;
 
   struct Arrival {
     Id connection;
@@ -43,10 +49,11 @@ class Door {
   Clock::time_point due() const;
   // Reports that `owner` sent a useless frame. A long one counts as several.
   void wasted(std::uint32_t owner, std::size_t bytes = 0) { pace_.wasted(owner, 1 + bytes / kLeastReadBytes); }
+  bool has_to_wait(std::uint32_t owner) const { return pace_.has_to_wait(owner); }
 
-  // Null when the connection is gone.
+  // Null when the connection is gone or retired.
   const Receiver* receiver_at(Id id) const;
-  // Returns false if the connection is gone or at its high-water mark.
+  // Returns false if the connection is gone, retired or at its high-water mark.
   bool send(Id id, ByteView message);
 
  private:
@@ -55,12 +62,14 @@ class Door {
     TcpConnection tcp;
     std::string address;
     Channel channel;
-    Clock::time_point handshake_until;
+    Clock::time_point until;  // the end of a connection that is retired or has no owner
     std::optional<std::uint32_t> owner = {};
     bool waits = false;           // reading from it is paused
     std::size_t short_reads = 0;  // since its last message
     int handshake_reads = 0;
+    bool is_retired = false;
 
+    bool is_in_use() const { return owner && !is_retired; }
     HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
   };
   // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
@@ -70,6 +79,7 @@ class Door {
   void limit_stranger(Id id, const TcpConnection& tcp);
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
+  void retire(Id id, Connection& connection);
   void pace_newcomers();
   void keep_pace(Connection& connection);
   void bound_memory();
@@ -88,6 +98,7 @@ class Door {
   // input. By then we know which were already gone, so we leave a new connection with a reused descriptor alone.
   std::map<StreamSocket::Route, TcpConnection> to_shut_down_;
   std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // with the time of the shutdown
+  std::multimap<Clock::time_point, HeldSocket> held_;           // the connections of an earlier address, by their end
   Id last_id_ = 0;
   std::size_t other_pieces_ = 0;  // pieces that did not come from an admitted owner
   DoorBacklog backlog_;

@@ -9,6 +9,7 @@ using std::chrono::milliseconds;
 constexpr int kLongestPauseMs = 1000;
 constexpr int kConnectTimeoutMs = 3000;
 constexpr milliseconds kBetweenLooksAtFirst{20};  // while it connects
+constexpr milliseconds kHurry{2000}, kHurriedPause{10};
 constexpr int kPiecesPerTend = 64;
 }  // namespace
 
@@ -23,6 +24,19 @@ Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys
   socket_.watch(ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED);
 }
 
+std::expected<std::unique_ptr<Link>, TransportError> Link::open(zmq::context_t& context, Resolver& resolver,
+                                                                const CurveKeyPair& keys, Peer peer,
+                                                                const TransportLimits& limits,
+                                                                StreamSocket::Options options) {
+  try {
+    std::unique_ptr<Link> link(new Link(context, resolver, keys, std::move(peer), limits, options));
+    if (auto error = link->start()) return std::unexpected(std::move(*error));
+    return link;
+  } catch (const zmq::error_t& error) {
+    return std::unexpected(setup_error(error));
+  }
+}
+
 std::optional<TransportError> Link::start() {
   const Clock::time_point now = Clock::now();
   started_ = now;
@@ -34,11 +48,18 @@ std::optional<TransportError> Link::start() {
   return std::nullopt;
 }
 
+void Link::hurry() { hurried_until_ = Clock::now() + kHurry; }
+
 void Link::tend(Clock::time_point now) {
   const bool looks = now >= next_look_;
   if (looks) {
     next_look_ = now + (is_open() || connect_at_ ? kBetweenLooks : kBetweenLooksAtFirst);
-    if (socket_.has_ended() || talks_back()) hang_up();
+    if (has_ended_ || talks_back()) hang_up();
+  }
+  if ((looks || socket_.may_have_ended()) && socket_.has_ended()) {
+    has_ended_ = is_open() && peer_.most_bytes != 0;
+    socket_.wake();
+    if (!has_ended_) hang_up();
   }
   for (int i = 0; i < kPiecesPerTend && !is_open() && read_piece() > 0; ++i) {
   }
@@ -60,9 +81,15 @@ bool Link::talks_back() {
 void Link::hang_up() {
   if (connect_at_) return;
   channel_.reset();
+  has_ended_ = false;
   while (zmq_disconnect(socket_.handle().handle(), address_.c_str()) != 0 && zmq_errno() == EINTR) {
   }
   socket_.wake();
+  if (is_hurried(Clock::now())) {
+    const milliseconds between_attempts(links_to_peer_ * 1000 / kHurriedReconnectsPerS);
+    connect_at_ = std::max(Clock::now() + kHurriedPause, started_ + between_attempts);
+    return;
+  }
   // A peer that hangs up after each handshake gets long pauses too.
   if (Clock::now() - started_ >= milliseconds(kLongestPauseMs)) failures_ = 0;
   const int pause_ms = std::max(limits_.reconnect_ms, std::min(limits_.reconnect_ms << failures_, kLongestPauseMs));
@@ -98,7 +125,7 @@ std::size_t Link::read_piece() {
 }
 
 bool Link::send(ByteView message, std::shared_ptr<Receiver> receiver) {
-  return is_open() && socket_.send(route_, channel_->seal(message), std::move(receiver));
+  return is_connected() && socket_.send(route_, channel_->seal(message), std::move(receiver));
 }
 
 std::optional<ByteView> Link::receive(Bytes& room, std::uint64_t& cost, std::uint64_t most) {
@@ -107,6 +134,7 @@ std::optional<ByteView> Link::receive(Bytes& room, std::uint64_t& cost, std::uin
     has_unread_ = false;
     if (channel_->is_broken()) hang_up();
     const std::size_t read = cost < most ? read_piece() : 0;
+    if (has_ended_ && !socket_.may_have_input()) hang_up();
     if (read == 0) break;
     cost += read;
   }

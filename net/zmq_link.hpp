@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// One thread. The constructor throws zmq::error_t; `context`, `resolver` and `keys` must outlive it.
+// One thread. `context`, `resolver` and `keys` must outlive it.
 class Link {
  public:
   using Clock = std::chrono::steady_clock;
@@ -16,15 +16,24 @@ class Link {
     CurvePublicKey key;
     std::size_t most_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
   };
-  Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
-       StreamSocket::Options options);
+  // Makes a link and starts its first connection.
+  static std::expected<std::unique_ptr<Link>, TransportError> open(zmq::context_t& context, Resolver& resolver,
+                                                                   const CurveKeyPair& keys, Peer peer,
+                                                                   const TransportLimits& limits,
+                                                                   StreamSocket::Options options);
 
-  std::optional<TransportError> start();
-  // Advances the handshake, and reconnects. Call it when socket() may have input, and at least every kBetweenLooks.
+  // For the next two seconds the link retries quickly, because its peer is about to get the same configuration.
+  void hurry();
+  bool is_hurried(Clock::time_point now) const { return now < hurried_until_; }
+  // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kBetweenLooks.
   void tend(Clock::time_point now);
+  bool has_work() const { return socket_.may_have_ended() || (!is_open() && socket_.may_have_input()); }
+  Clock::time_point due() const { return connect_at_.value_or(Clock::time_point::max()); }
   // Makes the pauses between connections longer if many links of this process lead to the same peer.
   void set_links_to_peer(std::size_t links) { links_to_peer_ = static_cast<int>(links); }
   bool is_open() const { return channel_ && channel_->is_open(); }
+  // An open link whose connection has ended may still have messages to receive.
+  bool is_connected() const { return is_open() && !has_ended_; }
 
   // Returns false if the link is not open or is at its high-water mark.
   bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
@@ -34,6 +43,9 @@ class Link {
   StreamSocket& socket() { return socket_; }
 
  private:
+  Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys, Peer peer, const TransportLimits& limits,
+       StreamSocket::Options options);
+  std::optional<TransportError> start();
   std::size_t read_piece();
   bool talks_back();
   void hang_up();
@@ -47,7 +59,8 @@ class Link {
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
   bool has_unread_ = false;  // the channel may hold unread messages
-  Clock::time_point started_, handshake_until_, next_look_;
+  bool has_ended_ = false;   // it hangs up once they are read, or at the next look
+  Clock::time_point started_, handshake_until_, next_look_, hurried_until_;
   std::optional<Clock::time_point> connect_at_;  // set after a hang-up, and while no address is known
   int failures_ = 0;                             // short attempts in a row
   int handshake_reads_ = 0;

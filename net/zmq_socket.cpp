@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <thread>
 
 #include "net/resolver.hpp"
 #include "replication/assert.hpp"
@@ -77,6 +78,11 @@ std::optional<TransportError> limits_error(const TransportLimits& limits) {
   return std::nullopt;
 }
 
+TransportError setup_error(const zmq::error_t& error) {
+  return {std::string("cannot set up ZeroMQ: ") + error.what() +
+          "; check the limits in cluster.toml and the open-file limit (ulimit -n)"};
+}
+
 bool is_host(const std::string& host) {
   constexpr std::string_view kInNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
   if (!host.contains(':')) return !host.empty() && host.find_first_not_of(kInNames) == std::string::npos;
@@ -94,7 +100,8 @@ std::string tcp_endpoint(const std::string& host, std::uint16_t port) {
 StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options)
     : socket_(context, zmq::socket_type::stream),
       events_(context, zmq::socket_type::pair),
-      descriptor_(socket_.get(zmq::sockopt::fd)) {
+      input_{socket_.get(zmq::sockopt::fd)},
+      end_{events_.get(zmq::sockopt::fd)} {
   socket_.set(zmq::sockopt::affinity, options.io_thread);
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
   socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kLeastMark));
@@ -117,29 +124,50 @@ void StreamSocket::watch(int events) {
   events_.set(zmq::sockopt::rcvhwm, 0);  // with a limit, the I/O thread would wait for this thread
   if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), events) != 0) throw zmq::error_t();
   events_.connect(endpoint);
+  is_watched_ = true;
 }
 
 bool StreamSocket::has_ended() {
+  end_.is_set = false;
   bool is_told = false;
   for (zmq::message_t event; receive_part(events_, event);) is_told = true;
   return is_told;
 }
 
-std::optional<TransportError> StreamSocket::listen(const std::string& endpoint) {
+std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, std::chrono::milliseconds patience) {
+  if (endpoint.empty() || listener_ >= 0) return std::nullopt;
+  wake();
+  const auto deadline = std::chrono::steady_clock::now() + patience;
+  const std::string address = bind_address(endpoint);
   try {
     socket_.set(zmq::sockopt::ipv6, endpoint.contains('['));
-    watch(ZMQ_EVENT_LISTENING);
-    socket_.bind(bind_address(endpoint));
+    if (!is_watched_) watch(ZMQ_EVENT_LISTENING);
+    while (uninterrupted([&] { return zmq_bind(socket_.handle(), address.c_str()); }) != 0) {
+      if (zmq_errno() != EADDRINUSE || std::chrono::steady_clock::now() >= deadline) throw zmq::error_t();
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
     zmq::message_t event;  // its kind u16, then the descriptor; bind() has sent it
     BW_ASSERT(receive_part(events_, event) && event.size() == 2 + sizeof listener_);
     std::memcpy(&listener_, event.data<std::uint8_t>() + 2, sizeof listener_);
+    has_ended();  // discard the rest of the event
     discard_at_close(listener_);
-    const std::string bound = socket_.get(zmq::sockopt::last_endpoint);
-    port_ = bound.substr(bound.rfind(':') + 1);
+    asked_ = address;
+    bound_ = socket_.get(zmq::sockopt::last_endpoint);
+    port_ = bound_.substr(bound_.rfind(':') + 1);
   } catch (const zmq::error_t& error) {
     return TransportError{"cannot listen on " + endpoint + ": " + error.what() + "; " + mend_of(error.num())};
   }
   return std::nullopt;
+}
+
+bool StreamSocket::listens_elsewhere(const std::string& endpoint) const {
+  return listener_ >= 0 && bind_address(endpoint) != asked_;
+}
+
+void StreamSocket::stop_listening() {
+  uninterrupted([&] { return zmq_unbind(socket_.handle(), bound_.c_str()); });
+  listener_ = -1;
+  wake();
 }
 
 std::optional<TransportError> StreamSocket::connect(const std::string& endpoint) {
@@ -155,8 +183,8 @@ std::optional<TransportError> StreamSocket::connect(const std::string& endpoint)
 }
 
 std::optional<StreamSocket::Piece> StreamSocket::receive() {
-  may_have_input_ = may_have_input_ && receive_part(socket_, piece_);
-  if (!may_have_input_) return std::nullopt;
+  input_.is_set = input_.is_set && receive_part(socket_, piece_);
+  if (!input_.is_set) return std::nullopt;
   BW_ASSERT(piece_.size() == kRouteBytes);  // ZeroMQ makes it, not the peer
   Route route = 0;
   std::memcpy(&route, piece_.data<std::uint8_t>() + 1, sizeof route);

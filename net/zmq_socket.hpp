@@ -11,11 +11,15 @@ namespace breakwater {
 
 // How often timeouts and rate limits are checked.
 inline constexpr std::chrono::milliseconds kBetweenLooks{100};
+// How long a retired connection stays open, so that its peer can read what was sent. Closing it would discard that.
+inline constexpr std::chrono::seconds kLastWords{1};
 
 // Returns an error if `limits` is invalid. Call it before you create a socket with these limits.
 std::optional<TransportError> limits_error(const TransportLimits& limits);
+// Explains an exception from the constructor of a socket or a context.
+TransportError setup_error(const zmq::error_t& error);
 
-// Never blocks. One thread. The constructor throws zmq::error_t; `context` must outlive it.
+// Only listen() may block. One thread. The constructor throws zmq::error_t; `context` must outlive it.
 class StreamSocket {
  public:
   using Route = std::uint32_t;  // ZeroMQ's number of a connection
@@ -27,7 +31,12 @@ class StreamSocket {
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();
 
-  std::optional<TransportError> listen(const std::string& endpoint);
+  // Does nothing if `endpoint` is empty or the socket listens already. Tries for `patience` while the port is in use.
+  std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds patience = {});
+  // True if the socket listens, and `endpoint` means another address or none.
+  bool listens_elsewhere(const std::string& endpoint) const;
+  // ZeroMQ also closes the listener's connections, and does not report their end.
+  void stop_listening();
   std::optional<TransportError> connect(const std::string& endpoint);
 
   // Selects the ZeroMQ events that has_ended() reports. Call it once, before connect().
@@ -53,9 +62,16 @@ class StreamSocket {
 
   // The descriptor signals new events only once, and a send may consume the signal. So the caller calls wake() when it
   // is readable, and waits on it only when there can be no input. Polling an empty socket would cost two system calls.
-  int descriptor() const { return descriptor_; }
-  void wake() { may_have_input_ = true; }
-  bool may_have_input() const { return may_have_input_; }
+  struct Signal {
+    int descriptor;
+    bool is_set = true;  // the caller sets it when the descriptor is readable
+  };
+  Signal& input_signal() { return input_; }
+  void wake() { input_.is_set = true; }
+  bool may_have_input() const { return input_.is_set; }
+  // The same for has_ended().
+  Signal& end_signal() { return end_; }
+  bool may_have_ended() const { return end_.is_set; }
   zmq::socket_t& handle() { return socket_; }
 
  private:
@@ -63,11 +79,12 @@ class StreamSocket {
 
   zmq::socket_t socket_;
   zmq::socket_t events_;
-  int descriptor_;
+  Signal input_, end_;
+  bool is_watched_ = false;
   int listener_ = -1;
-  std::string port_;  // where it listens
+  std::string asked_, bound_;  // where it listens, as given to ZeroMQ and as ZeroMQ names it
+  std::string port_;
   zmq::message_t piece_;
-  bool may_have_input_ = true;
 };
 
 }  // namespace breakwater

@@ -13,16 +13,25 @@ std::optional<Connections::Id> Connections::came(Id id, const std::string& addre
   left(id);
   add(id, address);
   if (strangers_ > room_.strangers) return drop_oldest_of(greediest(true));
-  if (holders_.size() > room_.all) return drop_oldest_of(greediest(false));
-  return std::nullopt;
+  if (holders_.size() <= room_.all) return std::nullopt;
+  for (const Holder& first : {Holder(kGuests), Holder(Retired())}) {
+    if (const auto held = held_.find(first); held != held_.end()) return drop_oldest_of(held);
+  }
+  return drop_oldest_of(greediest(false));
 }
 
 std::optional<Connections::Id> Connections::belongs_to(Id id, std::uint32_t owner) {
   left(id);
   add(id, owner);
   const auto held = held_.find(owner);
-  if (held->second.size() <= room_.of_one || !bounds_connections_of_a_key()) return std::nullopt;
+  const std::size_t most = owner == kGuests ? room_.of_guests : room_.of_one;
+  if (held->second.size() <= most || !bounds_connections_of_a_key()) return std::nullopt;
   return drop_oldest_of(held);
+}
+
+void Connections::retire(Id id) {
+  left(id);
+  add(id, Retired());
 }
 
 void Connections::left(Id id) {

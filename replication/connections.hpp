@@ -15,22 +15,27 @@ namespace breakwater {
 // The newest connection stays, and the owner with the most connections loses its oldest. So a client or replica that
 // returns after a crash always gets in, even while its old connections look alive. An owner that keeps opening
 // connections cuts off only itself. Until its handshake is done, a connection belongs to a stranger and counts against
-// its source address. Uses no sockets and no clock. One thread.
+// its source address. When the port is full, guests lose their connections first, and then retired connections go.
+// Uses no sockets and no clock. One thread.
 class Connections {
  public:
-  using Id = std::uint64_t;  // rises with each connection
+  using Id = std::uint64_t;                              // rises with each connection
+  static constexpr std::uint32_t kGuests = 0xFFFF'FFFF;  // the owner of all guests' connections
   explicit Connections(ConnectionRoom room) : room_(room) {}
 
   // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.
   std::optional<Id> came(Id id, const std::string& address);
   std::optional<Id> belongs_to(Id id, std::uint32_t owner);
+  // The connection is about to be closed. It still takes room, but no longer counts against its owner.
+  void retire(Id id);
   void left(Id id);
 
   std::size_t size() const { return holders_.size(); }
   std::size_t strangers() const { return strangers_; }
 
  private:
-  using Holder = std::variant<std::string, std::uint32_t>;  // the address of strangers, or an owner
+  using Retired = std::monostate;
+  using Holder = std::variant<std::string, std::uint32_t, Retired>;  // a string is the address of strangers
   using Held = std::map<Holder, std::set<Id>>;
   static bool is_stranger(const Holder& holder) { return holder.index() == 0; }
   void add(Id id, const Holder& holder);

@@ -162,11 +162,12 @@ inline constexpr std::size_t kAnswerFrameBytes = 2048;
 
 struct ConnectionRoom {
   std::size_t all;
-  std::size_t strangers;  // those whose handshake is not done
-  std::size_t of_one;     // per key
+  std::size_t strangers;      // those whose handshake is not done
+  std::size_t of_one;         // per key
+  std::size_t of_guests = 0;  // for all guests together
 };
 // A client's processes share its key. A connection takes some 50 KB.
-inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64};
+inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64, 256};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
 // Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps. Each takes up to 0.1 ms,
@@ -176,6 +177,10 @@ inline constexpr int kHandshakeStepsPerS = 2000;
 inline constexpr int kMostReadsOfHandshake = 16;
 // All clients of one process together make about this many connections a second to a replica that keeps hanging up.
 inline constexpr int kReconnectsPerS = 100;
+// The same just after a new configuration began, when a replica may be about to switch: 64 desks each try every 16 ms.
+inline constexpr int kHurriedReconnectsPerS = 4000;
+// Bytes that wait for one peer of a new configuration until its link opens: a pipeline of usual slots.
+inline constexpr std::size_t kMaxUnsentToNewPeer = std::size_t{4} << 20;
 // File descriptors that clients never get. They are reserved for the peers (both directions), the store and the log.
 inline constexpr std::size_t kDescriptorsKept = 512;
 

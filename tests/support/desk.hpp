@@ -25,12 +25,19 @@ class FakeTransport final : public ClientTransport {
     for (const auto& [from, frame] : arrived) on_frame(ReplicaId(from), frame);
     return arrived.size();
   }
+  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> next, std::size_t) override {
+    servers = std::move(next);
+    return std::nullopt;
+  }
+  std::size_t open_links() const override { return links; }
   std::string receivers() {
     std::string out;
     for (const auto& [to, frame] : sent) out += std::to_string(to) + " ";
     return out;
   }
   std::vector<std::pair<std::uint32_t, Bytes>> sent, inbox;
+  std::map<ReplicaId, ClientTransportConfig::Server> servers;  // from the last renew()
+  std::size_t links = SIZE_MAX;                                // all are open
 };
 
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.

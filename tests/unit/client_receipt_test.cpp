@@ -22,6 +22,10 @@ class FakeTransport final : public ClientTransport {
     for (const auto& [from, frame] : arrived) on_frame(from, frame);
     return arrived.size();
   }
+  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server>, std::size_t) override {
+    return std::nullopt;
+  }
+  std::size_t open_links() const override { return 4; }
   std::size_t sent = 0;
   std::vector<std::pair<ReplicaId, Bytes>> inbox;
 };
