@@ -220,7 +220,6 @@ BOOST_AUTO_TEST_CASE(reports_round_trip) {
   BOOST_TEST((back.waiting_for == report.waiting_for && back.counters == report.counters));
   BOOST_TEST((back.uptime_s == report.uptime_s && back.rss_bytes == report.rss_bytes));
   BOOST_TEST((back.cut_off == report.cut_off && back.last_request == report.last_request));
-  BOOST_TEST((back.incarnation == report.incarnation && back.readmitted == report.readmitted));
   BOOST_TEST((back.unheard == report.unheard));
 }
 

@@ -27,8 +27,7 @@ Certificate certificate(StatementKind kind, std::uint64_t view, std::uint64_t se
                         std::vector<std::uint32_t> signers) {
   Certificate out{without_signer(signed_by_replica(0, kind, view, sequence, digest).statement), {}};
   for (std::uint32_t id : signers) {
-    out.entries.push_back(
-        {ReplicaId(id), Incarnation(1), signed_by_replica(id, kind, view, sequence, digest).signature});
+    out.entries.push_back({ReplicaId(id), signed_by_replica(id, kind, view, sequence, digest).signature});
   }
   return out;
 }
@@ -70,7 +69,7 @@ PbftMessagePtr status() {
 PbftMessagePtr prepare() {
   const Digest digest = batch()->digest;
   return std::make_shared<Prepare>(signed_by_replica(2, StatementKind::prepare, 4, 129, digest),
-                                   Signatory{SignerRole::replica, 0, Incarnation(1)},
+                                   Signatory{SignerRole::replica, 0},
                                    signed_by_replica(0, StatementKind::pre_prepare, 4, 129, digest).signature);
 }
 
@@ -91,8 +90,7 @@ PbftMessagePtr vote(StatementKind kind) {
 SignedStatement signed_by_replica(std::uint32_t id, StatementKind kind, std::uint64_t view, std::uint64_t sequence,
                                   const Digest& digest) {
   const Statement statement{
-      kind,  roster().cluster(), {SignerRole::replica, id, Incarnation(1)}, ViewNumber(view), SequenceNumber(sequence),
-      digest};
+      kind, roster().cluster(), {SignerRole::replica, id}, ViewNumber(view), SequenceNumber(sequence), digest};
   return {statement, key_of(SignerRole::replica, id).sign(statement.encode())};
 }
 
@@ -106,7 +104,7 @@ const Roster& roster() {
   static const Roster kRoster = [] {
     Roster out(filled(0xc1));
     for (std::uint32_t id = 0; id < 4; ++id) {
-      out.add_replica(ReplicaId(id), Incarnation(1), key_of(SignerRole::replica, id).public_key());
+      out.add_replica(ReplicaId(id), key_of(SignerRole::replica, id).public_key());
     }
     out.add_client(ClientId(7), {key_of(SignerRole::client, 7).public_key(), ClientRole::desk});
     return out;
@@ -177,11 +175,6 @@ StatusReport report() {
   report.counters = {{"rejected_stale_view", 2}, {"executed", 139}};
   report.cut_off = {ReplicaId(0), ReplicaId(2)};
   report.unheard = {ReplicaId(3)};
-  report.incarnation = Incarnation(1);
-  report.readmitted = {{ReplicaId(1),
-                        {Incarnation(1), SequenceNumber(3), SequenceNumber(128)},
-                        PublicKey{filled(12).bytes},
-                        CurvePublicKey{filled(13).bytes}}};
   return report;
 }
 

@@ -108,7 +108,7 @@ Restart::Restart(const std::filesystem::path& harbor, ReplicaId id, std::filesys
       roster_(cluster_.roster()),
       scratch_(std::move(scratch)) {
   const SecretKeys keys = load_secret_keys(harbor / ("replica-" + std::to_string(id.value)) / "key").value();
-  kit_ = make_engine_kit(cluster_, id, {{{Incarnation(0), keys.seed}}, Incarnation(0)}, roster_);
+  kit_ = make_engine_kit(cluster_, id, keys.seed, roster_);
 }
 
 bool Restart::Outcome::like(const Outcome& sound) const {

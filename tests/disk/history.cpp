@@ -76,7 +76,7 @@ const History& history() {
 
 std::expected<std::unique_ptr<LmdbDisk>, std::string> start_on(const std::filesystem::path& store) {
   sim::Cluster world(script().options);
-  auto trusted = open_trusted(store, world.store(0).identity(), std::nullopt, [] { return false; });
+  auto trusted = open_trusted(store, world.store(0).identity(), [] { return false; });
   if (!trusted) return std::unexpected(trusted.error().message);
   world.crash(0);
   world.disk(0).wipe();

@@ -104,30 +104,6 @@ BOOST_AUTO_TEST_CASE(a_liar_shows_a_certificate_whose_body_all_have_dropped) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_replaced_key_cannot_make_a_store_look_like_an_old_copy) {
-  sim::ClusterOptions options = group_of(4, {{3, kPuppet}});
-  options.recollection_ticks = 120;
-  options.real_crypto = true;
-  Stage stage(options);
-  stage.open(250);
-  stage.readmit(1);
-  BOOST_REQUIRE(stage.run_until([&] { return !stage.is_rejoining(); }, 100'000));
-  for (std::uint64_t booking = 1; booking <= 60 && stage.answered(); ++booking) stage.reserve(1, booking);
-  stage.crash(3);
-  const Signatory replaced{SignerRole::replica, 1, Incarnation(0)};
-  const Statement vote{StatementKind::checkpoint,
-                       stage.config(1).cluster,
-                       replaced,
-                       ViewNumber(0),
-                       SequenceNumber(1 << 30),
-                       Digest{{1}}};
-  stage.say(3, 1, std::make_shared<pbft::Checkpoint>(SignedStatement{vote, stage.crypto().sign(vote)}));
-  stage.run_for(50);
-  stage.reserve(2, 999);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(!stage.status(1).old_copy);
-}
-
 BOOST_AUTO_TEST_CASE(thousands_of_leaders_were_replaced_before_they_could_commit) {
   sim::ClusterOptions options = group_of(3);
   options.engine = sim::Engines::raft;

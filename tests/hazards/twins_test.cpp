@@ -17,7 +17,7 @@ class Twin final : private Outlet {
         id_(id),
         partners_(std::move(partners)),
         authenticator_(stage.crypto(), stage.roster().cluster()) {
-    store_.emplace(Store::open(disk_, {stage.roster().cluster(), ReplicaId(id), Incarnation(0)}).value());
+    store_.emplace(Store::open(disk_, {stage.roster().cluster(), ReplicaId(id)}).value());
     BOOST_REQUIRE(store_->claim().has_value());
     factory_.emplace(stage.config(id), stage.signer(id));
     replica_ = Replica::recover({ReplicaId(id),

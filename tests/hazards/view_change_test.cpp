@@ -34,8 +34,8 @@ BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
     PreparedCertificate bogus{stage.sign(StatementKind::pre_prepare, 0, 0, 1, other), {}};
     bogus.pre_prepare.signature = {};
     const SignedStatement vote = stage.sign(StatementKind::prepare, 3, 0, 1, other);
-    bogus.prepares = {without_signer(vote.statement), {{ReplicaId(3), Incarnation(0), vote.signature}}};
-    if (is_forged) bogus.prepares.entries = {{ReplicaId(1), Incarnation(0), {}}, {ReplicaId(2), Incarnation(0), {}}};
+    bogus.prepares = {without_signer(vote.statement), {{ReplicaId(3), vote.signature}}};
+    if (is_forged) bogus.prepares.entries = {{ReplicaId(1), {}}, {ReplicaId(2), {}}};
     const MessagePtr lie = view_change(stage, 3, 1, {std::nullopt, {bogus}});
     stage.say_to_all(3, lie);
     lose_proposals_of_0(stage);

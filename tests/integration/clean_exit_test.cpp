@@ -176,16 +176,6 @@ BOOST_AUTO_TEST_CASE(who_ends_start_stops_all) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(start_stops_a_replica_that_rejoin_restarted) {
-  const HarborRig rig;
-  Process foreground = rig.begin({"start"});
-  BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
-  for (const char* id : {"0", "1", "2", "3"}) rig.ask({"rejoin", "--id", id});
-  foreground.send_signal(SIGINT);
-  BOOST_TEST(foreground.finish().exit_code == 0);
-  BOOST_TEST(rig.processes().empty());
-}
-
 BOOST_AUTO_TEST_CASE(start_fails_when_its_replicas_are_killed) {
   const HarborRig rig;
   for (const int signal : {SIGTERM, SIGKILL}) {
@@ -220,9 +210,6 @@ BOOST_AUTO_TEST_CASE(nothing_runs_on_for_a_reader_that_has_gone) {
   };
   BOOST_TEST(piped("start").exit_code == 3);
   BOOST_TEST(rig.processes().empty());
-  rig.start();
-  BOOST_TEST(piped("rejoin --id 2").exit_code == 3);  // but the rejoin was completed
-  BOOST_TEST(rig.status()["replicas"][2]["votes"] == true);
 }
 
 BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {

@@ -42,22 +42,9 @@ void restore(const HarborRig& rig, const std::string& file) {
     const fs::path home = rig.replica_dir(id);
     if (fs::exists(home / "store"))
       fs::rename(home / "store", breakwater::place_for_given_up_store(home, breakwater::SequenceNumber(sequence)));
-    const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
+    const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id)});
     BOOST_TEST(imported.exit_code == 0, imported);
   }
-  const auto config = breakwater::load_cluster_config(rig.replica_dir(0) / "../cluster.toml").value();
-  BOOST_TEST((config.protocol.lowest_request > UINT32_MAX) == config.kind().readmits);
-}
-
-// Returns the files of an earlier and a later checkpoint. The group is stopped.
-std::array<std::string, 2> two_checkpoints(const HarborRig& rig) {
-  const std::array files = {rig.beside("earlier.bwc").string(), rig.beside("later.bwc").string()};
-  int seed = 81;
-  for (const std::string& file : files) {
-    work_and_stop(rig, seed++);
-    BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  }
-  return files;
 }
 
 Finished check(const HarborRig& rig, int id) {
@@ -348,32 +335,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", "77002"}).exit_code == 0);
 }
 
-// The restored group has never heard of the new keys. It must not wait for the slots from which they used to count.
-BOOST_AUTO_TEST_CASE(a_group_comes_back_from_a_checkpoint_that_is_older_than_its_keys) {
-  const HarborRig rig;
-  work_and_stop(rig, 69);
-  const std::string file = rig.beside("checkpoint.bwc").string();
-  BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  rig.start();
-  for (const char* id : {"1", "2"}) BOOST_TEST(rig.run({"rejoin", "--id", id}).exit_code == 0);
-  rig.stop();
-  fs::rename(rig.replica_dir(2) / "store", rig.replica_dir(2) / "store.incarnation-0");
-  const Finished plain = rig.run({"store", "import", file, "--replica", "0"});
-  BOOST_TEST(plain.exit_code == 2, plain);
-  BOOST_TEST(mentions(plain.err, "the latest keys of replica 1, 2; to restore the whole group"), plain);
-  restore(rig, file);
-  rig.start();
-  BOOST_REQUIRE(wait_until([&] { return rig.status()["voting"] == HarborRig::kReplicas; }));
-  // That store belongs to the history that the group gave up: it decided the slots that follow in another way.
-  BOOST_TEST(!fs::exists(rig.replica_dir(2) / "store.incarnation-0"));
-  BOOST_TEST(breakwater::former_stores(rig.replica_dir(2)).found.size() == 1u);
-  for (const char* id : {"1", "0"}) BOOST_TEST(rig.run({"rejoin", "--id", id}).exit_code == 0);
-  expect_agreement(rig);
-  BOOST_TEST(rig.run({"audit"}).exit_code == 0);
-}
-
-// Two of four replicas collude, and the other two do not hear each other. All messages from before the restore were
-// signed under other keys.
+// Two of four replicas collude, and the other two do not hear each other.
 BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   const HarborRig rig({"--fault-injection"});
   work_and_stop(rig, 73);
@@ -404,135 +366,24 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   rig.start();
   const Finished audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 1, audit);
-  BOOST_TEST((audit.json()["accused_under_replaced_keys"].size() == 2u && audit.json()["accused"].empty()), audit);
+  BOOST_TEST((audit.json()["accused"].size() == 2u && audit.json()["accused_under_replaced_keys"].empty()), audit);
   rig.stop();
 
   // Restore again from the same checkpoint. Now two histories were given up, and they do not contradict each other.
   restore(rig, file);
   rig.start();
-  BOOST_TEST(rig.run({"audit", "--json"}).json()["accused_under_replaced_keys"].size() == 2u);
+  BOOST_TEST(rig.run({"audit", "--json"}).json()["accused"].size() == 2u);
 }
 
-// The others would serve, and stop for good at their first view change.
-BOOST_AUTO_TEST_CASE(hosts_cannot_begin_from_different_files) {
-  const HarborRig rig;
-  const auto [earlier, later] = two_checkpoints(rig);
-  const auto import = [&](int id, const std::string& file) {
-    fs::remove_all(rig.replica_dir(id) / "store");
-    return rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
-  };
-  for (int id = 0; id < rig.replicas(); ++id) {
-    BOOST_REQUIRE(import(id, later).exit_code == 0);
-    const Finished mixed = import(3, earlier);
-    BOOST_TEST((mixed.exit_code == 2 && mentions(mixed.err, "must import the same file")), mixed);
-  }
-  // The way back of docs/operations.md.
-  const std::uint64_t sequence = rig.ask({"store", "verify", later})["sequence"];
-  fs::rename(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence), rig.cluster_file());
-  for (int id = 0; id < rig.replicas(); ++id) BOOST_REQUIRE(import(id, earlier).exit_code == 0);
-  rig.start();
-  expect_agreement(rig);
-}
-
-// An import without --whole-group leaves no trace in cluster.toml, so only the replica can notice.
-BOOST_AUTO_TEST_CASE(no_replica_begins_on_a_checkpoint_whose_keys_no_longer_count) {
-  const HarborRig rig;
-  const auto [earlier, later] = two_checkpoints(rig);
-  for (int id = 0; id < rig.replicas(); ++id) fs::remove_all(rig.replica_dir(id) / "store");
-  BOOST_REQUIRE(rig.run({"store", "import", later, "--replica", "0"}).exit_code == 0);
-  for (const char* id : {"2", "3"}) {  // at least one of them signed the later checkpoint
-    BOOST_REQUIRE(rig.run({"store", "import", earlier, "--replica", id, "--whole-group"}).exit_code == 0);
-  }
-  const Finished refused = rig.run({"replica", "--id", "0"});
-  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "a restore that went back")), refused);
-}
-
-// The group would serve until its next view change, and then stop for good.
-BOOST_AUTO_TEST_CASE(a_group_that_has_begun_refuses_the_keys_of_a_mistaken_restore) {
-  const HarborRig rig;
-  work_and_stop(rig, 71);
-  const std::string file = rig.beside("checkpoint.bwc").string();
-  BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  const std::uint64_t sequence = rig.ask({"store", "verify", file})["sequence"];
-  work_and_stop(rig, 72, 20);    // usually no checkpoint follows, so only prepared certificates have the old keys
-  for (const int id : {2, 3}) {  // each certificate has a vote of one of them
-    fs::rename(rig.replica_dir(id) / "store", rig.replica_dir(id) / "before");
-    const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id), "--whole-group"});
-    BOOST_REQUIRE(imported.exit_code == 0 && mentions(imported.err, "cluster.toml.given-up-at-"));
-  }
-  const Finished refused = rig.run({"replica", "--id", "1"});
-  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "a restore that went back")), refused);
-
-  // The way back of docs/operations.md.
-  fs::rename(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence), rig.cluster_file());
-  for (const int id : {2, 3}) {
-    const fs::path home = rig.replica_dir(id);
-    fs::remove_all(home / "store");
-    fs::copy_file(home / "key.0", home / "key", fs::copy_options::overwrite_existing);
-    fs::rename(home / "before", home / "store");
-  }
-  work_and_stop(rig, 73, 20);
-}
-
-// Its view-changes would carry a key that the others do not know.
-BOOST_AUTO_TEST_CASE(a_replica_that_voted_under_a_mistaken_file_refuses_the_former_one) {
-  const HarborRig rig;
-  work_and_stop(rig, 71);
-  const std::string file = rig.beside("checkpoint.bwc").string();
-  BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  const std::uint64_t sequence = rig.ask({"store", "verify", file})["sequence"];
-  restore(rig, file);
-  work_and_stop(rig, 72, 20);
-  // A file that has only the new key of replica 1 itself.
-  auto config = breakwater::load_cluster_config(rig.cluster_file()).value();
-  const auto own = config.replicas.at(breakwater::ReplicaId(1));
-  config =
-      breakwater::load_cluster_config(rig.cluster_file().string() + ".given-up-at-" + std::to_string(sequence)).value();
-  config.replicas.at(own.id) = own;
-  BOOST_REQUIRE(breakwater::save_cluster_config(rig.cluster_file(), config).has_value());
-  const Finished refused = rig.run({"replica", "--id", "1"});
-  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "lacks the key of replica")), refused);
-}
-
-// That replica's old votes are for slots that the others now decide again.
-BOOST_AUTO_TEST_CASE(a_restored_group_does_not_follow_a_replica_that_kept_its_old_store) {
-  const HarborRig rig;
-  work_and_stop(rig, 71);
-  const std::string file = rig.beside("checkpoint.bwc").string();
-  BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
-  work_and_stop(rig, 72);  // the restored group will not know of this work
-  for (const char* id : {"0", "1", "2"}) {
-    fs::remove_all(rig.replica_dir(std::stoi(id)) / "store");
-    BOOST_TEST(rig.run({"store", "import", file, "--replica", id, "--whole-group"}).exit_code == 0);
-  }
-  static_cast<void>(rig.run({"start", "--detach"}));
-  BOOST_TEST(wait_until([&] { return mentions(read_file(rig.replica_dir(3) / "log"), "a restore that went back"); }));
-  BOOST_TEST(
-      rig.run({"book", "--as", "operator", "open", "--voyage", "AFTER", "--class", "C", "--suites", "3"}).exit_code ==
-      0);
-  const auto book = [&](const char* number) {
-    return rig.run({"book", "reserve", "--voyage", "AFTER", "--class", "C", "--booking", number}).exit_code;
-  };
-  BOOST_TEST(book("88001") == 0);
-  rig.stop();
-  static_cast<void>(rig.run({"start", "--detach"}));
-  BOOST_TEST(rig.run({"book", "show", "--booking", "88001"}).exit_code == 0);
-  BOOST_TEST(book("88002") == 0);
-  BOOST_TEST(!mentions(rig.run({"audit"}).out, "VIOLATED"));
-}
-
-// Raft cannot readmit a replica under new keys. The replica comes back when the whole group is restored.
-BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_when_a_key_went_with_its_disk) {
+BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
   const HarborRig rig({"--engine", "raft"});
   work_and_stop(rig, 70);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "0"}).exit_code == 0);
-  fs::remove_all(rig.replica_dir(2));
   for (const int id : {2, 0, 1}) {
     fs::remove_all(rig.replica_dir(id) / "store");
     const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id)});
     BOOST_TEST(imported.exit_code == 0, imported);
-    BOOST_TEST(mentions(imported.err, "has a new one") == (id == 2), imported);
   }
   rig.start();
   BOOST_TEST(rig.status()["voting"] == 3);

@@ -28,9 +28,8 @@ std::string Stage::decisions() {
       std::set<ReplicaId> signers;
       for (const auto& entry : slot.commits.entries) signers.insert(entry.signer);
       for (const auto& entry : slot.commits.entries) {
-        if (cluster.roster().incarnations()->at(entry.signer, slot.commits.statement.sequence) == entry.incarnation)
-          continue;
-        problem = "certificate soundness: " + where + " counts an incarnation that does not vote there";
+        if (cluster.config(id).quorums.has(entry.signer)) continue;
+        problem = "certificate soundness: " + where + " counts a replica that is not a member";
       }
       if (signers.size() < quorum) problem = "certificate soundness: " + where + " is decided by too few";
       log_.emplace(slot.commits.statement.sequence, slot.batch);
@@ -125,7 +124,6 @@ std::string Stage::answers() const {
     for (const RequestPtr& request : batch->requests) {
       if (expected.contains({request->client, request->number})) continue;
       const ClientRole role = cluster.roster().client(request->client)->role;
-      if (is_group_command(decode_commands(request->body)->front())) continue;
       const Bytes result = model.apply(decode_commands(request->body)->front(), {request->client, role, now}).result;
       expected[{request->client, request->number}] = {n, *booking::decode_result(result)};
     }

@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_SUITE(directed)
 // Large requests that mean nothing.
 BOOST_AUTO_TEST_CASE(archive_unbounded) {
   MemoryDisk disk;
-  Store store = Store::open(disk, {Digest{}, ReplicaId(0), Incarnation(0)}).value();
+  Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
   BOOST_REQUIRE(store.claim());
   constexpr std::uint64_t kMost = 1 << 20;
   ArchiveRoom room(store, kMost);

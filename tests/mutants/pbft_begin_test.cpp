@@ -27,7 +27,7 @@ class NewGroup {
     Member& member = *members_[id];
     if (member.runs || member.is_refused) return;
     member.runs = true;
-    member.store.emplace(Store::open(member.disk, {cluster_.cluster, ReplicaId(id), Incarnation(0)}).value());
+    member.store.emplace(Store::open(member.disk, {cluster_.cluster, ReplicaId(id)}).value());
     const std::optional<NotBegun> mark = not_begun(*member.store).value();
     if (!mark) return;
     member.beginning.emplace(
@@ -66,9 +66,7 @@ class NewGroup {
  private:
   struct Member final : Outlet {
     Member(NewGroup& g, std::uint32_t i)
-        : group(g),
-          id(i),
-          kit(make_engine_kit(g.cluster_, ReplicaId(i), {{{Incarnation(0), Seed{{1}}}}, Incarnation(0)}, *g.roster_)) {}
+        : group(g), id(i), kit(make_engine_kit(g.cluster_, ReplicaId(i), Seed{{1}}, *g.roster_)) {}
     void send(std::optional<ReplicaId>, const MessagePtr& message) override {
       for (std::uint32_t to = 0; to < kMembers; ++to) {
         if (to != id) group.links_.push_back({id, to, message});

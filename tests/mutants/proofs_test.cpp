@@ -9,41 +9,6 @@ namespace breakwater::testing::proofs_test {
 
 BOOST_AUTO_TEST_SUITE(directed)
 
-// Every replica has changed its keys. A thief has an old key of the primary, and signs two proposals with it.
-BOOST_AUTO_TEST_CASE(old_key_evicts) {
-  Stage stage({});
-  stage.open_voyage();
-  stage.settles();
-  for (std::uint32_t id = 0; id < 4; ++id) {
-    stage.cluster.readmit(id);
-    BOOST_REQUIRE(stage.cluster.run_until([&] { return !stage.cluster.is_rejoining(); }, 60'000));
-    stage.settles();
-  }
-  stage.cluster.run_for(5000);
-  const ViewNumber view = stage.cluster.status(0).view;
-  const ReplicaId primary = stage.cluster.config(0).primary_of(view);
-  const auto stolen = [&](std::uint8_t digest) {
-    const Statement s{StatementKind::pre_prepare,
-                      stage.cluster.config(0).cluster,
-                      {SignerRole::replica, primary.value, Incarnation(0)},
-                      view,
-                      stage.cluster.status(0).executed.next(),
-                      Digest{{digest}}};
-    return SignedStatement{s, stage.cluster.crypto().sign(s)};
-  };
-  const std::uint32_t messenger = (primary.value + 1) % 4;
-  for (std::uint32_t id = 0; id < 4; ++id) {
-    if (id == messenger) continue;
-    stage.say(messenger, {id}, std::make_shared<Proof>(ReplicaId(messenger), stolen(1), stolen(2), Bytes{}));
-  }
-  stage.cluster.run_for(1000);
-  for (std::uint32_t id = 0; id < 4; ++id) {
-    const EngineStatus status = stage.cluster.status(id);
-    if (status.view != view) BOOST_ERROR("violated: an honest primary is deposed for what its old key signed");
-    if (!status.suspects.empty()) BOOST_ERROR("violated: an honest primary is suspected for what its old key signed");
-  }
-}
-
 // Three liars say that they prepared a batch with a request that nobody signed. The honest primary of the next view
 // repeats its digest.
 BOOST_AUTO_TEST_CASE(repeating_convicts) {

@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(new_view_skips_certificates) {
   Usurper usurper;
   Stage& stage = usurper.stage;
   const SignedStatement vote = stage.sign(StatementKind::prepare, 1, 0, 1, usurper.other->digest);
-  Certificate alone{without_signer(vote.statement), {{ReplicaId(1), Incarnation(0), vote.signature}}};
+  Certificate alone{without_signer(vote.statement), {{ReplicaId(1), vote.signature}}};
   ViewChange::Body body;
   body.prepared.push_back({stage.sign(StatementKind::pre_prepare, 1, 0, 1, usurper.other->digest), std::move(alone)});
   usurper.submit(std::move(body));
@@ -96,8 +96,7 @@ BOOST_AUTO_TEST_CASE(min_s_unproven) {
   const SignedStatement vote =
       stage.sign(StatementKind::checkpoint, 0, 0, options.checkpoint_interval, hash("any root", {}));
   ViewChange::Body body;
-  body.stable_checkpoint =
-      Certificate{without_signer(vote.statement), {{ReplicaId(0), Incarnation(0), vote.signature}}};
+  body.stable_checkpoint = Certificate{without_signer(vote.statement), {{ReplicaId(0), vote.signature}}};
   // The new primary lacks replica 3's view-change, and reads the bodies once it is in that view.
   stage.carry([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 1 || !m.name().starts_with("view-change");
@@ -161,7 +160,7 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
   for (std::uint64_t n = 1; n <= 30; ++n) {
     Certificate prepares{without_signer(signed_by(0, StatementKind::prepare, n).statement), {}};
     for (const std::uint32_t id : {1u, 2u}) {
-      prepares.entries.push_back({ReplicaId(id), Incarnation(0), signed_by(id, StatementKind::prepare, n).signature});
+      prepares.entries.push_back({ReplicaId(id), signed_by(id, StatementKind::prepare, n).signature});
     }
     body.prepared.push_back({signed_by(0, StatementKind::pre_prepare, n), std::move(prepares)});
   }

@@ -206,18 +206,6 @@ BOOST_AUTO_TEST_CASE(a_restored_group_orders_no_request_from_before) {
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
 }
 
-BOOST_AUTO_TEST_CASE(a_restored_group_enters_no_view_from_before) {
-  for (const bool is_restored : {false, true}) {
-    EngineRig rig(2);
-    const auto old = rig.new_view(1, {{rig.view_change(0, 1), rig.view_change(1, 1), rig.view_change(3, 1)}, {}});
-    rig.incarnations->add(ReplicaId(1), {Incarnation(1), SequenceNumber(1), SequenceNumber(128)});
-    rig.config.lowest_request = RequestNumber(is_restored ? 1000 : 0);
-    rig.restart();
-    rig.step(old);
-    BOOST_TEST(rig.engine->status().view.value == (is_restored ? 0u : 1u));
-  }
-}
-
 // Found by the simulator: a clock that was ahead once spoiled every later proposal of its replica.
 BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_when_it_is_mended) {
   EngineRig rig(0);

@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(prices_are_those_of_the_real_program) {
     requests.push_back(std::make_shared<const Request>(make_request(ClientId(1), RequestNumber(n), body, {})));
   }
   const BatchPtr batch = make_batch(AgreedTime(1), std::move(requests));
-  const Statement s{StatementKind::pre_prepare, {},           {SignerRole::replica, 0, Incarnation(0)}, ViewNumber(0),
+  const Statement s{StatementKind::pre_prepare, {},           {SignerRole::replica, 0}, ViewNumber(0),
                     SequenceNumber(1),          batch->digest};
   const Bytes frame = encode_frame(pbft::PrePrepare({s, {}}, batch));
   const double decode = cost_of(1, [&] { BW_ASSERT(decode_pbft_frame(frame)); });

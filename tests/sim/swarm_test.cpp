@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(real_signatures_are_used_on_one_seed_in_sixteen) {
 BOOST_DATA_TEST_CASE(nobody_signs_for_another, boost::unit_test::data::make({false, true}), real) {
   const Digest cluster = hash("a world", {});
   const StandInCrypto crypto(cluster, real);
-  const Signatory one{SignerRole::replica, 1, Incarnation(0)}, two{SignerRole::replica, 2, Incarnation(0)};
+  const Signatory one{SignerRole::replica, 1}, two{SignerRole::replica, 2};
   const Statement statement{StatementKind::commit, cluster, one, ViewNumber(0), SequenceNumber(1), hash("batch", {})};
   StandInSigner signer(crypto, one), other(crypto, two);
   BOOST_TEST(crypto.holds({statement, signer.sign(statement)}));

@@ -40,12 +40,11 @@ class Keys {
   Keys() {
     roster = Roster(cluster);
     config.cluster = cluster;
-    config.incarnations = roster.incarnations();
     config.checkpoint_interval = 2;
     config.log_window = 4;
     for (std::uint32_t id = 0; id < kReplicas; ++id) {
       const SigningKey key = SigningKey::from_seed(seed_of(1, id));
-      roster.add_replica(ReplicaId(id), Incarnation(1), key.public_key());
+      roster.add_replica(ReplicaId(id), key.public_key());
     }
     for (const ClientId id : {kOperator, kDesk, kOtherDesk}) {
       const SigningKey key = SigningKey::from_seed(seed_of(2, id.value));
@@ -72,7 +71,7 @@ class Keys {
   Certificate certificate(const Statement& statement, const std::vector<std::uint32_t>& signers) const {
     Certificate out{statement, {}};
     for (const std::uint32_t id : signers) {
-      out.entries.push_back({ReplicaId(id), Incarnation(1), signed_by(id, statement).signature});
+      out.entries.push_back({ReplicaId(id), signed_by(id, statement).signature});
     }
     return out;
   }
@@ -85,7 +84,7 @@ class Keys {
 // One replica's store, as a correct replica fills it.
 struct Ledger {
   Ledger(const Keys& k, std::uint32_t replica)
-      : keys(k), store(Store::open(disk, {k.cluster, ReplicaId(replica), Incarnation(1)}).value()) {
+      : keys(k), store(Store::open(disk, {k.cluster, ReplicaId(replica)}).value()) {
     BOOST_REQUIRE(store.claim().has_value());
   }
   Ledger(const Ledger&) = delete;
@@ -134,7 +133,7 @@ struct Ledger {
   MemoryDisk disk;
   Store store;
   booking::BookingMachine machine;
-  Application application{machine, keys.roster, {keys.config.checkpoint_interval, keys.config.log_window}};
+  Application application{machine, keys.roster, {keys.config.checkpoint_interval, {}}};
 };
 
 inline booking::Reserve reserve_of_class(std::uint64_t number) { return {{"V", std::nullopt, "C"}, number}; }
@@ -171,9 +170,8 @@ struct Harbor {
       const Exhibits& stores, const std::function<void(ReplicaId, SequenceNumber)>& progress = [](auto, auto) {},
       const std::vector<FormerStore>& former = {}, const Unread& unread = {}) const {
     const Ed25519Checker checker(keys.roster);
-    const GroupRules rules{keys.config.checkpoint_interval, keys.config.log_window};
-    const SignedGroup signatures{checker, keys.config,
-                                 [](const Roster& roster) { return std::make_unique<const Ed25519Checker>(roster); }};
+    const GroupRules rules{keys.config.checkpoint_interval, {}};
+    const SignedGroup signatures{checker, keys.config};
     return audit::examine({{keys.roster, decode_pbft_slot, rules}, signatures}, stores, progress, former, unread);
   }
 

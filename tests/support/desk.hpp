@@ -35,7 +35,7 @@ class FakeTransport final : public ClientTransport {
 
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.
 struct Desk {
-  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_guide(replicas)) {}
+  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_guide(Quorums::byzantine(replicas))) {}
   explicit Desk(std::unique_ptr<Guide> guide) : client({kSelf, kCluster}, std::move(guide), transport, signer) {}
 
   void submit(std::uint64_t number = 3, Client::Clock::duration timeout = std::chrono::seconds(30)) {
@@ -68,7 +68,7 @@ struct Desk {
   bool concluded() const { return !outcomes.empty(); }
 
   FakeTransport transport;
-  Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value, Incarnation(0)}};
+  Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   Client client;
   Client::Clock::time_point now{std::chrono::hours(1)};
   std::vector<Outcome> outcomes;

@@ -22,12 +22,12 @@ class EngineRig {
  public:
   static constexpr std::uint64_t kNowUs = 1'700'000'000'000'000;
 
-  explicit EngineRig(std::uint32_t self, std::uint32_t n = 4)
+  explicit EngineRig(std::uint32_t self, std::uint32_t n = 4) : EngineRig(self, Quorums::byzantine(n)) {}
+  EngineRig(std::uint32_t self, const Quorums& quorums)
       : cluster_(hash("engine rig", {})), crypto_(cluster_), authenticator_(crypto_, cluster_) {
-    config.quorums = Quorums::byzantine(n);
+    config.quorums = quorums;
     config.self = ReplicaId(self);
     config.cluster = cluster_;
-    config.incarnations = incarnations = Incarnations::of(n);
     config.checkpoint_interval = 8;
     config.log_window = 32;
     signer_ = std::make_unique<sim::StandInSigner>(crypto_, config.signatory(config.self));
@@ -35,7 +35,6 @@ class EngineRig {
     tick();
   }
 
-  std::shared_ptr<Incarnations> incarnations;  // the test readmits by adding to it
   Config config;
   std::unique_ptr<PbftEngine> engine;
   // Effects since clear().
@@ -100,11 +99,6 @@ class EngineRig {
     clear();
     tick();
   }
-  // The next start is with the keys of these incarnations, and a store that remembers from `remembered` on.
-  void become(Incarnation remembered, Incarnation latest) {
-    config.remembered = remembered;
-    signer_->take_keys(remembered, latest);
-  }
   void clear() {
     sent.clear();
     executed.clear();
@@ -114,17 +108,10 @@ class EngineRig {
   }
   std::uint64_t now_us = kNowUs;
 
-  // --- making messages, signed in the incarnation that counts, or in this one
-  std::optional<Incarnation> signs_as;
+  // --- making messages
   SignedStatement sign(StatementKind kind, std::uint32_t signer, std::uint64_t view, std::uint64_t sequence,
                        const Digest& digest) const {
-    const bool for_views = kind == StatementKind::view_change || kind == StatementKind::new_view;
-    Signatory who = config.signatory(ReplicaId(signer), SequenceNumber(sequence));
-    if (for_views) {
-      who.incarnation =
-          incarnations->asking_from(ReplicaId(signer), SequenceNumber(sequence)).value_or(who.incarnation);
-    }
-    if (signs_as) who.incarnation = *signs_as;
+    const Signatory who = config.signatory(ReplicaId(signer));
     const Statement s{kind, cluster_, who, ViewNumber(view), SequenceNumber(sequence), digest};
     return {s, crypto_.sign(s)};
   }
@@ -161,7 +148,7 @@ class EngineRig {
     Certificate c{without_signer(sign(kind, 0, view, sequence, digest).statement), {}};
     for (const std::uint32_t signer : signers) {
       const SignedStatement vote = sign(kind, signer, view, sequence, digest);
-      c.entries.push_back({ReplicaId(signer), vote.statement.signer.incarnation, vote.signature});
+      c.entries.push_back({ReplicaId(signer), vote.signature});
     }
     return c;
   }
@@ -194,7 +181,8 @@ class EngineRig {
   std::shared_ptr<DecidedSlot> decided(std::uint32_t from, std::uint64_t view, std::uint64_t sequence,
                                        BatchPtr b) const {
     std::vector<std::uint32_t> signers;
-    for (std::uint32_t r = 0; r < config.quorums.quorum; ++r) signers.push_back(r);
+    for (const ReplicaId id : config.quorums.ids()) signers.push_back(id.value);
+    signers.resize(config.quorums.quorum);
     return std::make_shared<DecidedSlot>(ReplicaId(from),
                                          certificate(StatementKind::commit, signers, view, sequence, b->digest), b);
   }
@@ -204,11 +192,11 @@ class EngineRig {
   // Decides `b` at `sequence` with the votes of all others.
   void decide(std::uint64_t view, std::uint64_t sequence, const BatchPtr& b) {
     if (primary(view) != config.self.value) step(pre_prepare(view, sequence, b));
-    for (std::uint32_t r = 0; r < config.quorums.n; ++r) {
-      if (r != config.self.value && r != primary(view)) step(prepare(r, view, sequence, b->digest));
+    for (const ReplicaId id : config.quorums.ids()) {
+      if (id != config.self && id.value != primary(view)) step(prepare(id.value, view, sequence, b->digest));
     }
-    for (std::uint32_t r = 0; r < config.quorums.n; ++r) {
-      if (r != config.self.value) step(commit(r, view, sequence, b->digest));
+    for (const ReplicaId id : config.quorums.ids()) {
+      if (id != config.self) step(commit(id.value, view, sequence, b->digest));
     }
   }
 
@@ -274,10 +262,11 @@ class EngineRig {
   // The statuses of f other backups that share this doubt.
   std::vector<MessagePtr> shared(const Status& doubt) const {
     std::vector<MessagePtr> out;
-    for (std::uint32_t id = 0; out.size() < config.quorums.f; ++id) {
-      if (id == config.self.value || id == primary(doubt.view.value)) continue;
+    for (const ReplicaId id : config.quorums.ids()) {
+      if (out.size() == config.quorums.f) break;
+      if (id == config.self || id == config.primary_of(doubt.view)) continue;
       auto status = std::make_shared<Status>(doubt);
-      status->from = ReplicaId(id);
+      status->from = id;
       out.push_back(std::move(status));
     }
     return out;

@@ -53,7 +53,7 @@ struct Mailbox final : Outlet {
 
 inline Roster group_of_two() {
   Roster roster(Digest{{1}});
-  for (const std::uint32_t id : {0, 1}) roster.add_replica(ReplicaId(id), Incarnation(0), {});
+  for (const std::uint32_t id : {0, 1}) roster.add_replica(ReplicaId(id), {});
   roster.add_client(ClientId(7), {{}, ClientRole::operator_role});
   return roster;
 }
@@ -139,7 +139,7 @@ class Member {
   std::vector<std::pair<ReplicaId, MessagePtr>> take_sent() { return std::exchange(mailbox_.sent, {}); }
 
  private:
-  Store open() { return Store::open(disk_, {Digest{{1}}, ReplicaId(id_), Incarnation(0)}).value(); }
+  Store open() { return Store::open(disk_, {Digest{{1}}, ReplicaId(id_)}).value(); }
   std::expected<std::unique_ptr<Replica>, StoreError> recover(Store& store, booking::BookingMachine& machine,
                                                               ScriptedFactory& factory) {
     return Replica::recover({ReplicaId(id_), store, machine, nullptr, roster_, mailbox_, factory});

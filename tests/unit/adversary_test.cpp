@@ -45,7 +45,6 @@ struct Liar {
   explicit Liar(const std::string& strategy) : crypto(hash("adversary test", {})) {
     config.self = ReplicaId(0);
     config.cluster = hash("adversary test", {});
-    config.incarnations = Incarnations::of(4);
     signer = std::make_unique<sim::StandInSigner>(crypto, config.signatory(config.self));
     engine = adversary::decorate(std::make_unique<FakeEngine>(correct), adversary::parse_strategy(strategy).value(),
                                  config, *signer);
@@ -395,8 +394,7 @@ BOOST_AUTO_TEST_CASE(corrupt_spoils_what_is_sent_to_those_who_lag) {
   const BatchPtr batch = liar.proposal(4, 2)->batch;
   Certificate commits{without_signer(liar.sign(StatementKind::commit, 0, 4, batch->digest).statement), {}};
   for (std::uint32_t r = 0; r < 3; ++r) {
-    commits.entries.push_back(
-        {ReplicaId(r), Incarnation(0), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
+    commits.entries.push_back({ReplicaId(r), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
   const auto slot = std::make_shared<pbft::DecidedSlot>(ReplicaId(0), commits, batch);
   int spoiled = 0;
@@ -487,8 +485,7 @@ BOOST_AUTO_TEST_CASE(random_damages_archived_slots_on_their_way_out) {
   const BatchPtr batch = liar.proposal(4, 2)->batch;
   Certificate commits{without_signer(liar.sign(StatementKind::commit, 0, 4, batch->digest).statement), {}};
   for (std::uint32_t r = 0; r < 3; ++r) {
-    commits.entries.push_back(
-        {ReplicaId(r), Incarnation(0), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
+    commits.entries.push_back({ReplicaId(r), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
   Outbox honest;
   const auto outlet = adversary::decorate_outlet(honest, adversary::parse_strategy("random").value());

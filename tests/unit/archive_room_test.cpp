@@ -32,7 +32,7 @@ struct Rig {
     return slots;
   }
   MemoryDisk disk;
-  Store store = Store::open(disk, {Digest{}, ReplicaId(0), Incarnation(0)}).value();
+  Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
   ArchiveRoom room;
 };
 

@@ -230,8 +230,8 @@ const BadCertificate kBadCertificates[] = {
     {"no signers", [](const Keys&, Certificate& c) { c.entries.clear(); }},
     {"a signer twice", [](const Keys&, Certificate& c) { c.entries[2] = c.entries[1]; }},
     {"a fourth signature that does not hold",
-     [](const Keys&, Certificate& c) { c.entries.push_back({ReplicaId(3), Incarnation(1), Signature{}}); }},
-    {"an earlier incarnation", [](const Keys&, Certificate& c) { c.entries[0].incarnation = Incarnation(0); }},
+     [](const Keys&, Certificate& c) { c.entries.push_back({ReplicaId(3), Signature{}}); }},
+    {"a signer that is no member", [](const Keys&, Certificate& c) { c.entries[2].signer = ReplicaId(4); }},
     {"prepares for commits",
      [](const Keys& keys, Certificate& c) {
        c = keys.certificate(keys.statement(StatementKind::prepare, 2, c.statement.digest), kQuorum);
@@ -506,30 +506,23 @@ BOOST_AUTO_TEST_CASE(an_archive_that_ends_before_its_checkpoint_is_damage) {
   BOOST_TEST(harbor.examine().verdict == Verdict::indeterminate);
 }
 
-// A liar's store begins with a readmission that nobody decided. It gives all replicas keys that the liar owns and signs
-// slots with. If the audit believed those slots, they would contradict every history and convict honest replicas.
-BOOST_AUTO_TEST_CASE(an_undecided_readmission_changes_nobodys_keys) {
+// A liar fills its store with slots that it signs with invented keys. If the audit believed those slots, they would
+// contradict every history and convict honest replicas.
+BOOST_AUTO_TEST_CASE(slots_signed_with_invented_keys_convict_nobody) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 26; ++n) harbor.decide(n, nullptr);
   const auto invented_key = [](std::uint32_t id) { return SigningKey::from_seed(seed_of(5, id)); };
-  std::vector<Bytes> admitted;
-  for (std::uint32_t id = 0; id < kReplicas; ++id) {
-    const Digest channel_key{{static_cast<std::uint8_t>(id + 1)}};
-    admitted.push_back(encode(GroupCommand(Readmit{ReplicaId(id), Incarnation(2), invented_key(id).public_key(),
-                                                   ChannelKey::from(channel_key.view()).value()})));
-  }
   const auto keep = [&](std::uint64_t n, const BatchPtr& batch) {
     Certificate commits{harbor.keys.statement(StatementKind::commit, n, batch->digest), {}};
     for (const std::uint32_t id : kQuorum) {
       Statement s = commits.statement;
-      s.signer = {SignerRole::replica, id, Incarnation(2)};
-      commits.entries.push_back({ReplicaId(id), Incarnation(2), invented_key(id).sign(s.encode())});
+      s.signer = {SignerRole::replica, id};
+      commits.entries.push_back({ReplicaId(id), invented_key(id).sign(s.encode())});
     }
     harbor[0].put(Table::archive, sequence_key(SequenceNumber(n)), pbft::encode_archived(commits, batch));
   };
-  for (std::uint64_t n = 1; n <= 26; ++n) {  // the replicas are readmitted one after another, so each slot asks again
-    const Request request = make_request(kOperator, RequestNumber(n), encode_commands(admitted), {});
-    keep(n, Harbor::batch(n, {std::make_shared<const Request>(request)}));
+  for (std::uint64_t n = 1; n <= 26; ++n) {
+    keep(n, Harbor::batch(n, {harbor.keys.request(kDesk, n, reserve_of_class(n))}));
   }
   const Report report = harbor.examine();
   BOOST_TEST(report.verdict == Verdict::indeterminate);

@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(an_imported_store_says_so_until_its_replica_begins) {
   Stage stage;
   const CheckpointFile file = stage.file();
   MemoryDisk disk;
-  const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3), Incarnation(1)};
+  const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
   BOOST_REQUIRE(fill_imported(store, history_in(file), records_of(file)).has_value());
   BOOST_TEST(check_content(disk).value().sound());
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
   Stage stage;
   const CheckpointFile file = stage.file();
   MemoryDisk disk;
-  const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3), Incarnation(1)};
+  const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
   disk.fail_commit(1);
   BOOST_TEST(!fill_imported(store, history_in(file), records_of(file)).has_value());

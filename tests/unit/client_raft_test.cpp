@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 using testing::Desk;
 
 struct RaftDesk : Desk {
-  explicit RaftDesk(std::uint32_t replicas = 3) : Desk(raft_guide(replicas)) {}
+  explicit RaftDesk(std::uint32_t replicas = 3) : Desk(raft_guide(Quorums::crash(replicas))) {}
 
   void hear_redirection(std::uint32_t from, std::uint64_t term, std::optional<std::uint32_t> leader,
                         std::uint64_t number = 3) {

@@ -35,7 +35,7 @@ SigningKey key_of(std::uint32_t replica) {
 // A desk of a group of four with request 3 on its way, in slot 17 together with another one.
 struct Desk {
   Desk() {
-    for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), Incarnation(1), key_of(id).public_key());
+    for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), key_of(id).public_key());
     client.want_receipts(roster, checker, 3s);
     client.submit(RequestNumber(3), kCommands, now, 30s, [this](const Outcome& o) { outcomes.push_back(o); });
   }
@@ -59,7 +59,7 @@ struct Desk {
     return out;
   }
   void sign(Reply& reply) const {
-    const Signatory replica{SignerRole::replica, reply.replica.value, Incarnation(1)};
+    const Signatory replica{SignerRole::replica, reply.replica.value};
     reply.signature =
         key_of(reply.replica.value).sign(reply_statement(kCluster, replica, reply.sequence, reply.root).encode());
   }
@@ -84,10 +84,10 @@ struct Desk {
   }
 
   FakeTransport transport;
-  Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value, Incarnation(0)}};
+  Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   Roster roster{kCluster};
   Ed25519Checker checker{roster};
-  Client client{{kSelf, kCluster}, pbft_guide(4), transport, signer};
+  Client client{{kSelf, kCluster}, pbft_guide(Quorums::byzantine(4)), transport, signer};
   Client::Clock::time_point now{1h};
   std::vector<Outcome> outcomes;
 };

@@ -50,20 +50,11 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
   for (std::uint32_t i = 0; i < replicas; ++i) {
     const auto port = static_cast<std::uint16_t>(7000 + 2 * i);
     config.replicas[ReplicaId(i)] = {ReplicaId(i),
-                                     Incarnation(i % 2),
                                      "host-" + std::to_string(i),
                                      port,
                                      static_cast<std::uint16_t>(port + 1),
                                      filled<PublicKey>(0x10 + static_cast<int>(i)),
-                                     filled<CurvePublicKey>(0x50 + static_cast<int>(i)),
-                                     SequenceNumber(i % 2 == 0 ? 0 : 100),
-                                     SequenceNumber(i % 2 == 0 ? 0 : 384),
-                                     {}};
-    // Replicas with odd ids have been readmitted.
-    if (i % 2 == 1) {
-      config.replicas[ReplicaId(i)].earlier.push_back(
-          {{}, filled<PublicKey>(0x60 + static_cast<int>(i)), filled<CurvePublicKey>(0x70 + static_cast<int>(i))});
-    }
+                                     filled<CurvePublicKey>(0x50 + static_cast<int>(i))};
   }
   for (std::uint32_t i = 0; i < 2; ++i) {
     config.clients[ClientId(i)] = {
@@ -140,9 +131,8 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_REQUIRE(parsed->replicas.size() == 4u);
   for (const auto& [id, r] : written.replicas) {
     const ReplicaEntry& read = parsed->replicas.at(id);
-    BOOST_TEST((read.id == id && read.incarnation == r.incarnation && read.host == r.host && read.key == r.key &&
-                read.replica_port == r.replica_port && read.client_port == r.client_port &&
-                read.curve_key == r.curve_key));
+    BOOST_TEST((read.id == id && read.host == r.host && read.key == r.key && read.replica_port == r.replica_port &&
+                read.client_port == r.client_port && read.curve_key == r.curve_key));
   }
   BOOST_REQUIRE(parsed->clients.size() == 2u);
   for (const auto& [id, c] : written.clients) {
@@ -208,7 +198,7 @@ BOOST_AUTO_TEST_CASE(the_roster_has_all_keys_and_roles) {
   const Roster roster = sample().roster();
   BOOST_TEST((roster.cluster() == sample().cluster));
   BOOST_TEST(roster.replicas() == 4u);
-  const PublicKey* key = roster.key_of({SignerRole::replica, 1, Incarnation(1)});
+  const PublicKey* key = roster.key_of({SignerRole::replica, 1});
   BOOST_REQUIRE(key != nullptr);
   BOOST_TEST((*key == filled<PublicKey>(0x11)));
   BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
@@ -285,14 +275,7 @@ const Fault kFaults[] = {
     {"id = 1\n", "id = 64\n", "replica[1].id must be"},
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
-    // Who was readmitted.
-    {"incarnation = 1\n", "incarnation = 2\n", "replica[1].earlier must have the keys of incarnations 0 to"},
-    {"readmitted_at = 100", "readmitted_at = 0", "replica[1].readmitted_at must be"},
-    {"effective_from = 384\n", "", "replica[1].effective_from is missing"},
-    {"[[replica.earlier]]\nincarnation = 0", "[[replica.earlier]]\nincarnation = 1",
-     "replica[1].earlier[0].incarnation must be"},
-    {hex_of(0x61), "xy", "replica[1].earlier[0].key must be 64 hexadecimal digits"},
-    {"[[replica.earlier]]", "[replica.earlier]", "replica[1].earlier"},
+    {"id = 1\n", "id = 1\nincarnation = 1\n", "replica[1].incarnation"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},
 };
@@ -504,17 +487,10 @@ BOOST_AUTO_TEST_CASE(an_error_is_one_line_of_plain_text) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_roster_has_every_incarnation_of_the_file) {
-  const auto parsed = parse_cluster_config(to_toml(sample()), "cluster.toml");
-  BOOST_REQUIRE(parsed.has_value());
-  const Roster roster = parsed->roster();
-  BOOST_TEST((*roster.key_of({SignerRole::replica, 1, Incarnation(0)}) == filled<PublicKey>(0x61)));
-  BOOST_TEST((*roster.key_of({SignerRole::replica, 1, Incarnation(1)}) == filled<PublicKey>(0x11)));
-  BOOST_TEST((roster.incarnation_at(ReplicaId(1), SequenceNumber(384)) == Incarnation(0)));
-  BOOST_TEST((roster.incarnation_at(ReplicaId(1), SequenceNumber(385)) == Incarnation(1)));
-  BOOST_TEST(parsed->replicas.at(ReplicaId(1)).earlier.at(0).curve_key.bytes[0] == 0x71);
-  BOOST_TEST(parsed->group_rules().log_window == 256u);
-  BOOST_TEST(parse_cluster_config(to_toml(raft_sample()), "cluster.toml")->group_rules().log_window == 0u);
+// Earlier versions wrote that line for every replica.
+BOOST_AUTO_TEST_CASE(the_first_incarnation_is_accepted_and_not_written) {
+  BOOST_TEST(!mentions(to_toml(sample()), "incarnation"));
+  BOOST_TEST(fault_of(sample_with("id = 1\n", "id = 1\nincarnation = 0\n")) == "accepted");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

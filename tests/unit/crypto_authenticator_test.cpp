@@ -41,7 +41,7 @@ SigningKey key_of(const Signatory& signer) {
   return SigningKey::from_seed(seed);
 }
 
-// Replicas 0 to 3 of incarnation 1, clients 0 to 3; replica i and client i have different keys.
+// Replicas 0 to 3, clients 0 to 3; replica i and client i have different keys.
 struct Group {
   Roster roster{kCluster};
   std::optional<Ed25519Checker> checker;
@@ -49,8 +49,8 @@ struct Group {
 
   Group() {
     for (std::uint32_t i = 0; i < 4; ++i) {
-      roster.add_replica(ReplicaId(i), Incarnation(1), key_of({SignerRole::replica, i, Incarnation(1)}).public_key());
-      roster.add_client(ClientId(i), {key_of({SignerRole::client, i, Incarnation(0)}).public_key(), ClientRole::desk});
+      roster.add_replica(ReplicaId(i), key_of({SignerRole::replica, i}).public_key());
+      roster.add_client(ClientId(i), {key_of({SignerRole::client, i}).public_key(), ClientRole::desk});
     }
     checker.emplace(roster);
     authenticator.emplace(*checker, kCluster);
@@ -61,7 +61,7 @@ SignedStatement signed_by(const Signatory& signer, std::uint64_t sequence = 1) {
   const Statement statement{StatementKind::prepare, kCluster, signer, ViewNumber(0), SequenceNumber(sequence), {}};
   return {statement, key_of(signer).sign(statement.encode())};
 }
-SignedStatement replica(std::uint32_t id) { return signed_by({SignerRole::replica, id, Incarnation(1)}); }
+SignedStatement replica(std::uint32_t id) { return signed_by({SignerRole::replica, id}); }
 SignedStatement broken(SignedStatement signed_statement) {
   signed_statement.signature.bytes[10] ^= 1;
   return signed_statement;
@@ -112,10 +112,10 @@ BOOST_FIXTURE_TEST_CASE(an_outer_signature_may_be_relayed, Group) {
 BOOST_FIXTURE_TEST_CASE(the_outer_signature_is_the_senders_own, Group) {
   BOOST_TEST(outcome(*this, 1, 1, {{kOuter, replica(2)}}) == "sender_mismatch");
   // Client 1 has a good key and the same number as replica 1.
-  const SignedStatement clients = signed_by({SignerRole::client, 1, Incarnation(0)});
+  const SignedStatement clients = signed_by({SignerRole::client, 1});
   BOOST_TEST(checker->holds(clients));
   BOOST_TEST(outcome(*this, 1, 1, {{kOuter, clients}}) == "sender_mismatch");
-  BOOST_TEST(outcome(*this, 1, 1, {{kOuter, signed_by({SignerRole::replica, 1, Incarnation(2)})}}) == "bad_signature");
+  BOOST_TEST(outcome(*this, 1, 1, {{kOuter, signed_by({SignerRole::replica, 1, KeyVersion(2)})}}) == "bad_signature");
 }
 
 BOOST_FIXTURE_TEST_CASE(digests_are_compared_before_any_signature, Group) {
@@ -149,18 +149,17 @@ BOOST_FIXTURE_TEST_CASE(a_bad_signature_that_is_merely_attached_drops_the_messag
 // The sender may have heard of that signer earlier than this replica did.
 BOOST_FIXTURE_TEST_CASE(an_unknown_signer_is_not_held_against_who_passes_its_words_on, Group) {
   SignedStatement later = replica(2);
-  later.statement.signer.incarnation = Incarnation(7);
-  BOOST_TEST(outcome(*this, 1, 1, {{kBeside, later}}) == "unknown_incarnation");
+  later.statement.signer.id = 7;
+  BOOST_TEST(outcome(*this, 1, 1, {{kBeside, later}}) == "unknown_sender");
   SignedStatement newcomer = replica(2);
-  newcomer.statement.signer = {SignerRole::client, 99, Incarnation(0)};
+  newcomer.statement.signer = {SignerRole::client, 99};
   BOOST_TEST(outcome(*this, 1, 1, {{kOuter, replica(1)}, {kBeside, newcomer}}) == "unknown_client");
 }
 
 BOOST_FIXTURE_TEST_CASE(requests_are_authenticated_by_their_clients_key, Group) {
   const auto request_of = [](std::uint32_t signer, std::uint32_t client) {
     Request request = make_request(ClientId(client), RequestNumber(5), encode_commands({to_bytes("book")}), {});
-    request.signature =
-        key_of({SignerRole::client, signer, Incarnation(0)}).sign(request_statement(kCluster, request).encode());
+    request.signature = key_of({SignerRole::client, signer}).sign(request_statement(kCluster, request).encode());
     return request;
   };
   const auto reason_of = [&](const Request& request) -> std::string {

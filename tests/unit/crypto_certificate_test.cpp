@@ -12,12 +12,8 @@ namespace {
 const Digest kCluster{{7}};
 
 Statement commit() {
-  return without_signer({StatementKind::commit,
-                         kCluster,
-                         {SignerRole::replica, 3, Incarnation(2)},
-                         ViewNumber(1),
-                         SequenceNumber(2),
-                         Digest{{3}}});
+  return without_signer(
+      {StatementKind::commit, kCluster, {SignerRole::replica, 3}, ViewNumber(1), SequenceNumber(2), Digest{{3}}});
 }
 
 Certificate certificate_of(const std::vector<std::uint32_t>& signers) {
@@ -25,7 +21,7 @@ Certificate certificate_of(const std::vector<std::uint32_t>& signers) {
   for (const std::uint32_t id : signers) {
     Signature signature;
     signature.bytes.fill(static_cast<std::uint8_t>(id));
-    certificate.entries.push_back({ReplicaId(id), Incarnation(1), signature});
+    certificate.entries.push_back({ReplicaId(id), signature});
   }
   return certificate;
 }
@@ -60,27 +56,35 @@ const Case kCases[] = {
 BOOST_AUTO_TEST_SUITE(crypto_certificate)
 
 BOOST_DATA_TEST_CASE(signers_are_distinct_ascending_and_known, kCases, c) {
-  BOOST_TEST(certificate_of(c.signers).has_distinct_signers(3, 4) == c.holds);
+  BOOST_TEST(certificate_of(c.signers).has_distinct_signers(3, Quorums::byzantine(4)) == c.holds);
 }
 
-BOOST_AUTO_TEST_CASE(two_incarnations_of_one_replica_count_once) {
-  Certificate certificate = certificate_of({0, 1, 1});
-  certificate.entries[2].incarnation = Incarnation(2);
-  BOOST_TEST(!certificate.has_distinct_signers(3, 4));
+BOOST_AUTO_TEST_CASE(only_members_count_whatever_their_ids) {
+  const Quorums quorums =
+      Quorums::byzantine(4).among({ReplicaId(1), ReplicaId(2), ReplicaId(5), ReplicaId(63)}, ReplicaId(1));
+  BOOST_TEST(certificate_of({1, 5, 63}).has_distinct_signers(3, quorums));
+  BOOST_TEST(!certificate_of({0, 1, 2}).has_distinct_signers(3, quorums));
+  BOOST_TEST(!certificate_of({1, 2, 65}).has_distinct_signers(3, quorums));
+}
+
+BOOST_AUTO_TEST_CASE(the_four_bytes_after_a_signer_must_be_zero) {
+  Bytes bytes = encoded(certificate_of({0, 1, 2}));
+  bytes[bytes.size() - 64 - 4] = 1;
+  BOOST_TEST(!decoded(bytes).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(layout_is_statement_count_entries) {
   Writer expected;
   expected.raw(commit().encode()).u32(2);
-  expected.u32(1).u32(1).raw(Bytes(64, 1));
-  expected.u32(3).u32(1).raw(Bytes(64, 3));
+  expected.u32(1).u32(0).raw(Bytes(64, 1));
+  expected.u32(3).u32(0).raw(Bytes(64, 3));
   BOOST_TEST(to_hex(encoded(certificate_of({1, 3}))) == to_hex(expected.bytes()));
 }
 
 BOOST_AUTO_TEST_CASE(encoding_zeroes_the_signer) {
   Certificate certificate = certificate_of({0, 1, 2});
   const Bytes bytes = encoded(certificate);
-  certificate.statement.signer = {SignerRole::client, 9, Incarnation(9)};
+  certificate.statement.signer = {SignerRole::client, 9, KeyVersion(9)};
   BOOST_TEST((encoded(certificate) == bytes));
 }
 
@@ -93,7 +97,7 @@ BOOST_AUTO_TEST_CASE(decoding_gives_back_the_certificate) {
 
 BOOST_AUTO_TEST_CASE(a_signer_in_the_statement_is_refused) {
   Bytes bytes = encoded(certificate_of({0, 1, 2}));
-  for (const std::size_t offset : {45u, 46u, 50u}) {  // role, signer, incarnation
+  for (const std::size_t offset : {45u, 46u, 50u}) {  // role, signer, key version
     Bytes other = bytes;
     other[offset] = 2;
     BOOST_TEST(!decoded(other).has_value());
@@ -117,12 +121,12 @@ BOOST_AUTO_TEST_CASE(each_entry_is_the_statement_with_its_signer_put_in) {
   for (std::uint32_t id = 0; id < 3; ++id) {
     Seed seed;
     seed.bytes.fill(static_cast<std::uint8_t>(id + 1));
-    const Signatory signer{SignerRole::replica, id, Incarnation(1)};
+    const Signatory signer{SignerRole::replica, id};
     Statement vote = commit();
     vote.signer = signer;
     Ed25519Signer key(SigningKey::from_seed(seed), signer);
-    certificate.entries.push_back({ReplicaId(id), Incarnation(1), key.sign(vote)});
-    roster.add_replica(ReplicaId(id), Incarnation(1), SigningKey::from_seed(seed).public_key());
+    certificate.entries.push_back({ReplicaId(id), key.sign(vote)});
+    roster.add_replica(ReplicaId(id), SigningKey::from_seed(seed).public_key());
   }
   const Ed25519Checker checker(roster);
   std::vector<Carried> carried;

@@ -16,8 +16,8 @@ Seed seed_of(std::uint8_t number) {
   return seed;
 }
 
-constexpr Signatory kReplicaTwo{SignerRole::replica, 2, Incarnation(1)};
-constexpr Signatory kClientTwo{SignerRole::client, 2, Incarnation(0)};
+constexpr Signatory kReplicaTwo{SignerRole::replica, 2};
+constexpr Signatory kClientTwo{SignerRole::client, 2};
 
 struct Cluster {
   Digest id = Digest{{1, 2, 3}};
@@ -26,7 +26,7 @@ struct Cluster {
   Ed25519Signer client{SigningKey::from_seed(seed_of(2)), kClientTwo};
 
   Cluster() {
-    roster.add_replica(ReplicaId(2), Incarnation(1), SigningKey::from_seed(seed_of(1)).public_key());
+    roster.add_replica(ReplicaId(2), SigningKey::from_seed(seed_of(1)).public_key());
     roster.add_client(ClientId(2), {SigningKey::from_seed(seed_of(2)).public_key(), ClientRole::desk});
   }
   Statement statement(const Signatory& signer) const {
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_signature_holds_for_one_statement_only) {
   BOOST_TEST(refused_with([](Statement& s) { s.kind = StatementKind::commit; }));
   BOOST_TEST(refused_with([](Statement& s) { s.cluster.bytes[0] ^= 1; }));
   BOOST_TEST(refused_with([](Statement& s) { s.signer.id = 3; }));
-  BOOST_TEST(refused_with([](Statement& s) { s.signer.incarnation = Incarnation(2); }));
+  BOOST_TEST(refused_with([](Statement& s) { s.signer.version = KeyVersion(2); }));
   BOOST_TEST(refused_with([](Statement& s) { s.signer.role = SignerRole::client; }));
   BOOST_TEST(refused_with([](Statement& s) { s.view = s.view.next(); }));
   BOOST_TEST(refused_with([](Statement& s) { s.sequence = s.sequence.next(); }));
@@ -118,14 +118,13 @@ BOOST_AUTO_TEST_CASE(another_cluster_and_unknown_signers_cost_no_verification) {
   Statement elsewhere = cluster.statement(kReplicaTwo);
   elsewhere.cluster.bytes[0] ^= 1;
   BOOST_TEST(refused(elsewhere));
-  BOOST_TEST(refused(cluster.statement({SignerRole::replica, 2, Incarnation(0)})));
-  BOOST_TEST(refused(cluster.statement({SignerRole::replica, 2, Incarnation(2)})));
-  BOOST_TEST(refused(cluster.statement({SignerRole::replica, 3, Incarnation(1)})));
-  BOOST_TEST(refused(cluster.statement({SignerRole::client, 3, Incarnation(0)})));
-  BOOST_TEST(refused(cluster.statement({SignerRole::client, 2, Incarnation(1)})));
+  BOOST_TEST(refused(cluster.statement({SignerRole::replica, 2, KeyVersion(2)})));
+  BOOST_TEST(refused(cluster.statement({SignerRole::replica, 3})));
+  BOOST_TEST(refused(cluster.statement({SignerRole::client, 3})));
+  BOOST_TEST(refused(cluster.statement({SignerRole::client, 2, KeyVersion(1)})));
   BOOST_TEST(checker.verifications() == 0u);
   BOOST_TEST(checker.knows(kReplicaTwo));
-  BOOST_TEST(!checker.knows({SignerRole::client, 3, Incarnation(0)}));
+  BOOST_TEST(!checker.knows({SignerRole::client, 3}));
 }
 
 // A primary gets its own pre-prepare back inside every prepare.
@@ -201,50 +200,25 @@ BOOST_AUTO_TEST_CASE(the_memo_keeps_one_digest_a_place) {
   for (const int n : {2, 3, 4}) BOOST_TEST(memo.contains(key(n)));
 }
 
-BOOST_AUTO_TEST_CASE(a_signer_with_two_keys_signs_as_the_statement_says) {
-  Roster roster{Digest{{9}}};
-  std::map<Incarnation, SigningKey> keys;
-  for (const std::uint32_t i : {0u, 1u}) {
-    SigningKey key = SigningKey::from_seed(Seed{{static_cast<std::uint8_t>(40 + i)}});
-    roster.add_replica(ReplicaId(2), Incarnation(i), key.public_key());
-    keys.emplace(Incarnation(i), std::move(key));
-  }
-  Ed25519Signer signer(std::move(keys), {SignerRole::replica, 2, Incarnation(1)});
-  const Ed25519Checker checker(roster);
-  for (const std::uint32_t i : {0u, 1u}) {
-    SignedStatement s{{StatementKind::commit,
-                       roster.cluster(),
-                       {SignerRole::replica, 2, Incarnation(i)},
-                       ViewNumber(1),
-                       SequenceNumber(2),
-                       Digest{{3}}},
-                      {}};
-    s.signature = signer.sign(s.statement);
-    BOOST_TEST(checker.holds(s));
-    s.statement.signer.incarnation = Incarnation(1 - i);
-    BOOST_TEST(!checker.holds(s));
-  }
-}
-
-BOOST_AUTO_TEST_CASE(the_roster_keeps_every_incarnation_and_names_the_highest) {
+BOOST_AUTO_TEST_CASE(the_roster_keeps_replicas_and_clients_apart) {
   Roster roster(Digest{{9}});
-  const PublicKey first{{1}}, second{{2}};
-  roster.add_replica(ReplicaId(0), Incarnation(2), second);
-  roster.add_replica(ReplicaId(0), Incarnation(1), first);
-  BOOST_TEST(roster.replicas() == 1u);
-  BOOST_TEST((roster.incarnations()->latest(ReplicaId(0)) == Incarnation(2)));
-  BOOST_TEST(!roster.incarnation_at(ReplicaId(1), SequenceNumber(1)).has_value());
-  BOOST_TEST((*roster.key_of({SignerRole::replica, 0, Incarnation(1)}) == first));
-  BOOST_TEST((*roster.key_of({SignerRole::replica, 0, Incarnation(2)}) == second));
-  BOOST_TEST(roster.key_of({SignerRole::client, 0, Incarnation(0)}) == nullptr);
+  const PublicKey first{{1}}, second{{2}}, desk{{3}};
+  roster.add_replica(ReplicaId(5), second);
+  roster.add_replica(ReplicaId(0), first);
+  BOOST_TEST(roster.replicas() == 2u);
+  BOOST_TEST((roster.replica_ids() == std::set{ReplicaId(0), ReplicaId(5)}));
+  BOOST_TEST((*roster.key_of({SignerRole::replica, 0}) == first));
+  BOOST_TEST((*roster.key_of({SignerRole::replica, 5}) == second));
+  BOOST_TEST(roster.key_of({SignerRole::replica, 1}) == nullptr);
+  BOOST_TEST(roster.key_of({SignerRole::client, 0}) == nullptr);
   BOOST_TEST(roster.client(ClientId(0)) == nullptr);
-  BOOST_TEST(roster.is_first_key(first));
-  BOOST_TEST(!roster.is_first_key(second));
-  const PublicKey desk{{3}};
-  BOOST_TEST(!roster.is_first_key(desk));
   roster.add_client(ClientId(0), {desk, ClientRole::operator_role});
-  BOOST_TEST(roster.is_first_key(desk));
+  BOOST_TEST((*roster.key_of({SignerRole::client, 0}) == desk));
   BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
+
+  Roster copy = roster;
+  copy.add_replica(ReplicaId(1), desk);
+  BOOST_TEST(roster.replicas() == 2u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -23,7 +23,7 @@ SigningKey key_of(std::uint32_t replica) {
 struct Group {
   explicit Group(std::uint32_t replicas = 4) {
     for (std::uint32_t id = 0; id < replicas; ++id) {
-      roster.add_replica(ReplicaId(id), Incarnation(1), key_of(id).public_key());
+      roster.add_replica(ReplicaId(id), key_of(id).public_key());
     }
     const Bytes body = encode_commands({to_bytes("reserve S12"), to_bytes("confirm")});
     const std::vector<Bytes> results = {to_bytes("S12 is yours"), to_bytes("confirmed")};
@@ -40,8 +40,8 @@ struct Group {
   }
   Certificate::Entry entry(std::uint32_t id) const {
     Statement statement = receipt.replies.statement;
-    statement.signer = {SignerRole::replica, id, Incarnation(1)};
-    return {ReplicaId(id), Incarnation(1), key_of(id).sign(statement.encode())};
+    statement.signer = {SignerRole::replica, id};
+    return {ReplicaId(id), key_of(id).sign(statement.encode())};
   }
   bool proves() const { return judge(receipt, roster, Ed25519Checker(roster)).has_value(); }
   bool proves(const Bytes& bytes) const {
@@ -106,7 +106,6 @@ const Change kChanges[] = {
     {"more signers than needed", [](Group& g) { g.sign({0, 1, 2}); }},
     {"a signer outside the group", [](Group& g) { g.sign({0, 4}); }},
     {"a signer under another's name", [](Group& g) { g.receipt.replies.entries[1].signer = ReplicaId(3); }},
-    {"an unknown incarnation", [](Group& g) { g.receipt.replies.entries[1].incarnation = Incarnation(2); }},
     {"another client", [](Group& g) { g.receipt.client = ClientId(8); }},
     {"another request", [](Group& g) { g.receipt.number = RequestNumber(4); }},
     {"another slot", [](Group& g) { g.receipt.replies.statement.sequence = SequenceNumber(18); }},
@@ -155,16 +154,6 @@ BOOST_AUTO_TEST_CASE(a_larger_group_needs_more_signers_and_a_small_one_proves_no
   for (const auto& signers : {std::vector<std::uint32_t>{0}, {0, 1}, {0, 1, 2}}) {
     three.sign(signers);
     BOOST_TEST(!three.proves());
-  }
-}
-
-// A person who finds an old key must not be able to make receipts for later slots.
-BOOST_AUTO_TEST_CASE(a_replaced_key_vouches_for_its_own_slots_alone) {
-  for (const std::uint64_t effective : {16u, 17u, 18u}) {
-    Group group;  // its receipt is of slot 17
-    const Era next{Incarnation(2), SequenceNumber(3), SequenceNumber(effective)};
-    group.roster.add_replica(ReplicaId(0), next, key_of(9).public_key());
-    BOOST_TEST(group.proves() == (effective >= 17), effective);
   }
 }
 

@@ -20,7 +20,7 @@ Digest counting_from(std::uint8_t first) {
 Statement sample() {
   return {StatementKind::commit,
           counting_from(0x20),
-          {SignerRole::client, 0x04030201, Incarnation(0x08070605)},
+          {SignerRole::client, 0x04030201, KeyVersion(0x08070605)},
           ViewNumber(0x1817161514131211),
           SequenceNumber(0x2827262524232221),
           counting_from(0x80)};
@@ -40,7 +40,7 @@ BOOST_AUTO_TEST_CASE(golden_bytes) {
              "202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f"    // 13: cluster
              "02"                                                                  // 45: role
              "01020304"                                                            // 46: signer
-             "05060708"                                                            // 50: incarnation
+             "05060708"                                                            // 50: key version
              "1112131415161718"                                                    // 54: view
              "2122232425262728"                                                    // 62: sequence
              "808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f");  // 70: digest
@@ -54,6 +54,7 @@ BOOST_AUTO_TEST_CASE(decoding_gives_back_each_kind_and_role) {
       Statement statement = sample();
       statement.kind = static_cast<StatementKind>(kind);
       statement.signer.role = role;
+      if (statement.signer.role == SignerRole::replica) statement.signer.version = {};
       BOOST_TEST((Statement::decode(encoded(statement)) == statement));
       names.insert(name_of(statement.kind));
     }
@@ -63,7 +64,7 @@ BOOST_AUTO_TEST_CASE(decoding_gives_back_each_kind_and_role) {
 
 BOOST_AUTO_TEST_CASE(the_zeroed_signer_of_certificates_decodes) {
   Statement statement = sample();
-  statement.signer = {SignerRole::replica, 0, Incarnation(0)};
+  statement.signer = {SignerRole::replica, 0};
   BOOST_TEST((Statement::decode(encoded(statement)) == statement));
 }
 
@@ -82,6 +83,7 @@ const Damage kDamages[] = {
     {"kind 255", 12, 255},
     {"role zero", 45, 0},
     {"role three", 45, 3},
+    {"a replica with a key version", 45, static_cast<std::uint8_t>(SignerRole::replica)},
 };
 
 BOOST_DATA_TEST_CASE(a_damaged_field_is_refused, kDamages, damage) {
@@ -111,7 +113,7 @@ BOOST_AUTO_TEST_CASE(every_field_changes_the_bytes) {
   with([](Statement& s) { s.cluster.bytes[31] ^= 1; });
   with([](Statement& s) { s.signer.role = SignerRole::replica; });
   with([](Statement& s) { s.signer.id ^= 1; });
-  with([](Statement& s) { s.signer.incarnation = s.signer.incarnation.next(); });
+  with([](Statement& s) { s.signer.version = s.signer.version.next(); });
   with([](Statement& s) { s.view = s.view.next(); });
   with([](Statement& s) { s.sequence = s.sequence.next(); });
   with([](Statement& s) { s.digest.bytes[31] ^= 1; });
@@ -143,7 +145,7 @@ BOOST_AUTO_TEST_CASE(signed_statements_survive_and_latch_failure) {
 BOOST_AUTO_TEST_CASE(a_client_signs_number_and_body_of_its_request) {
   const Request request = make_request(ClientId(7), RequestNumber(9), encode_commands({to_bytes("hi")}), {});
   const Statement statement = request_statement(counting_from(1), request);
-  const Statement expected{StatementKind::request, counting_from(1),  {SignerRole::client, 7, Incarnation(0)},
+  const Statement expected{StatementKind::request, counting_from(1),  {SignerRole::client, 7},
                            ViewNumber(0),          SequenceNumber(9), request_body_digest(request.body)};
   BOOST_TEST((statement == expected));
 }

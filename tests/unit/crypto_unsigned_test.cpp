@@ -20,7 +20,7 @@ namespace breakwater::crypto_unsigned_test {
 namespace {
 
 const Digest kCluster{{42}};
-const Signatory kReplica{SignerRole::replica, 1, Incarnation(0)};
+const Signatory kReplica{SignerRole::replica, 1};
 
 const StatementKind kKinds[] = {StatementKind::request,  StatementKind::pre_prepare, StatementKind::prepare,
                                 StatementKind::commit,   StatementKind::checkpoint,  StatementKind::view_change,
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(strangers_stay_strangers) {
   const Refusing checker;
   const WaivingChecker waiving(checker, {true, true});
   BOOST_TEST(waiving.knows(kReplica));
-  BOOST_TEST(!waiving.knows({SignerRole::client, 9, Incarnation(0)}));
+  BOOST_TEST(!waiving.knows({SignerRole::client, 9}));
 }
 
 // A placeholder is not zero, because an engine treats zero as a vote that is still unsigned. It fails every real check.

@@ -31,7 +31,7 @@ struct Bench {
   explicit Bench(const std::string& engine, const BenchSettings& settings = {})
       : cluster(with(cluster_of(engine), settings)),
         roster(cluster.roster()),
-        kit(make_engine_kit(cluster, ReplicaId(1), {{{Incarnation(0), Seed{{1}}}}, Incarnation(0)}, roster)) {}
+        kit(make_engine_kit(cluster, ReplicaId(1), Seed{{1}}, roster)) {}
   bool has_history(const Message& message, const GivenHistory& given = {}) const {
     const std::optional<PeerReport> report = kit->report_of(message, given);
     BOOST_REQUIRE(report.has_value());
@@ -165,8 +165,7 @@ BOOST_AUTO_TEST_CASE(requests_are_checked_unless_that_is_waived) {
 }
 
 BOOST_AUTO_TEST_CASE(an_unsigned_replica_makes_no_signature) {
-  const Statement statement{StatementKind::commit, {}, {SignerRole::replica, 1, Incarnation(0)}, ViewNumber(0),
-                            SequenceNumber(1),     {}};
+  const Statement statement{StatementKind::commit, {}, {SignerRole::replica, 1}, ViewNumber(0), SequenceNumber(1), {}};
   const Bench honest("pbft");
   honest.kit->reply_signer()->sign(statement);
   BOOST_TEST(honest.kit->signatures().made == 1u);

@@ -25,21 +25,19 @@ struct Author {
 std::ostream& operator<<(std::ostream& out, const Author& author) { return out << author.what; }
 
 const Author kAuthors[] = {
-    {"a replica", {SignerRole::replica, 1, Incarnation(1)}, kCluster, true},
-    {"the same replica under the key it had before", {SignerRole::replica, 1, Incarnation(0)}, kCluster, true},
-    {"another replica", {SignerRole::replica, 2, Incarnation(0)}, kCluster, true},
-    {"the desk of the same number", {SignerRole::client, 1, Incarnation(0)}, kCluster, false},
-    {"the operator", {SignerRole::client, 0, Incarnation(0)}, kCluster, false},
-    {"a replica that the group does not have", {SignerRole::replica, 9, Incarnation(0)}, kCluster, false},
-    {"an incarnation that nobody admitted", {SignerRole::replica, 1, Incarnation(2)}, kCluster, false},
-    {"a client that the group does not have", {SignerRole::client, 9, Incarnation(0)}, kCluster, false},
-    {"a replica of another cluster", {SignerRole::replica, 1, Incarnation(1)}, kOtherCluster, false},
+    {"a replica", {SignerRole::replica, 1}, kCluster, true},
+    {"another replica", {SignerRole::replica, 2}, kCluster, true},
+    {"the desk of the same number", {SignerRole::client, 1}, kCluster, false},
+    {"the operator", {SignerRole::client, 0}, kCluster, false},
+    {"a replica that the group does not have", {SignerRole::replica, 9}, kCluster, false},
+    {"a replica with a key version", {SignerRole::replica, 1, KeyVersion(2)}, kCluster, false},
+    {"a client that the group does not have", {SignerRole::client, 9}, kCluster, false},
+    {"a replica of another cluster", {SignerRole::replica, 1}, kOtherCluster, false},
 };
 
 SigningKey key_of(const Signatory& signer) {
   Seed seed;
   seed.bytes.fill(static_cast<std::uint8_t>(static_cast<int>(signer.role) * 64 + signer.id * 4));
-  seed.bytes[0] = static_cast<std::uint8_t>(signer.incarnation.value);
   return SigningKey::from_seed(seed);
 }
 
@@ -108,18 +106,14 @@ const Make kKinds[] = {
 
 struct Group {
   Group() {
-    for (std::uint32_t id = 0; id < 4; ++id) admit({SignerRole::replica, id, Incarnation(0)}, {});
-    admit({SignerRole::replica, 1, Incarnation(1)}, {Incarnation(1), SequenceNumber(600), SequenceNumber(1152)});
+    for (std::uint32_t id = 0; id < 4; ++id) admit({SignerRole::replica, id});
     for (const std::uint32_t id : {0u, 1u}) {
-      const PublicKey key = key_of({SignerRole::client, id, Incarnation(0)}).public_key();
+      const PublicKey key = key_of({SignerRole::client, id}).public_key();
       roster.add_client(ClientId(id), {key, id == 0 ? ClientRole::operator_role : ClientRole::desk});
     }
     config.cluster = kCluster;
-    config.incarnations = roster.incarnations();
   }
-  void admit(const Signatory& signer, const Era& era) {
-    roster.add_replica(ReplicaId(signer.id), era, key_of(signer).public_key());
-  }
+  void admit(const Signatory& signer) { roster.add_replica(ReplicaId(signer.id), key_of(signer).public_key()); }
   std::expected<Conviction, std::string> judge(const Evidence& evidence) const {
     return pbft::judge(evidence, Ed25519Checker(roster), config);
   }
@@ -141,7 +135,6 @@ BOOST_DATA_TEST_CASE(only_the_member_that_signed_is_convicted, boost::unit_test:
     BOOST_TEST(judged.has_value() == author.is_member, what);
     if (!judged) continue;
     BOOST_TEST((judged->accused == ReplicaId(author.signer.id)));
-    BOOST_TEST((judged->incarnation == author.signer.incarnation));
   }
   // This test must try every kind of evidence.
   for (int kind = 0; kind < 256; ++kind) {
@@ -169,8 +162,8 @@ BOOST_AUTO_TEST_CASE(statements_of_two_authors_convict_neither) {
 // The new primary has only the batch's digest and the others' claim that a quorum prepared it. It lacks the batch.
 BOOST_AUTO_TEST_CASE(what_a_new_primary_repeats_from_others_convicts_it_of_nothing) {
   const Group group;
-  const Author honest{"a replica", {SignerRole::replica, 1, Incarnation(0)}, kCluster, true};
-  const Author other{"another", {SignerRole::replica, 2, Incarnation(0)}, kCluster, true};
+  const Author honest{"a replica", {SignerRole::replica, 1}, kCluster, true};
+  const Author other{"another", {SignerRole::replica, 2}, kCluster, true};
   Evidence evidence = forged(honest, honest);  // slot 5
   BOOST_TEST(group.judge(evidence).has_value());
   BOOST_TEST(group.judge(decode_evidence(encode(evidence)).value()).has_value());
@@ -184,10 +177,9 @@ BOOST_AUTO_TEST_CASE(what_a_new_primary_repeats_from_others_convicts_it_of_nothi
 // honest replica.
 BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   Group group;
-  const Author honest{"a replica", {SignerRole::replica, 2, Incarnation(0)}, kCluster, true};
+  const Author honest{"a replica", {SignerRole::replica, 2}, kCluster, true};
   Request request = make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}), {});
-  request.signature =
-      key_of({SignerRole::client, 1, Incarnation(0)}).sign(request_statement(kCluster, request).encode());
+  request.signature = key_of({SignerRole::client, 1}).sign(request_statement(kCluster, request).encode());
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
   const Evidence proposal{EvidenceKind::forged_request, sign(honest, StatementKind::pre_prepare, 1, 5, batch->digest),
                           std::nullopt, batch->encoded, new_view_by(honest, 4)};
@@ -195,9 +187,9 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   body.stable_checkpoint =
       Certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
   for (const std::uint32_t id : {0u, 2u, 3u}) {
-    const Author voter{"", {SignerRole::replica, id, Incarnation(0)}, kCluster, true};
+    const Author voter{"", {SignerRole::replica, id}, kCluster, true};
     const SignedStatement vote = sign(voter, StatementKind::checkpoint, 0, 128, {});
-    body.stable_checkpoint->entries.push_back({ReplicaId(id), Incarnation(0), vote.signature});
+    body.stable_checkpoint->entries.push_back({ReplicaId(id), vote.signature});
   }
   const Bytes encoded = encode_body(body);
   const Evidence view_change{EvidenceKind::bad_view_change,
@@ -208,9 +200,8 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   BOOST_TEST(group.judge(view_change).has_value());  // by settings that the group never had
   Roster cut(kCluster);
   for (std::uint32_t id = 0; id < 4; ++id) {
-    cut.add_replica(ReplicaId(id), Incarnation(0), key_of({SignerRole::replica, id, Incarnation(0)}).public_key());
+    cut.add_replica(ReplicaId(id), key_of({SignerRole::replica, id}).public_key());
   }
-  group.config.incarnations = cut.incarnations();
   BOOST_TEST(pbft::judge(proposal, Ed25519Checker(cut), group.config).has_value());  // by a roster without clients
   for (const Evidence& evidence : {proposal, view_change}) {
     for (const Roster* roster : {&cut, &group.roster}) {
@@ -231,26 +222,23 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   BOOST_TEST(audit::judge_by_roster(hidden, group.roster, group.config).has_value());
 }
 
-// The replica may have been given another key for that incarnation, in a state that more than f liars invented.
-BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_does_not_convict_the_replica_that_carries_it) {
+BOOST_AUTO_TEST_CASE(a_bad_signature_convicts_the_replica_that_carries_it) {
   const Group group;
-  const Author carrier{"a replica", {SignerRole::replica, 2, Incarnation(0)}, kCluster, true};
-  for (const Incarnation named : {Incarnation(0), Incarnation(1)}) {
-    ViewChange::Body body;
-    body.stable_checkpoint =
-        Certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
-    body.stable_checkpoint->entries.push_back({ReplicaId(1), named, Signature{{1}}});
-    for (const std::uint32_t id : {2u, 3u}) {
-      const Author voter{"", {SignerRole::replica, id, Incarnation(0)}, kCluster, true};
-      const SignedStatement vote = sign(voter, StatementKind::checkpoint, 0, 128, {});
-      body.stable_checkpoint->entries.push_back({ReplicaId(id), Incarnation(0), vote.signature});
-    }
-    const Bytes encoded = encode_body(body);
-    const Evidence evidence{EvidenceKind::bad_view_change,
-                            sign(carrier, StatementKind::view_change, 3, 128, view_change_body_digest(encoded)),
-                            std::nullopt, encoded};
-    BOOST_TEST(group.judge(evidence).has_value() == (named == Incarnation(0)));
+  const Author carrier{"a replica", {SignerRole::replica, 2}, kCluster, true};
+  ViewChange::Body body;
+  body.stable_checkpoint =
+      Certificate{{StatementKind::checkpoint, kCluster, {}, ViewNumber(0), SequenceNumber(128), {}}, {}};
+  body.stable_checkpoint->entries.push_back({ReplicaId(1), Signature{{1}}});
+  for (const std::uint32_t id : {2u, 3u}) {
+    const Author voter{"", {SignerRole::replica, id}, kCluster, true};
+    const SignedStatement vote = sign(voter, StatementKind::checkpoint, 0, 128, {});
+    body.stable_checkpoint->entries.push_back({ReplicaId(id), vote.signature});
   }
+  const Bytes encoded = encode_body(body);
+  const Evidence evidence{EvidenceKind::bad_view_change,
+                          sign(carrier, StatementKind::view_change, 3, 128, view_change_body_digest(encoded)),
+                          std::nullopt, encoded};
+  BOOST_TEST(group.judge(evidence).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

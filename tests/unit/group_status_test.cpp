@@ -29,20 +29,6 @@ BOOST_AUTO_TEST_CASE(whose_clock_is_too_far_off_does_not_vote) {
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
-// It votes on slots. But if the primary stopped, the other two could not replace it.
-BOOST_AUTO_TEST_CASE(a_replica_that_changes_its_keys_is_no_spare) {
-  GroupStatus group;
-  const Era era{Incarnation(1), SequenceNumber(100), SequenceNumber(640)};
-  for (std::uint32_t id = 0; id < 4; ++id) {
-    group.reports[ReplicaId(id)].role = "backup";
-    group.reports[ReplicaId(id)].readmitted = {{ReplicaId(1), era, {}, {}}};
-  }
-  group.quorum_healthy = true;
-  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
-  group.reports[ReplicaId(1)].stable_checkpoint = era.effective;
-  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
-}
-
 // Two clocks each agree with the clock in the middle, but not with each other.
 BOOST_AUTO_TEST_CASE(one_in_the_middle_vouches_for_no_two_others) {
   GroupStatus group;

@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_replica_without_room_is_paused_until_there_is_room) {
 BOOST_AUTO_TEST_CASE(a_slot_damaged_at_work_is_never_served_and_stops_the_replica) {
   constexpr std::uint64_t kSlots = 3;
   MemoryDisk disk;
-  Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1), Incarnation(0)}).value();
+  Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1)}).value();
   BOOST_REQUIRE(store.claim().has_value());
   const Digest root = StateTree().root();
   std::vector<Record> records{
@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_slot_damaged_at_work_is_never_served_and_stops_the_replic
 // The gate comes before the signature check. So a flooding client costs at most one window of checks.
 BOOST_AUTO_TEST_CASE(the_gate_refuses_what_would_be_checked_for_nothing) {
   MemoryDisk disk;
-  Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1), Incarnation(0)}).value();
+  Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1)}).value();
   Roster roster(Digest{{1}});
   roster.add_client(ClientId(7), {});
   booking::BookingMachine machine;
@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(the_gate_refuses_what_would_be_checked_for_nothing) {
 // When f+1 answers are enough, the other replicas need not build theirs.
 BOOST_AUTO_TEST_CASE(an_answer_that_reaches_nobody_is_not_made) {
   MemoryDisk disk;
-  Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1), Incarnation(0)}).value();
+  Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1)}).value();
   Roster roster(Digest{{1}});
   for (const std::uint32_t client : {7, 8}) roster.add_client(ClientId(client), {});
   booking::BookingMachine machine;

@@ -14,7 +14,7 @@ using State = std::map<std::string, std::string>;
 // A replica's store with the state of one checkpoint in it.
 struct Home {
   explicit Home(ReplicaId id) : self(id), source(id) {
-    auto opened = Store::open(disk, {Digest{}, id, Incarnation(0)});
+    auto opened = Store::open(disk, {Digest{}, id});
     BOOST_REQUIRE(opened && opened->claim());
     store = std::make_unique<Store>(*opened);
   }
@@ -108,7 +108,7 @@ struct Group {
   }
 
   std::array<Home, 4> homes{Home(ReplicaId(0)), Home(ReplicaId(1)), Home(ReplicaId(2)), Home(ReplicaId(3))};
-  StateFetcher fetcher{ReplicaId(0), 4};
+  StateFetcher fetcher{ReplicaId(0), Quorums::byzantine(4).ids()};
   StateFetcher::State last = StateFetcher::State::working;
   std::map<ReplicaId, int> asked;
   std::map<RejectReason, int> rejected;

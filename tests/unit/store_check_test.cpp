@@ -16,7 +16,7 @@ namespace {
 
 using testing::Scratch;
 
-const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2), Incarnation(1)};
+const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2)};
 
 Store claimed(Disk& disk) {
   Store store = Store::open(disk, kOurs).value();

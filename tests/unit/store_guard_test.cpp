@@ -15,7 +15,7 @@ namespace {
 
 using testing::Scratch;
 
-const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2), Incarnation(1)};
+const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2)};
 constexpr std::uint64_t kSlots = 12, kCheckpoint = 8;
 
 bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }

@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 using testing::Scratch;
 
-const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2), Incarnation(1)};
+const StoreIdentity kOurs{Digest{{1}}, ReplicaId(2)};
 const Table kTables[] = {Table::meta,  Table::journal,  Table::archive,    Table::leaves,
                          Table::roots, Table::evidence, Table::transcripts};
 
@@ -179,9 +179,8 @@ struct Stranger {
 std::ostream& operator<<(std::ostream& out, const Stranger& stranger) { return out << stranger.what; }
 
 const Stranger kStrangers[] = {
-    {"another cluster", {Digest{{9}}, ReplicaId(2), Incarnation(1)}},
-    {"another replica", {Digest{{1}}, ReplicaId(3), Incarnation(1)}},
-    {"another incarnation", {Digest{{1}}, ReplicaId(2), Incarnation(2)}},
+    {"another cluster", {Digest{{9}}, ReplicaId(2)}},
+    {"another replica", {Digest{{1}}, ReplicaId(3)}},
 };
 
 BOOST_DATA_TEST_CASE(a_foreign_store_is_refused, kStrangers, stranger) {
@@ -191,20 +190,8 @@ BOOST_DATA_TEST_CASE(a_foreign_store_is_refused, kStrangers, stranger) {
   const auto opened = Store::open(*disk, stranger.identity);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST(mentions(opened.error().message, scratch.path().string()), opened.error().message);
-  BOOST_TEST(mentions(opened.error().message, "belongs to replica 2 (incarnation 1)"), opened.error().message);
+  BOOST_TEST(mentions(opened.error().message, "belongs to replica 2"), opened.error().message);
   BOOST_TEST(Store::open(*disk, kOurs).has_value());
-}
-
-// A replica that changed its keys keeps its store. A replica that names no earlier incarnations has none.
-BOOST_AUTO_TEST_CASE(a_later_incarnation_may_continue_a_store) {
-  MemoryDisk disk;
-  BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());
-  const StoreIdentity later{kOurs.cluster, kOurs.replica, Incarnation(3)};
-  BOOST_TEST((Store::open(disk, later, Incarnation(1)).value().identity() == kOurs));
-  BOOST_TEST(!Store::open(disk, later, Incarnation(2)).has_value());
-  BOOST_TEST(!Store::open(disk, later).has_value());
-  const StoreIdentity earlier{kOurs.cluster, kOurs.replica, Incarnation(0)};
-  BOOST_TEST(!Store::open(disk, earlier, Incarnation(0)).has_value());
 }
 
 // A restart executes the last slots again, and they must give the same results.
@@ -243,6 +230,17 @@ BOOST_AUTO_TEST_CASE(an_unknown_format_is_refused) {
     BOOST_TEST(mentions(opened.error().message,
                         scratch.path().string() + " has store format " + std::to_string(kStoreFormat + 1)),
                opened.error().message);
+  }
+}
+
+// Earlier versions kept an incarnation after the replica's id.
+BOOST_AUTO_TEST_CASE(a_store_of_a_later_incarnation_is_refused) {
+  for (const std::uint32_t incarnation : {0u, 1u}) {
+    MemoryDisk disk;
+    BOOST_REQUIRE(open_store(disk).claim().has_value());
+    const Bytes value = Writer().u32(kStoreFormat).fixed(kOurs.cluster).u32(2).u32(incarnation).take();
+    BOOST_REQUIRE(commit(disk, {sealed({Table::meta, to_bytes("identity"), value})}));
+    BOOST_TEST(Store::open(disk, kOurs).has_value() == (incarnation == 0));
   }
 }
 

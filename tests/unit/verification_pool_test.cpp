@@ -38,7 +38,7 @@ class GateChecker final : public SignatureChecker {
 };
 
 MessagePtr commit_of(std::uint32_t sender, const Signature& signature = kGood) {
-  const Signatory signer{SignerRole::replica, sender, Incarnation(0)};
+  const Signatory signer{SignerRole::replica, sender};
   const Statement statement{StatementKind::commit, kCluster, signer, ViewNumber(0), SequenceNumber(1), Digest{{3}}};
   return std::make_shared<pbft::Commit>(SignedStatement{statement, signature});
 }

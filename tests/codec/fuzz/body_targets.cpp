@@ -22,7 +22,6 @@ bool same(const Bytes& written, ByteView bytes) { return std::ranges::equal(writ
 const Config& group() {
   static const Config kGroup = [] {
     Config config;
-    config.incarnations = Incarnations::of(4, Incarnation(1));
     config.cluster.bytes.fill(0xc1);
     return config;
   }();
@@ -35,7 +34,7 @@ class Credulous final : public SignatureChecker {
 };
 
 SignedStatement header_of(StatementKind kind, const Digest& digest) {
-  const Signatory signer{SignerRole::replica, 1, Incarnation(1)};
+  const Signatory signer{SignerRole::replica, 1};
   return {{kind, group().cluster, signer, ViewNumber(5), SequenceNumber(128), digest}, {}};
 }
 
@@ -114,7 +113,7 @@ bool receipt(ByteView bytes) {
   if (!receipt) return false;
   BW_ASSERT(same(encode(*receipt), bytes));
   Roster roster(receipt->replies.statement.cluster);
-  for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), Incarnation(1), {});
+  for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), {});
   static_cast<void>(breakwater::judge(*receipt, roster, Credulous()));
   return true;
 }

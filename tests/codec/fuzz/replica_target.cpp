@@ -77,7 +77,7 @@ class OwnWords {
 class FuzzedReplica final : private Outlet {
  public:
   FuzzedReplica() : authenticator_(pool_.crypto(), pool_.config.cluster), roster_(pool_.config.cluster) {
-    for (std::uint32_t id = 0; id < 4; ++id) roster_.add_replica(ReplicaId(id), Incarnation(0), {});
+    for (std::uint32_t id = 0; id < 4; ++id) roster_.add_replica(ReplicaId(id), {});
     for (std::uint32_t id = 0; id <= 3; ++id) roster_.add_client(ClientId(id), {{}, ClientRole::desk});
     start();
   }
@@ -229,7 +229,7 @@ class FuzzedReplica final : private Outlet {
 
   // --- start and restart
   void start() {
-    store_.emplace(Store::open(disk_, {pool_.config.cluster, ReplicaId(kSelf), Incarnation(0)}).value());
+    store_.emplace(Store::open(disk_, {pool_.config.cluster, ReplicaId(kSelf)}).value());
     BW_ASSERT(!store_->was_empty() || store_->claim());
     signer_.emplace(pool_.crypto(), pool_.config.signatory(ReplicaId(kSelf)));
     machine_.emplace();

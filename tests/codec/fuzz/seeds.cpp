@@ -148,7 +148,7 @@ void add_texts(std::vector<Seed>& out) {
   config.cluster.bytes.fill(7);
   config.engine = "pbft";
   for (std::uint32_t id = 0; id < 4; ++id) {
-    ReplicaEntry replica{ReplicaId(id), Incarnation(0), "127.0.0.1", 0, 0, {}, {}, {}, {}, {}};
+    ReplicaEntry replica{ReplicaId(id), "127.0.0.1", 0, 0, {}, {}};
     replica.replica_port = static_cast<std::uint16_t>(7000 + id);
     replica.client_port = static_cast<std::uint16_t>(7100 + id);
     replica.key.bytes.fill(static_cast<std::uint8_t>(id + 1));
@@ -181,7 +181,7 @@ void add_receipts(std::vector<Seed>& out) {
     Receipt receipt{ClientId(1), RequestNumber(3), body, results, MerkleTree(leaves).path(place), {}};
     receipt.replies.statement =
         without_signer(reply_statement(Digest{{7}}, {}, SequenceNumber(17), MerkleTree(leaves).root()));
-    for (const std::uint32_t id : {0u, 2u}) receipt.replies.entries.push_back({ReplicaId(id), Incarnation(1), {}});
+    for (const std::uint32_t id : {0u, 2u}) receipt.replies.entries.push_back({ReplicaId(id), {}});
     out.push_back({"receipt", "of_" + std::to_string(leaves.size()), encode(receipt)});
   }
 }
@@ -197,7 +197,7 @@ void add_store_files(std::vector<Seed>& out) {
     out.push_back({"store_file", name, file});
   };
   const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write, StoreSize{std::size_t{1} << 24}).value();
-  Store store = Store::open(*disk, {Digest{{7}}, ReplicaId(1), Incarnation(0)}).value();
+  Store store = Store::open(*disk, {Digest{{7}}, ReplicaId(1)}).value();
   BW_ASSERT(store.claim());
   add("claimed");
   std::vector<Record> records;
@@ -221,7 +221,7 @@ void add_checkpoint_files(std::vector<Seed>& out) {
   file.engine = "pbft";
   file.certificate.emplace(
       without_signer({StatementKind::checkpoint, file.cluster, {}, ViewNumber(0), file.sequence, file.root}));
-  for (const std::uint32_t id : {0u, 2u, 3u}) file.certificate->entries.push_back({ReplicaId(id), Incarnation(0), {}});
+  for (const std::uint32_t id : {0u, 2u, 3u}) file.certificate->entries.push_back({ReplicaId(id), {}});
   add("certified");
 }
 
