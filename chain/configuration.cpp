@@ -47,6 +47,19 @@ const Member* Configuration::member(ReplicaId id) const {
   return found == replicas.end() ? nullptr : &found->second;
 }
 
+std::string listed(const std::set<ReplicaId>& ids) {
+  std::string text;
+  for (const ReplicaId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value);
+  return text;
+}
+
+std::string ids_of(const Configuration& configuration) {
+  const std::vector<ReplicaId> ids = configuration.quorums().ids();
+  const bool has_no_gap = ids.back().value - ids.front().value + 1 == ids.size();
+  if (has_no_gap) return std::to_string(ids.front().value) + " to " + std::to_string(ids.back().value);
+  return listed({ids.begin(), ids.end()});
+}
+
 std::optional<std::string> fault_in(const Configuration& c) {
   if (engine_kind(c.engine) == nullptr) return "the engine must be " + engine_names();
   if (c.replicas.size() < c.kind().least_replicas) {

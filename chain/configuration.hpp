@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "chain/engine_kind.hpp"
@@ -42,6 +43,10 @@ struct Configuration {
   const Member* member(ReplicaId id) const;
   bool operator==(const Configuration&) const = default;
 };
+
+// For messages: "0, 1, 4".
+std::string listed(const std::set<ReplicaId>& ids);
+std::string ids_of(const Configuration& configuration);
 
 // Returns one line that says why no group can run in this configuration, or nothing.
 std::optional<std::string> fault_in(const Configuration& configuration);

@@ -36,8 +36,41 @@ Client::Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTran
       transport_(transport),
       signer_(signer) {}
 
-void Client::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience) {
-  receipts_wanted_.emplace(ReceiptsWanted{roster, checker, patience});
+void Client::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience, std::optional<Signers> signers) {
+  if (!signers) signers = {SequenceNumber(0), quorums_.weak};
+  receipts_wanted_.erase(signers->base);
+  receipts_wanted_.emplace(signers->base, ReceiptsWanted{roster, checker, patience, signers->needed});
+}
+
+const Client::ReceiptsWanted* Client::receipt_for(const Reply& agreed) const {
+  const auto later = receipts_wanted_.lower_bound(std::max(agreed.sequence, SequenceNumber(1)));
+  if (later == receipts_wanted_.begin()) return nullptr;
+  const ReceiptsWanted& wanted = std::prev(later)->second;
+  return wanted.signers > 0 ? &wanted : nullptr;
+}
+
+// Replies of two configurations must never be counted together: each may have its own liars.
+void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
+  guide_ = std::move(guide);
+  quorums_ = guide_->quorums();
+  respondents_ = Respondents(quorums_);
+  confidence_ = {};
+  claimed_views_.clear();
+  greet();
+  for (auto& [number, pending] : pending_) {
+    seal(pending);
+    pending.replies.clear();
+    pending.was_for_one = false;
+    pending.pause = kShortestPause / 2;
+    ask_everybody(pending, now);
+  }
+}
+
+void Client::seal(Pending& pending) {
+  if (guide_->signs_requests()) {
+    pending.request.signature = signer_.sign(request_statement(identity_.cluster, pending.request));
+  }
+  pending.frame = encode_frame(pending.request);
 }
 
 // Returns the highest number that a weak quorum claims or exceeds, or 0 if fewer replicas have made a claim.
@@ -68,11 +101,8 @@ std::optional<RequestNumber> Client::spent() const {
 void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
                     Clock::duration timeout, Done done) {
   Pending pending;
-  pending.request = make_request(identity_.id, number, encode_commands(commands, identity_.nonce), {});
-  if (guide_->signs_requests()) {
-    pending.request.signature = signer_.sign(request_statement(identity_.cluster, pending.request));
-  }
-  pending.frame = encode_frame(pending.request);
+  pending.request = make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.version), {});
+  seal(pending);
   pending.done = std::move(done);
   pending.started = now;
   pending.deadline = now + timeout;
@@ -93,6 +123,7 @@ Client::Clock::duration Client::first_pause() const {
 
 void Client::receive(Clock::time_point now) {
   transport_.poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
+    if (is_chain_frame(frame)) return take_about_chain(from, frame);
     auto answer = decode_answer_frame(frame);
     if (!answer) return;  // ignore a malformed answer
     if (Reply* reply = std::get_if<Reply>(&*answer)) {
@@ -103,6 +134,13 @@ void Client::receive(Clock::time_point now) {
       if (guide_->heard(from, *report)) redirect();
     }
   });
+}
+
+void Client::take_about_chain(ReplicaId from, ByteView frame) {
+  const auto body = decode_chain_frame(frame);
+  if (!body) return;
+  if (const auto* borders = std::get_if<ChainAnswer>(&*body); borders != nullptr && on_borders) on_borders(*borders);
+  if (const auto* report = std::get_if<GroupReport>(&*body); report != nullptr && on_report) on_report(from, *report);
 }
 
 void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
@@ -133,7 +171,7 @@ void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
 // Returns true if the request is finished and its outcome was reported.
 bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
   if (pending.outcome ? !agree(last, pending.agreed) : !is_agreed(pending, last, now)) return false;
-  if (receipts_wanted_ && pending.outcome->status == ReplyStatus::executed) {
+  if (receipt_for(pending.agreed) != nullptr && pending.outcome->status == ReplyStatus::executed) {
     look_for_receipt(pending);
     if (!pending.outcome->receipt) return false;
   }
@@ -158,8 +196,8 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
   pending.outcome = std::move(outcome);
   pending.agreed = last;
   judge_respondents(pending, now);
-  if (receipts_wanted_) {
-    pending.deadline = std::min(pending.deadline, now + receipts_wanted_->patience);
+  if (const ReceiptsWanted* const wanted = receipt_for(last)) {
+    pending.deadline = std::min(pending.deadline, now + wanted->patience);
     pending.pause = kReceiptPause;
     pending.next_send = now + pending.pause;
     note_due(pending);
@@ -233,9 +271,10 @@ void Client::look_for_receipt(Pending& pending) const {
   }
   pending.outcome->replicas.clear();
   for (const Reply& reply : agreeing) pending.outcome->replicas.push_back(reply.replica);
-  const std::vector<Reply> proved = with_good_proof(agreeing, receipts_wanted_->roster, receipts_wanted_->checker);
+  const ReceiptsWanted& wanted = *receipt_for(pending.agreed);
+  const std::vector<Reply> proved = with_good_proof(agreeing, wanted.roster, wanted.checker);
   pending.outcome->signed_replies = proved.size();
-  pending.outcome->receipt = make_receipt(pending.request, proved, quorums_.weak, receipts_wanted_->roster);
+  pending.outcome->receipt = make_receipt(pending.request, proved, wanted.signers, wanted.roster);
 }
 
 void Client::drive(Clock::time_point now) {

@@ -35,6 +35,7 @@ struct ClientIdentity {
   ClientId id;
   Digest cluster;
   std::uint64_t nonce = 0;  // random per Client, to tell its requests from another Client's (encode_commands)
+  KeyVersion version = {};  // of its key
 };
 
 // Sends one client's requests; several may be outstanding. The caller passes in the time. One thread. The transport and
@@ -49,8 +50,21 @@ class Client {
 
   // From now on, an executed request is done only when f+1 agreeing replies carry a valid proof part. The client keeps
   // asking for them until `patience` after the outcome is known, or until the request's timeout. `roster` and `checker`
-  // must outlive the client.
-  void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience);
+  // must outlive the client. They judge the slots after `base`, up to the `base` of a later call. Slots of an engine
+  // that does not sign have no receipts.
+  struct Signers {
+    SequenceNumber base;
+    std::size_t needed;  // 0 if the engine does not sign
+  };
+  void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
+                     std::optional<Signers> signers = {});
+
+  // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
+  std::function<void(const ChainAnswer&)> on_borders;
+  std::function<void(ReplicaId, const GroupReport&)> on_report;
+  void take_about_chain(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
+  // Goes on in another configuration, to which the transport must already lead. Sends all waiting requests again.
+  void follow(std::unique_ptr<Guide> guide, Clock::time_point now);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
@@ -97,7 +111,10 @@ class Client {
     const Roster& roster;
     const SignatureChecker& checker;
     Clock::duration patience;
+    std::size_t signers;
   };
+  const ReceiptsWanted* receipt_for(const Reply& agreed) const;
+  void seal(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
@@ -125,7 +142,7 @@ class Client {
   std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
   ClientTransport& transport_;
   Signer& signer_;
-  std::optional<ReceiptsWanted> receipts_wanted_;
+  std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by base
   std::map<RequestNumber, Pending> pending_;
   std::map<ReplicaId, ViewNumber> claimed_views_;
   std::map<ReplicaId, RequestNumber> last_requests_;  // since the last greet()

@@ -9,19 +9,12 @@
 
 #include "harbor/hosts.hpp"
 #include "harbor/interrupts.hpp"
+#include "node/key_files.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater {
 
 namespace {
-
-// The operator and every desk may ask for the status, so use any client whose key is here.
-std::string asking_client(const Harbor& harbor) {
-  for (const auto& [id, client] : harbor.config.clients) {
-    if (std::filesystem::exists(harbor.client_dir(client.name) / "key")) return client.name;
-  }
-  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
-}
 
 bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
   const EngineKind& kind = harbor.config.kind();
@@ -40,7 +33,7 @@ bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
 
 // Whether the replica votes, according to its own report.
 bool votes(const StatusReport& report) {
-  constexpr std::string_view kWithoutVote[] = {"joining", "silent", "quarantined", "paused", "candidate"};
+  constexpr std::string_view kWithoutVote[] = {"joining", "silent", "quarantined", "paused", "candidate", "learner", "left"};
   return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
 }
 
@@ -74,6 +67,14 @@ bool is_listening(const Member& replica) {
 }
 
 }  // namespace
+
+std::string asking_client(const Harbor& harbor) {
+  for (const auto& [id, client] : harbor.config.clients) {
+    const KeyFiles files(harbor.client_dir(client.name));
+    if (!client.is_revoked && (std::filesystem::exists(files.where()) || !files.spares().empty())) return client.name;
+  }
+  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
+}
 
 std::uint64_t counter(const StatusReport& report, std::string_view name) {
   const auto found = std::ranges::find(report.counters, name, &std::pair<std::string, std::uint64_t>::first);
@@ -209,11 +210,12 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
   for (const auto& [id, replica] : harbor.config.replicas) {
     client.transport().send(id, question);
     const ReplicaProcess process = process_of(harbor, replica);
-    if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended) group.late.insert(id);
+    if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended && !replica.is_vacant()) group.late.insert(id);
   }
   const auto deadline = Client::Clock::now() + timeout;
   while (!group.late.empty() && Client::Clock::now() < deadline && !was_interrupted()) {
     client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
+      if (is_chain_frame(frame)) return client.client().take_about_chain(from, frame);
       auto answer = decode_answer_frame(frame);
       if (!answer) return;
       auto* report = std::get_if<StatusReport>(&*answer);
@@ -227,6 +229,13 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
       group.late.erase(from);
       group.reports[from] = std::move(*report);
     });
+    client.drive(Client::Clock::now());
+    if (client.chain().latest().configuration.number == harbor.config.number) continue;
+    Harbor moved = harbor;
+    moved.config.move_to(client.chain());
+    group = ask_group(moved, timeout, with_state_digest);
+    if (!group.later) group.later = client.chain();
+    return group;
   }
   group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = harbor.config.kind().needs_a_leader;

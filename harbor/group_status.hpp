@@ -22,6 +22,7 @@ bool is_stopped(const Harbor& harbor);
 std::uint64_t counter(const StatusReport& report, std::string_view name);
 
 struct GroupStatus {
+  std::optional<Chain> later;  // set if the group has moved on; all else is then about its latest configuration
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
@@ -63,6 +64,9 @@ struct GroupStatus {
   // are behind. Returns nothing if the group already cannot decide.
   std::optional<std::uint32_t> spare(const Quorums& quorums) const;
 };
+
+// Returns the name of a client whose key is on this machine. Throws UserError.
+std::string asking_client(const Harbor& harbor);
 
 // Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
 // process is known to be gone (local, no pid) or suspended.

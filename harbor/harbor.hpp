@@ -6,6 +6,7 @@
 #include "client/session.hpp"
 #include "crypto/keys.hpp"
 #include "harbor/user_error.hpp"
+#include "net/inquiry.hpp"
 #include "node/cluster_config.hpp"
 #include "node/commands_to_type.hpp"
 
@@ -19,6 +20,8 @@ struct Harbor {
   std::filesystem::path replica_dir(ReplicaId id) const { return dir / ("replica-" + std::to_string(id.value)); }
   std::filesystem::path client_dir(const std::string& name) const { return dir / "clients" / name; }
   Quorums quorums() const { return config.quorums(); }
+  // The members, and all others that have a directory here: newcomers, learners, and those that have left.
+  std::set<ReplicaId> homes() const;
 };
 
 // Throws UserError if a harbor lost its cluster.toml. Creating a new harbor in its place would lose the bookings.
@@ -30,7 +33,11 @@ Harbor open_harbor(const std::filesystem::path& dir);
 // Returns the command that starts the harbor.
 std::string start_command(const Harbor& harbor);
 
-// A client of the group with its keys and connections. Not movable: parts refer to each other.
+// Returns the keys that cluster.toml names for this client. Throws UserError.
+SecretKeys keys_of_client(const Harbor& harbor, const std::string& name);
+
+// A client of the group with its keys and connections. It follows the group from configuration to configuration, and
+// adds those to cluster.toml when it ends. Not movable: parts refer to each other.
 class HarborClient {
  public:
   // `numbers`: how many request numbers it takes at a time; kOne for commands that send one request. Throws UserError
@@ -38,6 +45,7 @@ class HarborClient {
   static constexpr std::uint64_t kOne = 1, kMany = 64;
   HarborClient(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
                std::uint64_t numbers = kMany);
+  ~HarborClient();
   HarborClient(const HarborClient&) = delete;
   HarborClient& operator=(const HarborClient&) = delete;
 
@@ -50,10 +58,37 @@ class HarborClient {
   }
   std::size_t outstanding() const { return session_->outstanding(); }
   // Sends the requests that are due. Throws UserError if it cannot take a request number.
-  void drive(Client::Clock::time_point now);
+  // With `may_inquire`, a client that reaches no quorum asks whether it has missed a border.
+  void drive(Client::Clock::time_point now, bool may_inquire = true);
+
+  const Chain& chain() const { return chain_; }
+  // Takes borders that the caller has checked.
+  void learn(const Chain& checked);
+  // See Client::want_receipts().
+  void want_receipts(Client::Clock::duration patience);
 
  private:
+  struct Judge {
+    explicit Judge(Roster members) : roster(std::move(members)) {}
+    Roster roster;
+    Ed25519Checker checker{roster};
+  };
+  void inquire(Client::Clock::time_point now);
+  void follow(Client::Clock::time_point now);
+
   std::string name_;
+  std::filesystem::path cluster_file_;
+  std::shared_ptr<ClientIo> io_;
+  BenchSettings bench_;
+  TransportLimits limits_;
+  Chain chain_;
+  Roster group_;
+  std::uint32_t followed_;     // the configuration that the connections lead to
+  bool has_news_ = false;      // for cluster.toml
+  std::optional<Inquiry> inquiry_;
+  Client::Clock::time_point next_inquiry_ = Client::Clock::now() + Inquiry::kAfter;
+  std::optional<Client::Clock::duration> receipt_patience_;
+  std::deque<Judge> judges_;  // one for each era
   std::unique_ptr<Ed25519Signer> signer_;
   std::unique_ptr<ClientTransport> transport_;
   std::unique_ptr<Client> client_;

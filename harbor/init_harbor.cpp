@@ -1,7 +1,6 @@
 #include "harbor/init_harbor.hpp"
 
 #include <arpa/inet.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,30 +12,11 @@
 #include "harbor/harbor.hpp"
 #include "harbor/interrupts.hpp"
 #include "harbor/temporary_directory.hpp"
+#include "node/ports.hpp"
 
 namespace breakwater {
 
 namespace {
-
-// Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
-// replica is down. The order is random, so that two harbors that have not started yet rarely choose the same ports.
-std::vector<std::uint16_t> free_ports(std::size_t count) {
-  constexpr std::uint16_t kFirst = 16384;
-  std::uint32_t low = 32768, high = 60999;
-  std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high;
-  std::vector<std::uint16_t> all(65536 - kFirst);
-  std::iota(all.begin(), all.end(), kFirst);
-  const auto of_kernel = std::ranges::partition(all, [&](std::uint16_t port) { return port < low || port > high; });
-  std::mt19937 random(std::random_device{}());
-  std::shuffle(all.begin(), of_kernel.begin(), random);
-  std::ranges::shuffle(of_kernel, random);
-  std::vector<std::uint16_t> ports;
-  for (const std::uint16_t port : all) {
-    if (is_free_port(port)) ports.push_back(port);
-    if (ports.size() == count) return ports;
-  }
-  throw UserError("no free ports on this machine; choose them with --base-port");
-}
 
 void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {
   if (was_interrupted()) throw UserError("interrupted before the harbor was made; no files are left");
@@ -73,7 +53,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
     const std::string name = id == 0 ? "operator" : "desk-" + std::to_string(id);
     // `book` uses the first desk by default, so that desk may also lead background jobs.
     const ClientRole role = id == 0 ? ClientRole::operator_role : id == 1 ? ClientRole::coordinator : ClientRole::desk;
-    config.clients[ClientId(id)] = {ClientId(id), name, role, keys.key, keys.curve_key};
+    config.clients[ClientId(id)] = {keys.key, role, name, keys.curve_key};
     write_keys(dir / "clients" / name, keys.secret);
   }
   return config;
@@ -102,14 +82,24 @@ void check(const InitArguments& a, const EngineKind& kind) {
 
 }  // namespace
 
-bool is_free_port(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool is_bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-  ::close(fd);
-  return is_bound;
+// Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
+// replica is down. The order is random, so that two harbors that have not started yet rarely choose the same ports.
+std::vector<std::uint16_t> free_ports(std::size_t count) {
+  constexpr std::uint16_t kFirst = 16384;
+  std::uint32_t low = 32768, high = 60999;
+  std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high;
+  std::vector<std::uint16_t> all(65536 - kFirst);
+  std::iota(all.begin(), all.end(), kFirst);
+  const auto of_kernel = std::ranges::partition(all, [&](std::uint16_t port) { return port < low || port > high; });
+  std::mt19937 random(std::random_device{}());
+  std::shuffle(all.begin(), of_kernel.begin(), random);
+  std::ranges::shuffle(of_kernel, random);
+  std::vector<std::uint16_t> ports;
+  for (const std::uint16_t port : all) {
+    if (can_listen("0.0.0.0", port)) ports.push_back(port);
+    if (ports.size() == count) return ports;
+  }
+  throw UserError("no free ports on this machine; choose them with --base-port");
 }
 
 NewKeys new_keys() {
@@ -126,12 +116,12 @@ std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
   const std::size_t replicas = made.replicas.size();
   expect("--engine", a.engine.empty() || a.engine == made.engine);
   expect("--replicas", a.replicas.value_or(replicas) == replicas);
-  expect("--base-port", a.base_port == 0 || a.base_port == made.replicas.at(ReplicaId(0)).replica_port);
+  expect("--base-port", a.base_port == 0 || a.base_port == made.chain().eras().front().configuration.replicas.begin()->second.replica_port);
   expect("--hosts", a.hosts.empty() || ((a.hosts.size() == 1 || a.hosts.size() == replicas) &&
                                         std::ranges::all_of(made.replicas, [&](const auto& replica) {
-                                          return replica.second.host == host_of(a, replica.first.value);
+                                          return replica.second.host == host_of(a, made.quorums().place_of(replica.first));
                                         })));
-  expect("--desks", !a.desks || made.clients.size() == std::size_t{*a.desks} + 1);  // and the operator
+  expect("--desks", !a.desks || founders_among(made.clients).size() == std::size_t{*a.desks} + 1);  // and the operator
   expect("--fault-injection", !a.fault_injection || made.fault_injection);
   return options;
 }

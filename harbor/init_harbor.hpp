@@ -25,8 +25,8 @@ struct NewKeys {
 };
 NewKeys new_keys();
 
-// Whether a TCP socket can be bound to the port now.
-bool is_free_port(std::uint16_t port);
+// Returns ports that are free on this machine now. Throws UserError.
+std::vector<std::uint16_t> free_ports(std::size_t count);
 
 // Returns the options that contradict the existing harbor, such as "--desks, --hosts".
 std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);

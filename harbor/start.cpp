@@ -21,6 +21,7 @@ StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId,
     : harbor_(harbor) {
   std::set<std::string> elsewhere;
   for (const auto& [id, replica] : harbor.config.replicas) {
+    if (replica.is_vacant()) continue;
     if (!is_local(replica.host)) elsewhere.insert(replica.host);
     else local_.insert(id);
   }
@@ -86,7 +87,7 @@ void StartedReplicas::stop() {
 }
 
 void StartedReplicas::adopt_restarted() {
-  for (const ReplicaId id : local_) {
+  for (const ReplicaId id : harbor_.homes()) {
     if (pids_.contains(id) || ran_.contains(id)) continue;
     const std::optional<pid_t> pid = running_replica(harbor_.dir, id.value);
     if (!pid) continue;

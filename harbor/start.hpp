@@ -16,7 +16,7 @@ class StartedReplicas {
   // The replicas that ended since the last call.
   std::vector<ReplicaId> fallen();
   bool has_failure() const { return !failed_.empty(); }  // a child was killed or ended with an error, and is not back
-  // Takes over the replicas that another command, such as `rejoin`, has restarted since they fell.
+  // Takes over the replicas that another command, such as `group change`, has started.
   void adopt_restarted();
   void stop();
   std::string describe_fall(ReplicaId id) const;

@@ -16,7 +16,7 @@ StoppedReplicas stop_replicas(const Harbor& harbor, std::chrono::milliseconds ti
   std::set<pid_t> stopped;
   const auto stop_all = [&] {
     std::vector<pid_t> pids;
-    for (const auto& [id, replica] : harbor.config.replicas) {
+    for (const ReplicaId id : harbor.homes()) {
       if (const auto pid = running_replica(harbor.dir, id.value)) pids.push_back(*pid);
     }
     stopped.insert(pids.begin(), pids.end());

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "chain/messages.hpp"
 #include "net/transport.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/messages.hpp"
@@ -37,6 +38,11 @@ Bytes encode_frame(const TransferMessage& message);
 bool is_transfer_frame(ByteView frame);
 std::expected<std::shared_ptr<const TransferMessage>, RejectReason> decode_transfer_frame(ByteView frame);
 
+// About configurations, on any connection.
+Bytes encode_chain_frame(const ChainMessage::Body& body);
+bool is_chain_frame(ByteView frame);
+std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame);
+
 // Between a client and a replica.
 struct StatusQuery {
   bool with_state_digest = true;
@@ -62,6 +68,7 @@ struct StatusReport {
   std::set<ReplicaId> cut_off;                                  // by a PartitionOrder
   RequestNumber last_request;                                   // the asking client's highest executed request number
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
+  std::uint32_t configuration = 0;  // the latest that it knows; 0 from a program that knows no configurations
 };
 
 using ClientFrame = std::variant<RequestPtr, StatusQuery, PartitionOrder>;  // client to replica

@@ -57,7 +57,7 @@ bool read_proof(const wire::client::ReplyProof& in, Reply& reply) {
 
 std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in, std::size_t frame_bytes) {
   const bool is_redirection = in.status() == static_cast<std::uint8_t>(ReplyStatus::redirected);
-  if (in.status() > static_cast<std::uint8_t>(ReplyStatus::redirected)) return std::unexpected(RejectReason::malformed);
+  if (in.status() > static_cast<std::uint8_t>(ReplyStatus::key_refused)) return std::unexpected(RejectReason::malformed);
   if (in.leader().has_value() && !is_redirection) return std::unexpected(RejectReason::malformed);
   if (wire::size_of(in.results()) > kMaxCommandsPerRequest) return std::unexpected(RejectReason::oversized);
   Reply reply{};
@@ -124,6 +124,7 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
   report.suspects = get_replicas(in.suspects());
   report.cut_off = get_replicas(in.cut_off());
   report.unheard = get_replicas(in.unheard());
+  report.configuration = in.configuration();
   report.last_request = RequestNumber(in.last_request());
   std::size_t total = 0;
   for (std::size_t i = 0; i < wire::size_of(in.counters()); ++i) {
@@ -202,7 +203,7 @@ Bytes encode_frame(const StatusReport& report) {
               wire::client::CreateStatusReport(
                   builder, report.replica.value, engine, role, report.view.value, report.chosen.value,
                   report.executed.value, report.stable_checkpoint.value, &state, suspects_at, byzantine, waiting_for,
-                  report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value, unheard_at));
+                  report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value, unheard_at, report.configuration));
 }
 
 std::expected<ClientFrame, RejectReason> decode_client_frame(

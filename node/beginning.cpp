@@ -13,13 +13,13 @@ HistoryProbe probe_of(const Beginning::Parts& parts) {
 
 }  // namespace
 
-Beginning::Beginning(Parts parts, const NotBegun& mark)
-    : parts_(std::move(parts)), mark_(mark), probe_(probe_of(parts_)) {
-  if (mark.has_joined) probe_.joined();
+Beginning::Beginning(Parts parts, bool has_joined)
+    : parts_(std::move(parts)), probe_(probe_of(parts_)) {
+  if (has_joined) probe_.joined();
 }
 
 void Beginning::heard(const Message& message) {
-  const std::optional<PeerReport> report = parts_.kit.report_of(message, mark_.given);
+  const std::optional<PeerReport> report = parts_.kit.report_of(message);
   if (report) probe_.heard(*report);
 }
 
@@ -28,7 +28,6 @@ std::expected<bool, StoreError> Beginning::tick() {
   if (probe_.verdict() == HistoryProbe::Verdict::may_join) {
     const auto joined = is_noted(note_joined(parts_.store));
     if (!joined || !*joined) return joined;
-    mark_.has_joined = true;
     probe_.joined();
     ask();  // the others wait to hear that this replica has joined
   }
@@ -45,24 +44,8 @@ std::expected<bool, StoreError> Beginning::is_noted(std::expected<void, StoreErr
 }
 
 std::optional<std::string> Beginning::why_refused() const {
-  const HistoryProbe::Verdict verdict = probe_.verdict();
-  if (verdict != HistoryProbe::Verdict::begins_later && verdict != HistoryProbe::Verdict::has_history)
-    return std::nullopt;
-  const std::uint64_t slot = mark_.given.sequence.value;
-  const std::string store =
-      parts_.store.where() + (slot == 0 ? " is empty but " : " was imported at slot " + std::to_string(slot) + " but ");
-  // We cannot know which history the operator wants, so the line says what each choice loses.
-  if (probe_.peers_that_begin_earlier() >= parts_.quorums.weak) {
-    const bool may_have_served =
-        verdict == HistoryProbe::Verdict::has_history || probe_.peers_joined() >= parts_.quorums.quorum;
-    return store + std::to_string(probe_.peers_that_begin_earlier()) +
-           " other replicas begin from an earlier checkpoint: either they missed the restore, or this is the wrong "
-           "file. " +
-           "All must import the same file, but an import there discards all that they have booked" +
-           (may_have_served ? ". To keep that, give up the later slots of this file: " + parts_.mend_of_a_lost_store
-                            : "");
-  }
-  return store + (slot == 0 ? "the group has history (" : "the group has more history (") +
+  if (probe_.verdict() != HistoryProbe::Verdict::has_history) return std::nullopt;
+  return parts_.store.where() + " is empty but the group has history (" +
          std::to_string(probe_.peers_with_history()) +
          " of its replicas report it): a replica that lost its store must not vote again; " +
          parts_.mend_of_a_lost_store;

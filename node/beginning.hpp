@@ -4,6 +4,7 @@
 #include "node/engine_kit.hpp"
 #include "node/history_probe.hpp"
 #include "replica/replica.hpp"
+#include "store/start_mark.hpp"
 
 namespace breakwater {
 
@@ -19,7 +20,7 @@ class Beginning {
     Outlet& outlet;
     std::string mend_of_a_lost_store = {};  // tells the operator how to fix a lost store
   };
-  Beginning(Parts parts, const NotBegun& mark);
+  Beginning(Parts parts, bool has_joined);
 
   // Handles a peer's message. The caller guarantees that the channel authenticated the sender.
   void heard(const Message& message);
@@ -27,19 +28,16 @@ class Beginning {
   // Store::commit(), except that it waits if the disk is full.
   std::expected<bool, StoreError> tick();
 
-  // The checkpoint that was imported into the store, or 0.
-  SequenceNumber given() const { return mark_.given.sequence; }
   // Returns one line that says why the replica may not join, and how to fix that.
   std::optional<std::string> why_refused() const;
   std::string waiting_for() const;
 
  private:
-  void ask() { parts_.outlet.send(std::nullopt, parts_.kit.question(mark_)); }
+  void ask() { parts_.outlet.send(std::nullopt, parts_.kit.question(probe_.has_joined())); }
   // Returns false if the disk is full.
   std::expected<bool, StoreError> is_noted(std::expected<void, StoreError> done);
 
   Parts parts_;
-  NotBegun mark_;
   HistoryProbe probe_;
   std::optional<StoreError> shortage_;  // set while the disk is full
 };

@@ -32,7 +32,7 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
   if (const auto* about_chain = std::get_if<ChainQuestion>(&body)) {
     answer = parts_.succession.answer(*about_chain);
   } else if (const auto* question = std::get_if<GroupQuestion>(&body); question != nullptr && from.client <= kLastClient) {
-    const bool is_operator = has_role(from.client, ClientRole::operator_role);
+    const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
     answer = parts_.succession.answer(GroupQuestion{question->with_clients, question->with_next_keys && is_operator});
   } else {
     return refuse(RejectReason::not_permitted);
@@ -44,7 +44,7 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
 // The log shows every desk's bookings, and learners share what is served to peers. So desks may not follow it.
 ChainService::Taken ChainService::take_from_learner(const FromClient& from,
                                                     const std::function<MessagePtr(ReplicaId as)>& message) {
-  if (!is_learner_only(from.client) && !has_role(from.client, ClientRole::reader)) return refuse(RejectReason::not_permitted);
+  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader)) return refuse(RejectReason::not_permitted);
   const ReplicaId as = parts_.host.outlet().learner_at(from);
   Replica& replica = parts_.succession.replica();
   const auto admitted = replica.admit(message(as));
@@ -56,11 +56,6 @@ ChainService::Taken ChainService::take_from_learner(const FromClient& from,
 ChainService::Taken ChainService::refuse(RejectReason reason) {
   parts_.succession.replica().count_rejected(reason);
   return Taken::wasted;
-}
-
-bool ChainService::has_role(ClientId id, ClientRole role) const {
-  const auto client = parts_.host.clients().find(id);
-  return client != parts_.host.clients().end() && client->second.role == role && !client->second.is_revoked;
 }
 
 bool ChainService::tick() {

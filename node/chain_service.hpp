@@ -41,7 +41,6 @@ class ChainService {
   Taken take(const FromClient& from, const ChainMessage::Body& body);
   Taken take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
   Taken refuse(RejectReason reason);
-  bool has_role(ClientId id, ClientRole role) const;
   bool inquire(Clock::time_point now);
 
   Parts parts_;

@@ -13,7 +13,7 @@ namespace {
 // The engines of this program; chain/engine_kind.hpp has a row for each.
 struct Row {
   std::string_view engine;
-  std::unique_ptr<EngineKit> (*make)(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,
+  std::unique_ptr<EngineKit> (*make)(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
                                      const Roster& roster);
   adversary::Group group;
 };
@@ -24,18 +24,24 @@ constexpr Row kRows[] = {
 };
 static_assert(std::size(kRows) == std::size(kEngineKinds));
 
-const Row& row_of(const ClusterConfig& cluster) {
-  return *std::ranges::find(kRows, std::string_view(cluster.engine), &Row::engine);
+const Row& row_of(const Configuration& configuration) {
+  return *std::ranges::find(kRows, std::string_view(configuration.engine), &Row::engine);
 }
 
 }  // namespace
 
 Bytes EngineKit::encode(const Message& message) const {
+  if (const auto* about_chain = dynamic_cast<const ChainMessage*>(&message)) return encode_chain_frame(about_chain->body);
   const auto* transfer = dynamic_cast<const TransferMessage*>(&message);
   return transfer != nullptr ? encode_frame(*transfer) : encode_own(message);
 }
 
-std::expected<MessagePtr, RejectReason> EngineKit::decode(ByteView frame) const {
+std::expected<MessagePtr, RejectReason> EngineKit::decode(ByteView frame, ReplicaId from) const {
+  if (is_chain_frame(frame)) {
+    auto body = decode_chain_frame(frame);
+    if (!body) return std::unexpected(body.error());
+    return std::make_shared<const ChainMessage>(from, std::move(*body));
+  }
   std::expected<MessagePtr, RejectReason> message =
       is_transfer_frame(frame) ? decode_transfer_frame(frame) : decode_own(frame);
   // A frame may hold bytes that no field refers to. Refuse it, or a liar could pad useful messages for free.
@@ -44,13 +50,13 @@ std::expected<MessagePtr, RejectReason> EngineKit::decode(ByteView frame) const 
   return message;
 }
 
-std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,
+std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
                                            const Roster& roster) {
-  return row_of(cluster).make(cluster, self, seed, roster);
+  return row_of(era.configuration).make(cluster, era, self, seed, roster);
 }
 
-std::expected<adversary::Strategy, std::string> parse_strategy(const ClusterConfig& cluster, const std::string& text) {
-  return adversary::parse_strategy(text, row_of(cluster).group);
+std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration, const std::string& text) {
+  return adversary::parse_strategy(text, row_of(configuration).group);
 }
 
 }  // namespace breakwater

@@ -8,7 +8,6 @@
 #include "crypto/keys.hpp"
 #include "node/cluster_config.hpp"
 #include "node/history_probe.hpp"
-#include "store/start_mark.hpp"
 
 namespace breakwater {
 
@@ -22,15 +21,18 @@ class EngineKit {
   // Returns the signer for replies to clients, or null if replies are not signed.
   virtual Signer* reply_signer() = 0;
 
-  // Frames between replicas. The caller guarantees that `message` is one of this engine's, or of state transfer.
+  // Returns the check of an archived slot's certificate, for learners. Empty if the engine's slots have none.
+  virtual std::function<bool(ByteView record)> slot_checker() const = 0;
+
+  // Frames between replicas. The caller guarantees that `message` is one of this engine's, of state transfer, or about the chain. `from` is the channel's sender.
   Bytes encode(const Message& message) const;
-  std::expected<MessagePtr, RejectReason> decode(ByteView frame) const;
+  std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
 
   // question() returns the message that a replica sends to its peers before it has begun. The peers take it as evidence
-  // that the sender has no more history than `own`, and answer. report_of() reads from a peer's message, if
-  // possible, whether the peer knows of more history.
-  virtual MessagePtr question(const NotBegun& own) const = 0;
-  virtual std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const = 0;
+  // that the sender has no history, and answer. report_of() reads from a peer's message, if
+  // possible, whether the peer knows of any.
+  virtual MessagePtr question(bool has_joined) const = 0;
+  virtual std::optional<PeerReport> report_of(const Message& message) const = 0;
   // How long a replica with an empty store waits for its last peer. No value means forever.
   virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
 
@@ -47,11 +49,11 @@ class EngineKit {
   virtual std::expected<MessagePtr, RejectReason> decode_own(ByteView frame) const = 0;
 };
 
-// Makes the kit for the engine that `cluster` names. `cluster` and `roster` must outlive the kit.
-std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,
+// Makes the kit for the engine that `era` names. `cluster` and `roster` must outlive the kit.
+std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
                                            const Roster& roster);
 
-// Parses a strategy that the cluster's engine supports. The error is one line.
-std::expected<adversary::Strategy, std::string> parse_strategy(const ClusterConfig& cluster, const std::string& text);
+// Parses a strategy that the configuration's engine supports. The error is one line.
+std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration, const std::string& text);
 
 }  // namespace breakwater

@@ -21,9 +21,9 @@ void HistoryProbe::heard(const PeerReport& report) {
   if (report.peer == self_ || !quorums_.has(report.peer)) return;
   // A peer seen fresh while this store was empty still counts as fresh: it may since have begun without this replica.
   const auto known = known_.find(report.peer);
-  const bool was_fresh = known != known_.end() && !known->second.has_history && !known->second.begins_earlier;
+  const bool was_fresh = known != known_.end() && !known->second.has_history;
   known_.insert_or_assign(report.peer,
-                          Known{!was_fresh && report.has_history, report.has_joined, report.begins_earlier});
+                          Known{!was_fresh && report.has_history, report.has_joined});
 }
 
 bool HistoryProbe::tick() {
@@ -50,7 +50,6 @@ HistoryProbe::Verdict HistoryProbe::verdict() const {
   }
   const std::size_t with = peers_with_history();
   if (with >= quorums_.weak) return Verdict::has_history;
-  if (peers_that_begin_earlier() >= quorums_.weak) return Verdict::begins_later;
   const bool all_heard = peers_heard() == quorums_.n - 1;
   const bool is_vouched_for = peers_heard() - with + 1 >= quorums_.quorum;
   return is_vouched_for && (all_heard || grace_ticks_) ? Verdict::may_join : Verdict::undecided;

@@ -1,4 +1,4 @@
-// Before its first vote, a replica with an empty or imported store asks whether the group has a history that it lost.
+// Before its first vote, a replica with an empty store asks whether the group has a history that it lost.
 #pragma once
 
 #include <map>
@@ -12,9 +12,8 @@ namespace breakwater {
 // What a peer's status says of the group.
 struct PeerReport {
   ReplicaId peer;
-  bool has_history;             // any proposal, entry, term or checkpoint beyond zero, or beyond what was imported
+  bool has_history;             // any proposal, entry, term or checkpoint beyond zero
   bool has_joined;              // the peer no longer needs others to vouch for it
-  bool begins_earlier = false;  // the peer begins before the checkpoint imported into our store
 };
 
 // A replica that lost its store has forgotten its promises, so it must not vote again. But in a new group all stores
@@ -42,7 +41,6 @@ class HistoryProbe {
     may_join,      // enough peers have no history
     may_begin,     // after joined(): enough others have joined too
     has_history,   // a weak quorum has history: this replica lost its own, if it did not join before
-    begins_later,  // a weak quorum begins from an earlier checkpoint than this replica
   };
 
   // `grace_ticks` is how long to wait for all peers once a quorum, including this replica, has joined. The wait lets a
@@ -62,11 +60,10 @@ class HistoryProbe {
   std::size_t peers_heard() const { return known_.size(); }
   std::size_t peers_with_history() const { return count(&Known::has_history); }
   std::size_t peers_joined() const { return count(&Known::has_joined); }
-  std::size_t peers_that_begin_earlier() const { return count(&Known::begins_earlier); }
 
  private:
   struct Known {
-    bool has_history, has_joined, begins_earlier;
+    bool has_history, has_joined;
   };
   std::size_t count(bool Known::* what) const;
   std::size_t members_joined() const;  // including this one

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "node/commands_to_type.hpp"
+#include "node/engine_config.hpp"
 #include "node/first_start.hpp"
-#include "node/former_stores.hpp"
 
 namespace breakwater {
 
@@ -31,11 +31,6 @@ std::string mend_of_a_lost_store(const NodeParts& parts) {
 
 std::uint64_t nanoseconds(std::chrono::nanoseconds duration) { return static_cast<std::uint64_t>(duration.count()); }
 
-bool is_operator(const Roster& roster, ClientId id) {
-  const ClientEntry* const client = roster.client(id);
-  return client != nullptr && client->role == ClientRole::operator_role;
-}
-
 AgreedTime wall_clock(const Clocks& clocks) {
   const auto since_epoch = clocks.wall().time_since_epoch();
   return AgreedTime(
@@ -46,42 +41,74 @@ AgreedTime wall_clock(const Clocks& clocks) {
 
 Node::Node(NodeParts parts)
     : parts_(std::move(parts)),
-      tick_length_(std::chrono::milliseconds(parts_.protocol.tick_ms)),
-      events_(parts_.log),
-      pool_(parts_.kit.authenticator(), parts_.protocol.verify_threads, parts_.clocks) {
-  parts_.transport.watch(pool_.wake_fd());
-  parts_.replica.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
+      replica_(parts_.succession.replica()),
+      sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks},
+      chain_service_({parts_.succession, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
+      events_(parts_.log) {
+  parts_.host.on_leaving = [this] {
+    transport().watch(-1);
+    pool_.reset();
+    for (const ReplicaId id : quorums_.ids()) intake_.forget(Payer::of(id));  // the id may belong to other keys next
+  };
+  parts_.host.on_equipped = [this] { take_station(); };
+  take_station();
+  watch_replica();
+}
+
+void Node::take_station() {
+  const ProtocolSettings& protocol = parts_.host.latest().protocol;
+  quorums_ = parts_.host.latest().quorums();
+  tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
+  pool_.emplace(parts_.host.kit().authenticator(), protocol.verify_threads, parts_.clocks);
+  transport().watch(pool_->wake_fd());
+  station_since_ = parts_.clocks.steady();
+  last_heard_.clear();
+  report_.reset();
+  chain_service_.forget_inquiries();
+}
+
+void Node::watch_replica() {
+  replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
     for (const Application::Answer& a : answers) {
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
     const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
-    for (const ReplicaId id : parts_.quorums.ids()) intake_.forgive_waste(Payer::of(id), of_peers);
-    if (parts_.kit.reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
+    for (const ReplicaId id : quorums_.ids()) intake_.forgive_waste(Payer::of(id), of_peers);
+    if (parts_.host.kit().reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
-  parts_.replica.on_read = [this](const Request& read, const Application::Done& done) {
+  replica_.on_read = [this](const Request& read, const Application::Done& done) {
     intake_.charge(Payer::of(read.client), done.work * kNanosecondsPerWork);
   };
-  parts_.replica.on_evidence = [this](const EvidenceFound& found) { events_.evidence(found); };
+  replica_.on_evidence = [this](const EvidenceFound& found) { events_.evidence(found); };
 }
 
 std::expected<int, ConfigError> Node::run() {
-  const auto mark = not_begun(parts_.store);
-  if (!mark) return stop_after(mark.error());
-  if (*mark) {
-    beginning_.emplace(Beginning::Parts{parts_.self, parts_.quorums, parts_.protocol, parts_.store, parts_.kit,
-                                        parts_.outlet, mend_of_a_lost_store(parts_)},
-                       **mark);
-    const std::uint64_t given = (*mark)->given.sequence.value;
-    parts_.log.info("the store {}: asking the other replicas whether the group has {} history",
-                    given > 0 ? "was imported at slot " + std::to_string(given) : "is new", given > 0 ? "more" : "a");
+  const auto start = start_of(parts_.store);
+  if (!start) return stop_after(start.error());
+  if (*start != Start::begun && votes() && parts_.host.latest().number == 1) {
+    beginning_.emplace(Beginning::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store, parts_.host.kit(),
+                                        parts_.host.outlet(), mend_of_a_lost_store(parts_)},
+                       *start == Start::joined);
+    parts_.log.info("the store is new: asking the other replicas whether the group has a history");
   }
+  const auto code = run_until_stopped();
+  chain_service_.save();
+  return code;
+}
+
+std::expected<int, ConfigError> Node::run_until_stopped() {
   next_tick_ = parts_.clocks.steady();
   if (auto done = tick(); !done) return stop_after(done.error());  // an engine needs the time before it can propose
   for (;;) {
     if (const std::optional<int> signal = parts_.signals.take()) {
-      parts_.log.info("stopping on signal {} at slot {}", *signal, parts_.replica.executed().value);
+      parts_.log.info("stopping on signal {} at slot {}", *signal, replica_.executed().value);
+      return 0;
+    }
+    if (parts_.succession.is_released()) {
+      parts_.log.info("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
+                      parts_.host.latest().number, replica_.executed().value);
       return 0;
     }
     const bool drained = take_input();
@@ -104,20 +131,20 @@ bool Node::take_input() {
   const Clock::time_point end = parts_.clocks.steady() + kLongestRound;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
-    for (VerificationPool::Done& done : pool_.collect()) on_checked(std::move(done));
+    for (VerificationPool::Done& done : pool_->collect()) on_checked(std::move(done));
     serve();
     if (peer_was_heard_ || parts_.clocks.steady() >= end) break;
     taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
     if (intake_.empty()) break;
   }
-  return taken < kMaxFramesAtOnce && intake_.empty() && pool_.pending() == 0;
+  return taken < kMaxFramesAtOnce && intake_.empty() && pool_->pending() == 0;
 }
 
 // With `may_wait`, waits for input if there is nothing else to do before the next tick.
 std::size_t Node::read_sockets(bool may_wait) {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick_ - parts_.clocks.steady());
   const std::chrono::milliseconds none(0);
-  return parts_.transport.poll(
+  return transport().poll(
       may_wait && intake_.empty() ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](FromReplica from, ByteView frame) { on_arrival(Payer::of(from.replica), frame, {}); },
       [this](const FromClient& from, ByteView frame) { on_arrival(Payer::of(from.client), frame, from.route); });
@@ -155,13 +182,14 @@ void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
   const std::size_t dropped = intake_.waste(payer, nanoseconds(cost) + bytes * per_byte, bytes, now);
   if (dropped > 0) intake_.waste(payer, waiting * per_byte, waiting, now);  // these were received in vain too
   count_throttled(dropped);
-  if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_.drop(payer));
+  if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_->drop(payer));
 }
 
 std::expected<void, StoreError> Node::perform() {
   if (beginning_) return {};  // the engine got no input, and must send nothing
   const Clock::time_point begun = parts_.clocks.steady();
-  auto done = parts_.replica.run();
+  auto done = parts_.succession.run();
+  if (done) done = parts_.host.admit(replica_.group()).transform_error(StoreError::not_of_the_store);
   effects_time_ += parts_.clocks.steady() - begun;
   return done;
 }
@@ -182,27 +210,32 @@ bool Node::tick_is_due(bool drained) {
 
 std::expected<void, StoreError> Node::tick() {
   report_.reset();
+  if (chain_service_.tick() && beginning_) {  // the first configuration has ended without this replica
+    if (auto claimed = note_joined(parts_.store); !claimed) return claimed;
+    beginning_.reset();
+    return perform();
+  }
   if (beginning_) {
     const auto may_work = beginning_->tick();
     if (!may_work) return std::unexpected(may_work.error());
     if (!*may_work) return {};
     parts_.log.info("the group is new: taking part");
-    const SequenceNumber given = beginning_->given();
-    if (given > SequenceNumber(0)) {
-      give_up_former_stores(std::filesystem::path(parts_.store.where()).parent_path(), given);
-    }
     beginning_.reset();
   }
   if (auto kept = keep_rules(); !kept) return kept;
-  parts_.replica.tick(wall_clock(parts_.clocks));
+  parts_.succession.tick(wall_clock(parts_.clocks));
   auto done = perform();
-  if (done) events_.observe(parts_.replica.status(), parts_.replica.counters(), parts_.clocks.steady());
+  if (done) events_.observe(replica_.status(), replica_.counters(), parts_.clocks.steady());
   return done;
 }
 
 int Node::stop_after(const StoreError& failure) {
+  if (failure.store_is_sound) {
+    parts_.log.critical("{}", failure.message);
+    return 2;
+  }
   parts_.log.critical("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
-                      failure.message, parts_.replica.executed().value);
+                      failure.message, replica_.executed().value);
   return 2;
 }
 
@@ -211,14 +244,14 @@ int Node::stop_after(const StoreError& failure) {
 std::optional<ConfigError> Node::judge_beginning() {
   if (!beginning_) return std::nullopt;
   if (auto refused = beginning_->why_refused()) return ConfigError{std::move(*refused)};
-  if (++ticks_waited_ % parts_.protocol.ticks(kWaitingReportMs) == 0) {
+  if (++ticks_waited_ % parts_.host.latest().protocol.ticks(kWaitingReportMs) == 0) {
     parts_.log.info("still waiting for {}", beginning_->waiting_for());
   }
   return std::nullopt;
 }
 
 std::optional<ConfigError> Node::judge_memory() const {
-  const EngineStatus status = parts_.replica.status();
+  const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
   refuse_for_good(parts_.store.where());
   return ConfigError{parts_.store.where() + " is an old copy (it needs " + status.waiting_for +
@@ -228,9 +261,10 @@ std::optional<ConfigError> Node::judge_memory() const {
 // With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
 // different rules do not hear each other. This replica stops if more peers differ than liars alone could explain.
 std::optional<ConfigError> Node::judge_rules() {
-  const std::set<ReplicaId>& others = parts_.transport.under_other_rules();
+  if (!votes()) return std::nullopt;
+  const std::set<ReplicaId>& others = transport().under_other_rules();
   const bool is_told = std::ranges::includes(under_other_rules_, others);
-  const bool is_alone = others.size() > parts_.quorums.n - parts_.quorums.quorum;
+  const bool is_alone = others.size() > quorums_.n - quorums_.quorum;
   if (is_told && !is_alone) return std::nullopt;
   under_other_rules_.insert(others.begin(), others.end());
   std::string names;
@@ -246,8 +280,8 @@ std::optional<ConfigError> Node::judge_rules() {
 
 // Saves the rules in the store once a quorum with the same rules has been heard.
 std::expected<void, StoreError> Node::keep_rules() {
-  if (are_rules_kept_ || last_heard_.size() + 1 < parts_.quorums.quorum) return {};
-  auto kept = parts_.store.keep_rules(parts_.rules);
+  if (are_rules_kept_ || !votes() || last_heard_.size() + 1 < quorums_.quorum) return {};
+  auto kept = parts_.store.keep_rules(store_identity(parts_.cluster, parts_.self).rules);
   if (!kept && !kept.error().no_room) return kept;
   are_rules_kept_ = kept.has_value();
   return {};
@@ -256,48 +290,63 @@ std::expected<void, StoreError> Node::keep_rules() {
 // --- the gate
 
 void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
+  // The others cannot know that this member has not reached the border yet, so their votes are no waste.
+  if (payer.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   auto reason = intake_.refusal(payer, frame.size(), now);
-  if (reason && !payer.is_replica) parts_.transport.wasted(ClientId(payer.id));
+  if (reason && !payer.is_replica) transport().wasted(ClientId(payer.id));
   const std::size_t expected = intake_.bytes_of(payer) + frame.size();
   if (!reason) {
     reason = intake_.push(payer, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
   }
   // A full queue may have dropped the input of another sender instead.
   const std::size_t lost = expected - intake_.bytes_of(payer);
-  if (lost > 0 && payer.is_replica) parts_.transport.wasted(ReplicaId(payer.id), lost);
-  if (reason) parts_.replica.count_rejected(*reason);
+  if (lost > 0 && payer.is_replica) transport().wasted(ReplicaId(payer.id), lost);
+  if (reason) replica_.count_rejected(*reason);
 }
 
 void Node::on_replica_frame(ReplicaId from, ByteView frame) {
-  Replica& replica = parts_.replica;
-  if (parts_.partition != nullptr && parts_.partition->drops(from)) {
-    return replica.count_rejected(RejectReason::partitioned);
+  if (parts_.host.partition().drops(from)) {
+    return replica_.count_rejected(RejectReason::partitioned);
   }
   last_heard_[from] = parts_.clocks.steady();
-  const std::expected<MessagePtr, RejectReason> message = parts_.kit.decode(frame);
-  if (!message) return replica.count_rejected(message.error());
+  const std::expected<MessagePtr, RejectReason> message = parts_.host.kit().decode(frame, from);
+  if (!message) return replica_.count_rejected(message.error());
   // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
   const bool is_own = (*message)->sender() == parts_.self;
-  if (is_own && !parts_.report.byzantine.empty()) return replica.count_rejected(RejectReason::from_self);
+  if (is_own && votes() && !parts_.host.byzantine().empty()) return replica_.count_rejected(RejectReason::from_self);
   if (beginning_) {
     if ((*message)->sender() == from) beginning_->heard(**message);
     return;
   }
-  const std::expected<MessagePtr, RejectReason> admitted = replica.admit(*message);
-  if (!admitted) return replica.count_rejected(admitted.error());
+  if (take_about_chain(from, **message)) return;
+  const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message);
+  if (!admitted) return replica_.count_rejected(admitted.error());
   submit(Payer::of(from), *admitted, frame.size());
 }
 
+bool Node::take_about_chain(ReplicaId from, const Message& message) {
+  if (const auto* vote = chain_body<EndVote>(message)) was_submitted_ = parts_.succession.take(from, *vote);
+  else if (const auto* answer = chain_body<ChainAnswer>(message)) was_submitted_ = parts_.succession.take(*answer);
+  else return false;
+  peer_was_heard_ |= was_submitted_;
+  return true;
+}
+
 void Node::on_client_frame(const FromClient& from, ByteView frame) {
+  if (const auto taken = chain_service_.take(from, frame); taken != ChainService::Taken::no) {
+    was_submitted_ = taken == ChainService::Taken::useful;
+    if (!was_submitted_) transport().wasted(from.client);
+    return;
+  }
   std::expected<ClientFrame, RejectReason> decoded =
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
   if (!decoded) {
-    parts_.transport.wasted(from.client);
-    return parts_.replica.count_rejected(decoded.error());
+    transport().wasted(from.client);
+    return replica_.count_rejected(decoded.error());
   }
   if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
-    parts_.transport.wasted(from.client);
+    transport().wasted(from.client);
     return on_status_query(from, *query);
   }
   if (auto* order = std::get_if<PartitionOrder>(&*decoded)) return on_partition_order(from, std::move(*order));
@@ -307,9 +356,9 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
 std::optional<RejectReason> Node::refusal_of(const FromClient& from, const RequestHead& request) {
   if (request.client != from.client) return RejectReason::sender_mismatch;
   // Record the route even if the request is already pending, because the client may have reconnected.
-  parts_.routes.asked(from.client, request.number, from.route);
+  parts_.host.routes().asked(from.client, request.number, from.route);
   if (beginning_) return RejectReason::overloaded;  // the client asks again
-  return parts_.replica.admit(request);
+  return replica_.admit(request);
 }
 
 // Threads check only requests and proposals, which have nearly all signatures. Any other message may come from several
@@ -319,10 +368,10 @@ void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t
   const auto* message = std::get_if<MessagePtr>(&input);
   // A proposal takes only a free thread, so that a liar cannot pile up copies that were all admitted.
   const bool is_for_threads =
-      message == nullptr ? pool_.has_threads()
-                         : (*message)->name() == "pre-prepare" && pool_.pending() < parts_.protocol.verify_threads;
-  if (!is_for_threads) return on_checked({payer, pool_.check(payer, std::move(input)), bytes, {}});
-  if (const auto reason = pool_.submit(payer, std::move(input), bytes)) parts_.replica.count_rejected(*reason);
+      message == nullptr ? pool_->has_threads()
+                         : (*message)->name() == "pre-prepare" && pool_->pending() < parts_.host.latest().protocol.verify_threads;
+  if (!is_for_threads) return on_checked({payer, pool_->check(payer, std::move(input)), bytes, {}});
+  if (const auto reason = pool_->submit(payer, std::move(input), bytes)) replica_.count_rejected(*reason);
 }
 
 void Node::on_checked(VerificationPool::Done done) {
@@ -330,7 +379,7 @@ void Node::on_checked(VerificationPool::Done done) {
   // At most one copy for each thread gets that excuse.
   const auto* message = std::get_if<Authenticated>(&done.result);
   const bool is_late =
-      pool_.has_threads() && message != nullptr && message->good && !parts_.replica.admit(**message->good);
+      pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
   const bool was_useful = step(done.payer, std::move(done.result)) && !is_late;
   const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.payer);
   if (!was_useful) waste(done.payer, cost, done.bytes);
@@ -341,48 +390,48 @@ bool Node::step(const Payer& payer, VerificationPool::Result result) {
   if (auto* message = std::get_if<Authenticated>(&result)) {
     if (message->dropped && proves_fault(*message->dropped)) on_fault(payer);
     peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
-    return parts_.replica.step(std::move(*message));
+    return replica_.step(std::move(*message));
   }
   auto& request = std::get<VerificationPool::RequestResult>(result);
-  if (request) return parts_.replica.request(std::move(*request));
+  if (request) return replica_.request(std::move(*request));
   if (proves_fault(request.error())) on_fault(payer);
-  parts_.replica.count_rejected(request.error());
+  replica_.count_rejected(request.error());
   return false;
 }
 
 void Node::on_fault(const Payer& payer) {
   const std::size_t dropped =
-      intake_.fault(payer, nanoseconds(parts_.clocks.steady().time_since_epoch())) + pool_.drop(payer);
+      intake_.fault(payer, nanoseconds(parts_.clocks.steady().time_since_epoch())) + pool_->drop(payer);
   count_throttled(dropped);
 }
 
 void Node::count_throttled(std::size_t dropped) {
-  for (std::size_t i = 0; i < dropped; ++i) parts_.replica.count_rejected(RejectReason::throttled);
+  for (std::size_t i = 0; i < dropped; ++i) replica_.count_rejected(RejectReason::throttled);
 }
 
 // Answers with a status report that lists the peers from which this replica is cut off.
 void Node::on_partition_order(const FromClient& from, PartitionOrder order) {
-  if (parts_.partition == nullptr || !is_operator(parts_.roster, from.client)) {
-    return parts_.replica.count_rejected(RejectReason::not_permitted);
+  if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
+    return replica_.count_rejected(RejectReason::not_permitted);
   }
-  if (order.cut_off != parts_.partition->peers()) {
+  if (order.cut_off != parts_.host.partition().peers()) {
     std::string names;
     for (const ReplicaId id : order.cut_off) names += " " + std::to_string(id.value);
     if (names.empty()) parts_.log.warn("*** FAULT INJECTION: this replica hears everybody again ***");
     else parts_.log.warn("*** FAULT INJECTION: this replica drops all traffic with{} ***", names);
   }
-  parts_.partition->cut_off(std::move(order.cut_off));
+  parts_.host.partition().cut_off(std::move(order.cut_off));
   report_.reset();
   on_status_query(from, StatusQuery{false});
 }
 
 void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
-  parts_.routes.wants_silence(from.client, from.route, query.silence);
-  const bool is_paced = query.with_state_digest && !is_operator(parts_.roster, from.client);
+  parts_.host.routes().wants_silence(from.client, from.route, query.silence);
+  const bool is_paced = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
   StatusReport& report = is_paced ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
   report.last_request =
-      std::max(parts_.replica.last_request(from.client), RequestNumber(parts_.protocol.lowest_request));
-  parts_.transport.reply(from.route, encode_frame(report));
+      std::max(replica_.last_request(from.client), RequestNumber(parts_.host.latest().protocol.lowest_request));
+  transport().reply(from.route, encode_frame(report));
 }
 
 // A digest hashes all changed leaves. Desks may use at most a twentieth of a replica's time for that.
@@ -396,11 +445,11 @@ StatusReport& Node::recent_report_with_digest() {
 
 StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
-  report_ = make_status_report(parts_.report, with_state_digest);
-  for (const ReplicaId peer : parts_.quorums.ids()) {
+  report_ = make_status_report(sources_, with_state_digest);
+  for (const ReplicaId peer : quorums_.ids()) {
     const auto heard = last_heard_.find(peer);
-    const Clock::time_point since = heard == last_heard_.end() ? parts_.report.started : heard->second;
-    if (peer != parts_.self && parts_.clocks.steady() - since > kSilence) report_->unheard.insert(peer);
+    const Clock::time_point since = heard == last_heard_.end() ? station_since_ : heard->second;
+    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilence) report_->unheard.insert(peer);
   }
   if (beginning_) {
     report_->role = "joining";

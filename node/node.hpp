@@ -8,9 +8,8 @@
 #include <optional>
 
 #include "node/beginning.hpp"
-#include "node/cluster_config.hpp"
+#include "node/chain_service.hpp"
 #include "node/event_log.hpp"
-#include "node/outlet.hpp"
 #include "node/serving_time.hpp"
 #include "node/status_report.hpp"
 #include "node/stop_signals.hpp"
@@ -22,18 +21,11 @@ namespace breakwater {
 // All parts must outlive the node.
 struct NodeParts {
   ReplicaId self;
-  Quorums quorums;
-  ProtocolSettings protocol;
+  const ClusterConfig& cluster;  // as it was at the start
+  std::filesystem::path cluster_file;
   Store& store;
-  Rules rules;  // of cluster.toml
-  ReplicaTransport& transport;
-  ClientRoutes& routes;
-  NetOutlet& outlet;     // the honest outlet, used before the replica begins
-  Partition* partition;  // null without fault injection
-  const Roster& roster;
-  EngineKit& kit;
-  Replica& replica;
-  ReportSources report;
+  ProcessHost& host;
+  Succession& succession;
   Clocks clocks;
   StopSignals& signals;
   spdlog::logger& log;
@@ -50,8 +42,9 @@ class Node {
   static constexpr std::chrono::milliseconds kLongestRound{10};  // after this time, a round stops reading the sockets
 
   explicit Node(NodeParts parts);
+  ~Node() { parts_.host.on_leaving = parts_.host.on_equipped = nullptr; }
 
-  // Runs until SIGTERM or SIGINT, then returns 0. Logs a durability failure and returns 2; nothing that depended on the
+  // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure and returns 2; nothing that depended on the
   // failed write was sent. Claims an empty store once the group turns out to be fresh. In a group with history, an
   // empty store is an error and stays empty. A store that turns out to be an old
   // copy is also an error.
@@ -69,6 +62,7 @@ class Node {
   // The gate. A frame may be hostile, but the identity of its channel can be trusted.
   void on_arrival(const Payer& payer, ByteView frame, ClientRoute route);
   void on_replica_frame(ReplicaId from, ByteView frame);
+  bool take_about_chain(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
   void on_partition_order(const FromClient& from, PartitionOrder order);
@@ -80,6 +74,12 @@ class Node {
   void count_throttled(std::size_t dropped);
   void on_fault(const Payer& payer);
   void submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes);
+
+  void watch_replica();
+  void take_station();
+  std::expected<int, ConfigError> run_until_stopped();
+  bool votes() const { return parts_.succession.duty() == Duty::votes; }
+  ReplicaTransport& transport() const { return parts_.host.transport(); }
 
   bool take_input();
   std::size_t read_sockets(bool may_wait);
@@ -96,6 +96,11 @@ class Node {
   int stop_after(const StoreError& failure);
 
   NodeParts parts_;
+  Replica& replica_;
+  const ReportSources sources_;
+  ChainService chain_service_;
+  Quorums quorums_;  // of the latest configuration
+  Clock::time_point station_since_;
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
@@ -114,7 +119,7 @@ class Node {
   ServingTime serving_time_;
   bool peer_was_heard_ = false;  // in this round, a peer sent something that may have effects
   bool was_submitted_ = false;   // the input that is being served passed the cheap checks
-  VerificationPool pool_;
+  std::optional<VerificationPool> pool_;  // empty only while the station changes
 };
 
 }  // namespace breakwater

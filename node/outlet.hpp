@@ -11,14 +11,15 @@
 
 namespace breakwater {
 
-// Encodes each message once, however many peers it goes to. Sends nothing across a partition. All constructor arguments
-// except `peers` must outlive the outlet. One thread.
+// Encodes each message once, however many peers it goes to. Sends nothing across a partition. All arguments except
+// `peers` must outlive their use. One thread.
 class NetOutlet final : public Outlet {
  public:
-  // `peers`: every other replica of the group.
-  NetOutlet(ReplicaTransport& transport, const ClientRoutes& routes, const EngineKit& kit, const Partition& partition,
-            std::vector<ReplicaId> peers)
-      : transport_(transport), routes_(routes), kit_(kit), partition_(partition), peers_(std::move(peers)) {}
+  NetOutlet(const ClientRoutes& routes, const Partition& partition) : routes_(routes), partition_(partition) {}
+  // Call it before any other function, and for each new kit. `peers`: every other replica of the group.
+  void connect(ReplicaTransport& transport, const EngineKit& kit, std::vector<ReplicaId> peers);
+  // Returns an id that no member has. A message to it goes to this connection at the clients' door.
+  ReplicaId learner_at(const FromClient& from);
 
   // The caller guarantees that `message` belongs to the kit's engine.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
@@ -26,16 +27,18 @@ class NetOutlet final : public Outlet {
   void reply(const Reply& reply) override;
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override;
   std::uint64_t bytes_sent() const override { return bytes_sent_; }
-  void flush() override { transport_.flush(); }
+  void flush() override { transport_->flush(); }
 
  private:
   void send_frame(ReplicaId to, ByteView frame);
 
-  ReplicaTransport& transport_;
+  ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
-  const EngineKit& kit_;
+  const EngineKit* kit_ = nullptr;
   const Partition& partition_;
   std::vector<ReplicaId> peers_;
+  std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last
+  std::vector<ClientRoute> learner_routes_;              // by id, from kFirstLearner on
   std::uint64_t bytes_sent_ = 0;
 };
 

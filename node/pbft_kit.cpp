@@ -17,8 +17,8 @@ bool waives(const BenchSettings& bench) { return bench.insecure_unsigned_votes |
 
 class PbftKit final : public EngineKit {
  public:
-  PbftKit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed, const Roster& roster)
-      : config_(pbft_config(cluster, self)),
+  PbftKit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed, const Roster& roster)
+      : config_(pbft_config(cluster.cluster, era, self)),
         ed25519_signer_(SigningKey::from_seed(seed), config_.signatory(self)),
         ed25519_checker_(roster),
         remembering_signer_(ed25519_signer_, ed25519_checker_),
@@ -35,20 +35,23 @@ class PbftKit final : public EngineKit {
   const GateAuthenticator& authenticator() const override { return authenticator_; }
   Signer* reply_signer() override { return &signer_; }
 
-  MessagePtr question(const NotBegun& own) const override {
+  std::function<bool(ByteView)> slot_checker() const override {
+    return [this](ByteView record) { return factory_.proves(record, authenticator_); };
+  }
+
+  MessagePtr question(bool has_joined) const override {
     auto status = std::make_shared<pbft::Status>(config_.self);
-    status->decided = status->stable_checkpoint = own.given.sequence;
-    status->joining = !own.has_joined;
+    status->joining = !has_joined;
     return status;
   }
-  std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const override {
+  std::optional<PeerReport> report_of(const Message& message) const override {
     const auto* status = dynamic_cast<const pbft::Status*>(&message);
     if (status == nullptr) return std::nullopt;
     // Votes without a proposal do not count as history, nor does a view change: a single liar can cause both.
     const bool has_proposals = std::ranges::any_of(status->slots, [](const auto& slot) { return slot.has != 0; });
     const bool has_history =
-        status->decided > given.sequence || status->stable_checkpoint > given.sequence || has_proposals;
-    return PeerReport{status->sender(), has_history, !status->joining, status->stable_checkpoint < given.sequence};
+        status->decided.value > 0 || status->stable_checkpoint.value > 0 || has_proposals;
+    return PeerReport{status->sender(), has_history, !status->joining};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
 
@@ -81,9 +84,9 @@ class PbftKit final : public EngineKit {
 
 }  // namespace
 
-std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, ReplicaId self, const Seed& seed,
+std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
                                          const Roster& roster) {
-  return std::make_unique<PbftKit>(cluster, self, seed, roster);
+  return std::make_unique<PbftKit>(cluster, era, self, seed, roster);
 }
 
 }  // namespace breakwater

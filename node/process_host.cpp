@@ -118,6 +118,11 @@ std::expected<void, std::string> ProcessHost::admit(const GroupState& group) {
   return {};
 }
 
+bool ProcessHost::has_role(ClientId id, ClientRole role) const {
+  const auto client = clients_.find(id);
+  return client != clients_.end() && client->second.role == role && !client->second.is_revoked;
+}
+
 std::string ProcessHost::why_not(const Member& self, const Configuration& next) const {
   if (std::string why = misfit(next, cluster_.limits); !why.empty()) return why;
   if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests) return "this harbor was made for a measurement";

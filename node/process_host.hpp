@@ -33,6 +33,7 @@ class ProcessHost final : public Host {
   std::expected<void, std::string> admit(const GroupState& group);
   // As the state and cluster.toml know them together.
   const Clients& clients() const { return clients_; }
+  bool has_role(ClientId id, ClientRole role) const;
 
   // These are valid after the first equip(). The kit and the settings change with each one.
   EngineKit& kit() { return *kit_; }

@@ -55,7 +55,7 @@ fs::path harbor_of(const fs::path& process, const std::vector<std::string>& word
 // Checks the first argument that is neither an option nor an option's value; the program's name does not matter. A
 // debugger or tracer does not match, because its first such argument is the program itself.
 bool is_replica_command(const std::vector<std::string>& words) {
-  constexpr std::string_view kWithValue[] = {"--dir", "--timeout", "--id", "--byzantine"};
+  constexpr std::string_view kWithValue[] = {"--dir", "--timeout", "--id", "--byzantine", "--as"};
   for (std::size_t i = 1; i < words.size(); ++i) {
     if (!words[i].starts_with("-")) return words[i] == "replica";
     if (std::ranges::count(kWithValue, words[i]) > 0) ++i;
@@ -65,7 +65,8 @@ bool is_replica_command(const std::vector<std::string>& words) {
 
 bool runs(const fs::path& process, const fs::path& harbor, std::uint32_t id) {
   const std::vector<std::string> words = words_in(process / "cmdline");
-  if (!is_replica_command(words) || decimal<std::uint32_t>(option(words, "--id").value_or("")) != id) return false;
+  const std::string unnamed = std::ranges::count(words, "--learn") > 0 ? std::to_string(kUnnamedLearner) : "";
+  if (!is_replica_command(words) || decimal<std::uint32_t>(option(words, "--id").value_or(unnamed)) != id) return false;
   std::string name;
   std::getline(std::ifstream(process / "comm"), name);
   if (name == kStoreCheckName) return false;

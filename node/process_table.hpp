@@ -12,6 +12,8 @@ namespace breakwater {
 // command line, but it is not a replica.
 inline constexpr const char* kStoreCheckName = "bw-store-check";
 
+inline constexpr std::uint32_t kUnnamedLearner = 100;  // the id of `replica --learn` without --id
+
 // Returns the process that runs replica `id` of `harbor`, unless it was killed. Finds it by its command line and
 // directory, which works from the moment it starts. A pid file would not do: it appears later, may outlive its process,
 // and may then name another process.

@@ -11,8 +11,8 @@ namespace {
 
 class RaftKit final : public EngineKit {
  public:
-  RaftKit(const ClusterConfig& cluster, ReplicaId self, const Roster& roster)
-      : config_(raft_config(cluster, self)),
+  RaftKit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Roster& roster)
+      : config_(raft_config(era, self)),
         factory_(config_),
         checker_(roster),
         signed_requests_(checker_, cluster.cluster),
@@ -23,21 +23,18 @@ class RaftKit final : public EngineKit {
   const GateAuthenticator& authenticator() const override { return authenticator_; }
   Signer* reply_signer() override { return nullptr; }
 
-  MessagePtr question(const NotBegun& own) const override {
-    const GivenHistory& given = own.given;
-    return std::make_shared<const raft::Status>(config_.self, given.term, given.sequence, given.sequence, true);
+  std::function<bool(ByteView)> slot_checker() const override { return nullptr; }
+
+  MessagePtr question(bool) const override {
+    return std::make_shared<const raft::Status>(config_.self, ViewNumber(0), SequenceNumber(0), SequenceNumber(0), true);
   }
-  std::optional<PeerReport> report_of(const Message& message, const GivenHistory& given) const override {
+  std::optional<PeerReport> report_of(const Message& message) const override {
     const auto* status = dynamic_cast<const raft::Status*>(&message);
     if (status == nullptr) return std::nullopt;
-    // No term begins before all have joined. So a peer that has begun knows an earlier store of ours, even if it stands
-    // exactly where our file does.
-    const bool has_history = status->has_begun || status->term > given.term || status->last_index > given.sequence ||
-                             status->committed > given.sequence;
-    // A working peer whose log ends before our file has another history. We would win an election and overwrite it.
-    const bool begins_earlier = !status->asks && status->last_index < given.sequence;
+    // No term begins before all have joined. So a peer that has begun knows an earlier store of ours.
+    const bool has_history = status->has_begun || status->term.value > 0 || status->last_index.value > 0 || status->committed.value > 0;
     const bool has_joined = true;  // raft/election.cpp waits for those who have not
-    return PeerReport{status->sender(), has_history, has_joined, begins_earlier};
+    return PeerReport{status->sender(), has_history, has_joined};
   }
   // All peers must vouch for a member that joins: raft/election.cpp says why.
   std::optional<std::uint64_t> probe_grace_ms() const override { return std::nullopt; }
@@ -63,9 +60,9 @@ class RaftKit final : public EngineKit {
 
 }  // namespace
 
-std::unique_ptr<EngineKit> make_raft_kit(const ClusterConfig& cluster, ReplicaId self, const Seed&,
+std::unique_ptr<EngineKit> make_raft_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed&,
                                          const Roster& roster) {
-  return std::make_unique<RaftKit>(cluster, self, roster);
+  return std::make_unique<RaftKit>(cluster, era, self, roster);
 }
 
 }  // namespace breakwater

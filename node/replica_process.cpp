@@ -4,11 +4,10 @@
 
 #include <algorithm>
 
-#include "booking/booking_machine.hpp"
 #include "node/commands_to_type.hpp"
 #include "node/engine_config.hpp"
-#include "node/engine_kit.hpp"
 #include "node/first_start.hpp"
+#include "node/key_files.hpp"
 #include "node/log.hpp"
 #include "node/node.hpp"
 #include "node/pid_file.hpp"
@@ -16,6 +15,7 @@
 #include "node/scheduling.hpp"
 #include "node/store_guard.hpp"
 #include "node/version.hpp"
+#include "store/layout.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater {
@@ -24,14 +24,12 @@ namespace {
 
 std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(ConfigError{std::move(line)}); }
 
-// One replica's settings and keys, read from the harbor's files.
+// One replica's settings, read from the harbor's files.
 struct Inputs {
+  const ReplicaOptions& options;
   ClusterConfig cluster;
-  Member entry;
-  SecretKeys keys;
-  std::optional<adversary::Strategy> strategy;
   std::filesystem::path home;  // replica-N/
-  Clocks clocks;
+  std::optional<adversary::Strategy> strategy;
 };
 
 std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(const ReplicaOptions& options,
@@ -47,60 +45,42 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
   return std::move(*strategy);
 }
 
+// The succession judges the keys. This refuses only what needs no store, so that none is made in vain.
+std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
+                                        const std::filesystem::path& home) {
+  std::error_code none;
+  if (options.reader) return std::nullopt;
+  if (std::filesystem::exists(home / "key", none)) {
+    const auto keys = load_secret_keys(home / "key");
+    return keys ? std::nullopt : std::optional(keys.error());
+  }
+  if (!KeyFiles(home).spares().empty()) return std::nullopt;
+  if (cluster.member(options.id) == nullptr) {
+    return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.harbor / "cluster.toml").string() +
+                       " has replicas " + ids_of(cluster) + "; name one of them"};
+  }
+  return ConfigError{(home / "key").string() + ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id)};
+}
+
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
   auto cluster = load_cluster_config(options.harbor / "cluster.toml");
   if (!cluster) return std::unexpected(cluster.error());
-  const auto entry = cluster->replicas.find(options.id);
-  const std::string id = std::to_string(options.id.value);
-  if (entry == cluster->replicas.end()) {
-    return fault("--id " + id + ": " + (options.harbor / "cluster.toml").string() + " has replicas 0 to " +
-                 std::to_string(cluster->replicas.size() - 1) + "; name one of them");
-  }
+  const std::filesystem::path home = options.harbor / ("replica-" + std::to_string(options.id.value));
+  if (auto lack = lack_of_keys(options, *cluster, home)) return std::unexpected(std::move(*lack));
   auto strategy = read_strategy(options, *cluster);
   if (!strategy) return std::unexpected(strategy.error());
-  const std::filesystem::path home = options.harbor / ("replica-" + id);
-  if (!std::filesystem::exists(home / "key")) {
-    return fault((home / "key").string() +
-                 ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id));
-  }
-  const auto keys = load_secret_keys(home / "key");
-  if (!keys) return std::unexpected(keys.error());
-  if (SigningKey::from_seed(keys->seed).public_key() != entry->second.key) {
-    return fault((home / "key").string() + " is not the key that cluster.toml names for replica " + id +
-                 "; restore the right one");
-  }
-  const Member self = entry->second;
-  return Inputs{std::move(*cluster), self, *keys, std::move(*strategy), home, options.clocks};
+  return Inputs{options, std::move(*cluster), home, std::move(*strategy)};
 }
 
-ReplicaTransportConfig transport_config(const Inputs& in) {
-  ReplicaTransportConfig config;
-  config.self = in.entry.id;
-  config.keys = {in.entry.curve_key, in.keys.curve};
-  config.bind_replicas = tcp_endpoint(in.entry.host, in.entry.replica_port);
-  config.bind_clients = tcp_endpoint(in.entry.host, in.entry.client_port);
-  for (const auto& [id, peer] : in.cluster.replicas) {
-    if (id != in.entry.id) config.peers[id] = {tcp_endpoint(peer.host, peer.replica_port), peer.curve_key};
-  }
-  for (const auto& [id, client] : in.cluster.clients) config.clients[id] = client.curve_key;
-  config.limits = in.cluster.limits;
-  config.rules = mark_of(store_identity(in.cluster, in.entry.id).rules);
-  return config;
-}
-
-std::vector<ReplicaId> peers_of(const Inputs& in) {
-  std::vector<ReplicaId> peers;
-  for (const auto& [id, peer] : in.cluster.replicas) {
-    if (id != in.entry.id) peers.push_back(id);
-  }
-  return peers;
-}
-
-void announce(spdlog::logger& log, const Inputs& in, const Replica& replica) {
-  log.info("breakwater {}: {} replica {} of {}, cluster {}, replicas at {}, clients at {}, view {}, executed {}",
-           kVersion, in.cluster.engine, in.entry.id.value, in.cluster.replicas.size(),
-           to_hex(in.cluster.cluster.view()).substr(0, 16), tcp_endpoint(in.entry.host, in.entry.replica_port),
-           tcp_endpoint(in.entry.host, in.entry.client_port), replica.status().view.value, replica.executed().value);
+void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
+  const std::optional<Member>& self = host.address();
+  const std::string doors = self ? "replicas at " + tcp_endpoint(self->host, self->replica_port) + ", clients at " +
+                                       tcp_endpoint(self->host, self->client_port)
+                                 : "not listening";
+  log.info("breakwater {}: {} replica {} of {}, cluster {}, configuration {}, {}, view {}, executed {}", kVersion,
+           host.latest().engine, in.options.id.value, host.latest().replicas.size(),
+           to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, doors, replica.status().view.value,
+           replica.executed().value);
   if (in.strategy) {
     log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", in.strategy->text);
   }
@@ -108,73 +88,30 @@ void announce(spdlog::logger& log, const Inputs& in, const Replica& replica) {
 }
 
 // Creates the parts in dependency order, owns them and runs them.
-std::expected<int, ConfigError> run_with(const Inputs& in, Store& store, ReplicaTransport& transport,
-                                         StopSignals& signals, spdlog::logger& log) {
-  const Roster roster = in.cluster.roster();
-  const std::unique_ptr<EngineKit> kit = make_engine_kit(in.cluster, in.entry.id, in.keys.seed, roster);
-  const Digest unknown_to_clients = hash("look-up", in.keys.seed.view());
-  booking::BookingMachine machine(Reader(unknown_to_clients.view()).u64());
-  ClientRoutes routes;
-  Partition partition;
-  NetOutlet outlet(transport, routes, *kit, partition, peers_of(in));
-  const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(outlet, *in.strategy) : nullptr;
-  ReplicaParts parts{.self = in.entry.id,
-                     .store = store,
-                     .machine = machine,
-                     .signer = kit->reply_signer(),
-                     .roster = roster,
-                     .outlet = liar ? *liar : outlet,
-                     .factory = kit->factory(),
-                     .rules = in.cluster.group_rules()};
-  parts.archive_bytes = in.cluster.protocol.archive_mib << 20;
-  if (in.cluster.kind().needs_a_leader) parts.service_per_tick = kServicePerTickOfLeader;
-  if (in.strategy) {
-    parts.decorate = [&](std::unique_ptr<Engine> correct) { return kit->corrupt(std::move(correct), *in.strategy); };
-  }
-  const auto replica = Replica::recover(parts);
-  if (!replica) return fault(replica.error().message);
-  if (const auto error = transport.listen()) return fault(error->message);
+std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
+  const ReplicaOptions& options = in.options;
+  if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
+  const std::unique_ptr<StateMachine> machine = options.program.make_service(Reader(random_bytes(8)).u64());
+  KeyFiles keys(in.home);
+  ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home}, log);
+  const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(host.outlet(), *in.strategy) : nullptr;
+  const auto succession = Succession::recover({options.id, store, *machine, liar ? *liar : host.outlet(), keys, host,
+                                               options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
+                                              in.cluster.chain());
+  if (!succession) return fault(succession.error().message);
+  const auto is_brought_forward = store.bring_forward();
+  if (!is_brought_forward && !is_brought_forward.error().no_room) return fault(is_brought_forward.error().message);
+  if (is_brought_forward == true) log.info("the store now has format {}; older programs refuse it", kStoreFormat);
+  if (const auto admitted = host.admit((*succession)->replica().group()); !admitted) return fault(admitted.error());
+  if (const auto error = host.transport().listen()) return fault(error->message);
   // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.
   const PidFile pid_file(in.home / "pid");
   if (!pid_file.is_written()) {
     log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
              (in.home / "pid").string());
   }
-  announce(log, in, **replica);
-  const ReportSources report{.self = in.entry.id,
-                             .replica = **replica,
-                             .transport = transport,
-                             .kit = *kit,
-                             .partition = partition,
-                             .engine = in.cluster.engine,
-                             .byzantine = in.strategy ? in.strategy->text : "",
-                             .started = in.clocks.steady(),
-                             .clocks = in.clocks};
-  Node node({.self = in.entry.id,
-             .quorums = in.cluster.quorums(),
-             .protocol = in.cluster.protocol,
-             .store = store,
-             .rules = store_identity(in.cluster, in.entry.id).rules,
-             .transport = transport,
-             .routes = routes,
-             .outlet = outlet,
-             .partition = in.cluster.fault_injection ? &partition : nullptr,
-             .roster = roster,
-             .kit = *kit,
-             .replica = **replica,
-             .report = report,
-             .clocks = in.clocks,
-             .signals = signals,
-             .log = log});
-  return node.run();
-}
-
-// Makes the sockets and runs.
-std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
-  const auto transport = ReplicaTransport::prepare(transport_config(in));
-  if (!transport) return fault(transport.error().message);
-  if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
-  return run_with(in, store, **transport, signals, log);
+  announce(log, in, host, (*succession)->replica());
+  return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks, signals, log}).run();
 }
 
 // Runs from the store on disk, after checking it.

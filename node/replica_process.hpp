@@ -7,6 +7,7 @@
 
 #include "node/clocks.hpp"
 #include "node/cluster_config.hpp"
+#include "node/program.hpp"
 
 namespace breakwater {
 
@@ -15,6 +16,8 @@ struct ReplicaOptions {
   ReplicaId id;
   std::optional<std::string> byzantine;  // "STRATEGY[:key=value,...]"
   Clocks clocks;
+  Program program = this_program();
+  std::optional<SecretKeys> reader = {};  // the keys of a client that may read; set for a learner that is no member
 };
 
 // Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. Errors of the environment

@@ -49,7 +49,8 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   EngineStatus status = sources.replica.status();
   StatusReport report;
   report.replica = sources.self;
-  report.engine = sources.engine;
+  report.engine = sources.host.latest().engine;
+  report.configuration = sources.host.latest().number;
   report.role = std::move(status.role);
   report.view = status.view;
   report.chosen = status.chosen;
@@ -57,20 +58,20 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   report.stable_checkpoint = status.stable_checkpoint;
   if (with_state_digest) report.state_digest = sources.replica.state_digest();
   report.suspects = {status.suspects.begin(), status.suspects.end()};
-  report.byzantine = sources.byzantine;
+  report.byzantine = sources.host.byzantine();
   report.waiting_for = std::move(status.waiting_for);
   const auto uptime = sources.clocks.steady() - sources.started;
   report.uptime_s = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(uptime).count());
   report.rss_bytes = resident_bytes();
-  report.cut_off = sources.partition.peers();
+  report.cut_off = sources.host.partition().peers();
   add_replica(report.counters, sources.replica.counters());
-  const EngineKit::SignatureCounts signatures = sources.kit.signatures();
+  const EngineKit::SignatureCounts signatures = sources.host.kit().signatures();
   const auto clock = sources.clocks.wall().time_since_epoch();
   report.counters.emplace_back("clock_ms", std::chrono::duration_cast<std::chrono::milliseconds>(clock).count());
   report.counters.emplace_back("agreed_time_ahead_ms", sources.replica.time_ahead_us() / 1000);
   report.counters.emplace_back("signatures_made", signatures.made);
   report.counters.emplace_back("verifications_done", signatures.verified);
-  add_transport(report.counters, sources.transport.counters());
+  add_transport(report.counters, sources.host.transport().counters());
   add_rejections(report.counters, sources.replica.counters());
   return report;
 }

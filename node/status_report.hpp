@@ -5,10 +5,8 @@
 #include <string>
 
 #include "net/codec.hpp"
-#include "net/transport.hpp"
 #include "node/clocks.hpp"
-#include "node/engine_kit.hpp"
-#include "node/partition.hpp"
+#include "node/process_host.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
@@ -17,11 +15,7 @@ namespace breakwater {
 struct ReportSources {
   ReplicaId self;
   Replica& replica;
-  const ReplicaTransport& transport;
-  const EngineKit& kit;
-  const Partition& partition;
-  std::string engine;     // as the configuration names it
-  std::string byzantine;  // the announced strategy, or empty
+  ProcessHost& host;
   std::chrono::steady_clock::time_point started;
   Clocks clocks;
 };

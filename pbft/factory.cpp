@@ -1,5 +1,7 @@
 #include "pbft/factory.hpp"
 
+#include "pbft/rules.hpp"
+
 namespace breakwater::pbft {
 
 std::expected<std::unique_ptr<Engine>, std::string> PbftFactory::create(const Recovered& recovered) {
@@ -19,6 +21,12 @@ MessagePtr PbftFactory::slot_message(ByteView record) const {
   std::optional<ArchivedSlot> slot = decode_archived(record);
   if (!slot) return nullptr;
   return std::make_shared<DecidedSlot>(config_.self, std::move(slot->commits), std::move(slot->batch));
+}
+
+bool PbftFactory::proves(ByteView record, const GateAuthenticator& gate) const {
+  const MessagePtr slot = slot_message(record);
+  return slot != nullptr && is_commit_certificate(static_cast<const DecidedSlot&>(*slot).commits, config_) &&
+         gate.authenticate(slot, config_.self).good;
 }
 
 }  // namespace breakwater::pbft

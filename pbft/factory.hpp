@@ -1,6 +1,7 @@
 // Makes PBFT engines and reads their archive.
 #pragma once
 
+#include "crypto/authenticator.hpp"
 #include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
@@ -12,6 +13,8 @@ class PbftFactory final : public EngineFactory {
   std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override;
   std::optional<Committed> read_archived(ByteView record) const override;
   MessagePtr slot_message(ByteView record) const override;
+  // Whether a record from another replica's archive holds a batch with its commit certificate.
+  bool proves(ByteView record, const GateAuthenticator& gate) const;
 
  private:
   Config config_;

@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-std::unexpected<StoreError> cannot_go_on(std::string line) { return std::unexpected(StoreError{std::move(line)}); }
+std::unexpected<StoreError> cannot_go_on(std::string line) { return std::unexpected(StoreError::not_of_the_store(std::move(line))); }
 std::string name_of(const Era& era) { return "configuration " + std::to_string(era.configuration.number); }
 
 }  // namespace

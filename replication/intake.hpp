@@ -53,6 +53,9 @@ class Intake {
     return penalties_.is_silenced(payer, now) ? waiting_.drop(payer) : 0;
   }
 
+  // Drops the payer's waiting inputs.
+  void forget(const Payer& payer) { waiting_.drop(payer); }
+
   // Reports an input that ordered nothing. Returns the same as fault(). Only a real process reports these.
   std::size_t waste(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
     waste_.add(payer, cost, bytes, now);

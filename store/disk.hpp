@@ -19,6 +19,9 @@ struct StoreError {
   // A commit found the disk full, or the store at its maximum size. Nothing was changed or synced. The caller may retry
   // the same transaction, but must not try a different one first.
   bool no_room = false;
+  bool store_is_sound = false;  // something else keeps the replica from going on
+
+  static StoreError not_of_the_store(std::string line) { return {std::move(line), false, true}; }
   bool is_overtaken = false;  // a running replica dropped the records that a reader had reached
 };
 
