@@ -7,6 +7,7 @@
 #include "audit/sales.hpp"
 #include "audit/store_report.hpp"
 #include "replica/past_history.hpp"
+#include "replica/seat.hpp"
 
 namespace breakwater::audit {
 
@@ -19,6 +20,7 @@ class Examination {
               const Unread& unread)
       : group_(group), stores_(stores), progress_(progress) {
     report_.doubts = unread;
+    if (group.chain() != nullptr) report_.chain = *group.chain();
     for (const auto& [id, exhibit] : stores) {
       if (exhibit.store != nullptr) sources_.push_back({id, exhibit.store, &stories_[id]});
     }
@@ -27,11 +29,17 @@ class Examination {
 
   Report run() {
     list_members();
-    for (const Source& source : sources_) read_slots(source);
+    // A running learner must not seem to be ahead of all members, so their stores are read last.
+    for (const bool is_former : {true, false}) {
+      for (const Source& source : sources_) {
+        if (source.is_former == is_former) read_slots(source);
+      }
+    }
     look_for_short_stores();
     find_conflicts();
     compare_sales();
-    if (group_.signatures) judge_signatures(*group_.signatures);
+    compare_certified_states();
+    if (group_.ever_signs()) judge_signatures();
     account();
     compare_roots();
     compare_installed_states();
@@ -48,6 +56,8 @@ class Examination {
     SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
     std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
     std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
+    SequenceNumber replayed_to;  // from slot 1 on
+    std::optional<Seat> seat;  // nothing if it cannot be read
     InstalledStates installed_before;         // when the audit began to read it
   };
 
@@ -59,7 +69,7 @@ class Examination {
   };
 
   void list_members() {
-    for (const ReplicaId id : group_.reading.roster.replica_ids()) {
+    for (const ReplicaId id : group_.members()) {
       const auto exhibit = stores_.find(id);
       if (exhibit == stores_.end()) {
         report_.missing.insert(id);
@@ -81,6 +91,8 @@ class Examination {
   void read_slots(const Source& source) {
     const auto& [id, store, story, is_former] = source;
     story->installed_before = installed_states(*store).value_or(InstalledStates{});
+    if (const auto seat = seat_of(*store)) story->seat = *seat;
+    note_foreign_borders(group_, *store, story->findings);
     Occupancy occupancy;
     const auto visit = [&](const HistorySlot& history) {
       const DecidedSlot& slot = history.slot;
@@ -98,6 +110,7 @@ class Examination {
       decision.views.insert(slot.view);
       if (history.is_past && !history.answers) story->last_unknown = std::max(story->last_unknown, slot.sequence);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
+      if (history.answers) story->replayed_to = slot.sequence;
       for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
       if (history.state) recomputed_.insert(slot.sequence);
       if (history.state) note_state(slot.sequence, *history.state, source);
@@ -128,13 +141,29 @@ class Examination {
       // It keeps no slots. A liar may claim the highest number, which has no next one.
       if (!stories_[id].first && end->decided.value > 0)
         stories_[id].first = std::max(end->decided, end->decided.next());
-      const ShortStore store{id, end->decided, end->known, last_votes_[id]};
+      const Border* const ahead = border_ahead_of(group_, *exhibit.store);
+      const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
+      const ShortStore store{id, decided, end->known, last_vote_from_its_store(id)};
       if (store.end.value < report_.slots || store.is_old_copy()) report_.short_stores.push_back(store);
+      if (const std::optional<Seat>& seat = stories_[id].seat) {
+        const SequenceNumber told = seat->votes_from.value == 0 ? decided : SequenceNumber(seat->votes_from.value - 1);
+        if (told.value > 0) report_.latecomers.push_back({id, told});
+      }
     }
   }
 
+  // A store forgets its votes when its configuration ends, and a replaced replica had another store.
+  SequenceNumber last_vote_from_its_store(ReplicaId id) {
+    const SequenceNumber last = last_votes_[id];
+    const std::optional<Seat>& seat = stories_[id].seat;
+    const bool is_kept = seat && seat->votes && last >= seat->votes_from;
+    return is_kept || last > group_.latest().base() ? last : SequenceNumber(0);
+  }
+
   void add_double_sale(const DoubleSale& sale) {
-    double_sold_[sale.suite].insert(sale.bookings.begin(), sale.bookings.end());
+    DoubleSale& known = double_sold_.try_emplace(sale.suite, sale).first->second;
+    known.bookings.insert(sale.bookings.begin(), sale.bookings.end());
+    known.sequence = std::max(known.sequence, sale.sequence);
   }
 
   void find_conflicts() {
@@ -167,27 +196,43 @@ class Examination {
     }
   }
 
-  void judge_signatures(const SignedGroup& judges) {
+  std::span<Conflict> conflicts_in(const Period& period) {
+    const auto after = [&](SequenceNumber n) { return std::ranges::upper_bound(report_.conflicts, n, {}, &Conflict::sequence); };
+    return {period.base().value == 0 ? report_.conflicts.begin() : after(period.base()),
+            period.end == nullptr ? report_.conflicts.end() : after(period.end->slot)};
+  }
+
+  void judge_signatures() {
     std::vector<const Store*> stores;
     for (const Source& source : sources_) {
-      signatures_.read_evidence(judges, *source.store, source.story->findings);
+      signatures_.read_evidence(group_, *source.store, source.story->findings);
       stores.push_back(source.store);
     }
-    compare_certified_states(judges);
-    if (!is_one_history()) report_.transcripts = blame(judges, stores, report_.conflicts, signatures_);
+    for (const Period& period : group_.periods()) {
+      if (!period.signatures || is_one_history()) continue;
+      report_.transcripts += blame(*period.signatures, stores, conflicts_in(period), signatures_);
+    }
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
     report_.name_accused();
-    has_too_many_liars_ = report_.accused.size() >= judges.config.quorums.weak;
+    const std::optional<SignedGroup>& judges = group_.latest().signatures;
+    has_too_many_liars_ = judges && report_.accused.size() >= judges->config.quorums.weak;
   }
 
-  // A quorum vouches for the state of each stable checkpoint. That state must be unique, and must match the slots.
-  void compare_certified_states(const SignedGroup& judges) {
+  // A quorum vouches for the state of each stable checkpoint and each border. That state must be unique, and must match
+  // the slots.
+  void compare_certified_states() {
     std::map<SequenceNumber, std::set<Digest>> certified;
+    for (const Period& period : group_.periods()) {
+      if (period.end == nullptr) continue;
+      if (period.signatures) certified[period.end->slot].insert(period.end->root);
+      note_state(period.end->slot, period.end->root, "the beginning of configuration " + std::to_string(period.end->next.number));
+    }
     for (const Source& source : sources_) {
+      if (!group_.ever_signs()) break;
       const auto stable = stable_certificate(*source.store);
       if (!stable) source.story->findings.add(stable.error().message);
-      if (!stable || !*stable || !certifies_checkpoint(judges, **stable)) continue;
+      if (!stable || !*stable || !certifies_checkpoint(group_, **stable)) continue;
       certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
       note_state((*stable)->statement.sequence, (*stable)->statement.digest, source);
     }
@@ -202,13 +247,18 @@ class Examination {
 
   void account() {
     if (report_.conflicts.empty()) return;
-    const std::size_t enough = group_.signatures ? group_.signatures->config.quorums.weak : 0;
-    if (enough != 0 && is_accounted_for(report_.conflicts, enough)) {
+    const auto unexplained = std::ranges::find_if(group_.periods(), [&](const Period& period) {
+      const std::span<Conflict> conflicts = conflicts_in(period);
+      return period.signatures ? !is_accounted_for(conflicts, period.signatures->config.quorums.weak) : !conflicts.empty();
+    });
+    if (unexplained == group_.periods().end()) {
       report_.accountability = Accountability::complete;
       return;
     }
     report_.accountability = Accountability::indeterminate;
-    if (enough == 0) {
+    if (!unexplained->signatures && group_.has_changed()) {
+      report_.indeterminate_because = "the members of configuration " + std::to_string(unexplained->era->configuration.number) + " sign nothing, so there is no proof";
+    } else if (!unexplained->signatures) {
       report_.indeterminate_because = "the members of this group sign nothing, so there is no proof";
     } else if (report_.transcripts == 0) {
       report_.indeterminate_because =
@@ -232,10 +282,11 @@ class Examination {
       if (is_of_a_liar(source)) continue;
       compared += source.is_former ? 0 : 1;
       Story& story = *source.story;
+      const Border* const ahead = border_ahead_of(group_, *source.store);
       read_records(*source.store, Table::roots, story.findings, [&](ByteView key, ByteView value) {
         const std::optional<SequenceNumber> sequence = sequence_of_key(key);
         const std::optional<Digest> root = Digest::from(value);
-        if (!sequence || !root) return true;
+        if (!sequence || !root || (ahead != nullptr && *sequence > ahead->slot)) return true;
         if (!source.is_former) ++holders[*sequence];
         const auto recomputed = story.states.find(*sequence);
         const bool is_refuted = recomputed != story.states.end() && recomputed->second != *root;
@@ -272,19 +323,27 @@ class Examination {
 
   // Takes every state that the audit learns of: replayed, certified, kept as a root, or installed.
   void note_state(SequenceNumber checkpoint, const Digest& root, const Source& source) {
-    const auto& [first_root, first_store] = states_.try_emplace(checkpoint, root, source.store).first->second;
-    if (first_root == root || (report_.states_differ_at && *report_.states_differ_at <= checkpoint)) return;
+    note_state(checkpoint, root, source.store->where());
+  }
+  void note_state(SequenceNumber checkpoint, const Digest& root, const std::string& where) {
+    const auto& [first_root, first_place] = states_.try_emplace(checkpoint, root, where).first->second;
+    if (first_root == root) return;
+    unsigned_states_differ_ |= !group_.of_slot(checkpoint).signatures;
+    if (report_.states_differ_at && *report_.states_differ_at <= checkpoint) return;
     report_.states_differ_at = checkpoint;
-    differing_stores_ = first_store->where() + " and " + source.store->where();
+    differing_stores_ = first_place + " and " + where;
   }
 
   // Equal batches give equal results only on equal states, and states can be compared only at checkpoints. So a store
   // counts from the first checkpoint after which it holds all slots.
   SequenceNumber comparable_from(const Story& story) const {
     const std::uint64_t first = story.first.value_or(SequenceNumber(1)).value;
-    const std::uint64_t interval = group_.reading.rules.checkpoint_interval;
+    const Period& period = group_.of_slot(SequenceNumber(first));
+    if (first == period.base().value + 1) return SequenceNumber(first);
+    const std::uint64_t interval = period.reading.rules.checkpoint_interval;
     const std::uint64_t skipped = (interval - (first - 1) % interval) % interval;
-    return SequenceNumber(first + std::min(skipped, UINT64_MAX - first));
+    const SequenceNumber from(first + std::min(skipped, UINT64_MAX - first));
+    return period.ends_before(from) ? period.end->slot.next() : from;
   }
 
   // Two replicas may have executed the same slots on different states. Their roots would show that, but an installation
@@ -305,6 +364,52 @@ class Examination {
     }
   }
 
+  // Returns the last slot that all members have reached, or all that vote in the latest configuration.
+  SequenceNumber common_end(bool of_voters) const {
+    const auto counts = [&](ReplicaId id) {
+      const std::optional<Seat>& seat = stories_.at(id).seat;
+      const bool votes = !seat || (seat->votes && seat->era == group_.latest().name());
+      return !report_.accused.contains(id) && (votes || !of_voters);
+    };
+    SequenceNumber end(report_.slots);
+    for (const auto& [id, story] : stories_) {
+      if (story.read_to && counts(id)) end = std::min(end, *story.read_to);
+    }
+    for (const ShortStore& store : report_.short_stores) {
+      if (counts(store.replica) || (store.is_old_copy() && !report_.accused.contains(store.replica))) end = std::min(end, store.end);
+    }
+    return end;
+  }
+
+  // True if one intact store replays from slot 1 to `end`, and confirms each state that another store began from.
+  bool one_replay_covers(SequenceNumber end) const {
+    SequenceNumber replayed;
+    for (const Source& source : sources_) {
+      if (source.story->findings.lines().empty()) replayed = std::max(replayed, source.story->replayed_to);
+    }
+    const auto is_confirmed = [&](SequenceNumber n) { return n <= replayed && recomputed_.contains(n); };
+    return replayed >= end && std::ranges::all_of(sources_, [&](const Source& source) {
+      const Story& story = *source.story;
+      return is_of_a_liar(source) || (story.first <= replayed.next() && story.last_unknown <= replayed &&
+                                      std::ranges::all_of(story.installed, is_confirmed));
+    });
+  }
+
+  // Sets the slots that the verdict is about.
+  void find_range() {
+    if (group_.has_changed() && is_one_history() && one_replay_covers(common_end(true))) {
+      report_.to = common_end(true);
+      return;
+    }
+    for (const ReplicaId member : group_.members()) {
+      if (!report_.accused.contains(member)) report_.from = std::max(report_.from, comparable_from(stories_[member]));
+    }
+    report_.to = common_end(false);
+    for (const Source& source : sources_) {
+      if (!is_of_a_liar(source)) leave_out_unconfirmed(source);
+    }
+  }
+
   void conclude() {
     for (const auto& [id, story] : stories_) {
       for (std::string& line : story.findings.lines()) report_.damage.push_back({id, std::move(line)});
@@ -312,9 +417,9 @@ class Examination {
     for (const Story& story : former_stories_) {
       for (std::string& line : story.findings.lines()) report_.former_damage.push_back(std::move(line));
     }
-    for (auto& [suite, bookings] : double_sold_) report_.double_sold.push_back({suite, std::move(bookings)});
+    for (auto& [suite, sale] : double_sold_) report_.double_sold.push_back(std::move(sale));
     // The audit needs the decisions of every member that may be honest.
-    for (const ReplicaId member : group_.reading.roster.replica_ids()) {
+    for (const ReplicaId member : group_.members()) {
       const std::string name = "replica " + std::to_string(member.value);
       if (report_.accused.contains(member)) continue;
       if (report_.missing.contains(member)) {
@@ -324,23 +429,15 @@ class Examination {
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
         report_.doubts.push_back("the store of " + name + " is damaged or was altered");
       }
-      report_.from = std::max(report_.from, comparable_from(stories_[member]));
-    }
-    report_.to = SequenceNumber(report_.slots);
-    for (const auto& [id, story] : stories_) {
-      if (story.read_to && !report_.accused.contains(id)) report_.to = std::min(report_.to, *story.read_to);
     }
     for (const ShortStore& store : report_.short_stores) {
       if (report_.accused.contains(store.replica)) continue;
-      report_.to = std::min(report_.to, store.end);
       if (store.voted.value > report_.slots) {  // otherwise this is only an older copy than the others
         report_.doubts.push_back("replica " + std::to_string(store.replica.value) +
                                  " decided more than any store here holds");
       }
     }
-    for (const Source& source : sources_) {
-      if (!is_of_a_liar(source)) leave_out_unconfirmed(source);
-    }
+    find_range();
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
     if (report_.slots > 0 && report_.to < report_.from) {
@@ -355,8 +452,7 @@ class Examination {
     if (report_.states_differ_at) {
       report_.doubts.push_back("the stores hold different states of one checkpoint: see " + differing_stores_);
     }
-    const bool states_violate =
-        group_.signatures ? !report_.checkpoints_in_conflict.empty() : report_.states_differ_at.has_value();
+    const bool states_violate = !report_.checkpoints_in_conflict.empty() || unsigned_states_differ_;
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || report_.signatures.requests_forged != 0 ||
         states_violate) {
       report_.verdict = Verdict::violated;
@@ -381,19 +477,31 @@ class Examination {
   std::vector<Source> sources_;  // every store that can be read
   std::map<SequenceNumber, Decision> decided_;
   std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
-  std::map<SuiteId, std::set<booking::BookingNumber>> double_sold_;
+  std::map<SuiteId, DoubleSale> double_sold_;
   std::string differing_stores_;
-  std::map<SequenceNumber, std::pair<Digest, const Store*>> states_;  // the first that was seen of each checkpoint
+  std::map<SequenceNumber, std::pair<Digest, std::string>> states_;  // the first that was seen of each checkpoint
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
+  bool unsigned_states_differ_ = false;  // in a configuration whose members sign nothing
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };
 
 }  // namespace
 
+const Chain* Report::chain_of(const pbft::Evidence& proof) const {
+  for (const std::optional<Chain>* known : {&chain, &given_up_chain}) {
+    if (*known && (*known)->named(proof.first.statement.cluster) != nullptr) return &**known;
+  }
+  return nullptr;
+}
+
 void Report::name_accused() {
   accused.clear();
-  for (const pbft::Evidence& proof : evidence) accused.insert(proof.accused());
+  accused_before.clear();
+  for (const pbft::Evidence& proof : evidence) {
+    const bool has_ended = chain && proof.first.statement.cluster != chain->latest().name;
+    (has_ended ? accused_before : accused).insert(proof.accused());
+  }
 }
 
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,

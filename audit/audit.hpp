@@ -28,7 +28,7 @@ struct Conflict {
   std::set<ReplicaId> guilty;  // the replicas proven to have signed both sides of this conflict
 };
 
-// A member's earlier store. It can prove a violation, or show a doubtful state or slots that a current store lacks.
+// A member's earlier store, or the store of a replica that is not a member. It can prove a violation, or show a doubtful state or slots that a current store lacks.
 // Such a store was often set aside because of damage, so its damage is reported separately and does not affect the
 // verdict.
 struct FormerStore {
@@ -54,6 +54,12 @@ struct ShortStore {
   bool is_old_copy() const { return voted > known; }
 };
 
+// A member that did not vote from the beginning. Nothing shows what an earlier replica of its number decided.
+struct Latecomer {
+  ReplicaId replica;
+  SequenceNumber to;  // it knows the slots up to this one only from others
+};
+
 enum class Accountability {
   no_conflict,    // nothing to account for
   complete,       // each conflict has at least f+1 proven culprits, the number needed to break agreement
@@ -67,6 +73,7 @@ struct Report {
   SequenceNumber from{1};                // every slot from here on was compared in all stores that have it
   SequenceNumber to;                     // up to here; 0 when there are no slots
   std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
+  std::vector<Latecomer> latecomers;
   bool sales_are_known = false;          // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
@@ -74,8 +81,8 @@ struct Report {
   Signatures::Counts signatures;                    // all zero where replicas sign nothing
   std::set<ReplicaId> invalid_in;                   // stores that hold an invalid certificate
   std::vector<pbft::Evidence> evidence;             // valid evidence, each contradiction once, in order
-  std::set<ReplicaId> accused;                      // convicted members
-  std::set<ReplicaId> accused_before;               // convicted replicas that are no longer members
+  std::set<ReplicaId> accused;                      // convicted in the latest configuration
+  std::set<ReplicaId> accused_before;               // convicted in one that has ended; its keys may have leaked since
   std::optional<SequenceNumber> common_checkpoint;  // the highest that all compared stores hold
   std::optional<SequenceNumber> states_differ_at;   // the first checkpoint of which stores hold different states
   std::vector<Damage> damage;                       // in the stores that are here
@@ -86,9 +93,13 @@ struct Report {
   std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
   std::string indeterminate_because;  // a line; empty unless indeterminate
+  std::optional<Chain> chain;  // the configurations that the stores were judged by
+  std::optional<Chain> given_up_chain;  // those of the history that was given up at `given_up_at`
 
   bool violated() const { return verdict == Verdict::violated; }
-  // Fills `accused` from `evidence`.
+  // Returns the chain that has the configuration in which the evidence was made, or null.
+  const Chain* chain_of(const pbft::Evidence& proof) const;
+  // Fills `accused` and `accused_before` from `evidence`.
   void name_accused();
 };
 
@@ -102,6 +113,10 @@ struct Report {
 // The verdict is "safe" if there is no contradiction, and every member that is not a proven liar has an intact store
 // here. Such a store would show any different decision by its member. A member with a missing or damaged store may be
 // the one that the liars deceived. With more than f proven liars, nothing is guaranteed.
+//
+// Each slot is judged by the configuration that decided it, and the members are those of the latest one. After a
+// change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and
+// confirms the slots and states that the others hold.
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
                const std::function<void(ReplicaId, SequenceNumber)>& progress,
                const std::vector<FormerStore>& former = {}, const Unread& unread = {});

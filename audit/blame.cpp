@@ -15,7 +15,7 @@ constexpr std::size_t kLookedInto = 16;
 
 // Returns the conflicts that the signer of `evidence` provably helped to cause. `between_certificates` means that each
 // of two contradicting checkpoints is certified by a quorum.
-std::span<Conflict> concerned(std::vector<Conflict>& conflicts, const pbft::Evidence& evidence,
+std::span<Conflict> concerned(std::span<Conflict> conflicts, const pbft::Evidence& evidence,
                               bool between_certificates) {
   const auto [first, last] =
       std::ranges::equal_range(conflicts, evidence.sequence(), {}, [](const Conflict& c) { return c.sequence; });
@@ -29,7 +29,7 @@ bool is_about_views(pbft::EvidenceKind kind) {
          kind == pbft::EvidenceKind::bad_view_change || kind == pbft::EvidenceKind::bad_new_view;
 }
 
-void accuse(std::vector<Conflict>& conflicts, const pbft::Evidence& evidence, bool between_certificates) {
+void accuse(std::span<Conflict> conflicts, const pbft::Evidence& evidence, bool between_certificates) {
   if (!is_about_views(evidence.kind)) {
     for (Conflict& c : concerned(conflicts, evidence, between_certificates)) c.guilty.insert(evidence.accused());
     return;
@@ -42,7 +42,7 @@ void accuse(std::vector<Conflict>& conflicts, const pbft::Evidence& evidence, bo
 
 }  // namespace
 
-std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& stores, std::vector<Conflict>& conflicts,
+std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& stores, std::span<Conflict> conflicts,
                     Signatures& signatures) {
   std::set<SequenceNumber> disputed;
   std::size_t in_a_row = 0;
@@ -51,7 +51,9 @@ std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& s
     in_a_row = follows ? in_a_row + 1 : 0;
     if (in_a_row < kLookedInto) disputed.insert(conflicts[i].sequence);
   }
-  for (const pbft::Evidence& evidence : signatures.evidence()) accuse(conflicts, evidence, false);
+  for (const pbft::Evidence& evidence : signatures.evidence()) {
+    if (evidence.first.statement.cluster == group.config.cluster) accuse(conflicts, evidence, false);
+  }
 
   Testimony testimony(group, std::move(disputed));
   Findings known;  // the stores were read before
@@ -62,7 +64,7 @@ std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& s
   return testimony.transcripts();
 }
 
-bool is_accounted_for(const std::vector<Conflict>& conflicts, std::size_t enough) {
+bool is_accounted_for(std::span<const Conflict> conflicts, std::size_t enough) {
   std::optional<SequenceNumber> previous;
   for (const Conflict& conflict : conflicts) {
     const bool follows = previous && conflict.sequence == previous->next();

@@ -3,42 +3,56 @@
 #pragma once
 
 #include "audit/group.hpp"
-#include "store/start_mark.hpp"
+#include "store/store.hpp"
 
 namespace breakwater::audit {
 
-inline constexpr std::uint32_t kCheckpointFormat = 1;
 inline constexpr std::size_t kMaxCheckpointBytes = std::size_t{1} << 32;
 
 struct CheckpointFile {
   Digest cluster;
-  std::string engine;
+  std::string engine;  // of the configuration that decided slot `sequence`
   SequenceNumber sequence;
   Digest root;
   std::optional<Certificate> certificate;  // a quorum's signatures on the root; nothing where replicas sign nothing
   Bytes slot;                              // the archive's record of slot `sequence`
   std::vector<std::pair<Bytes, Bytes>> leaves;  // key and value, in key order
+  // From the first configuration on, all borders up to slot `sequence`. One at that very slot certifies the root.
+  std::vector<Border> borders = {};
+
+  std::uint32_t format() const { return borders.empty() ? 1 : 2; }
+  // Null unless the checkpoint is at a border.
+  const Border* border() const { return !borders.empty() && borders.back().slot == sequence ? &borders.back() : nullptr; }
 };
 
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
-// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | digest 32 of all before.
+// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | in format 2, the borders | digest 32 of all before.
 Bytes encode(const CheckpointFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes);
 
-// Returns the reason why this group must not trust the file, or nothing. A file is refused if it belongs to another
-// group, its leaves do not hash to its root, its slot is not the checkpoint's, or it has too few valid signatures. A
-// group that signs nothing has to take the file's content on trust.
-std::optional<std::string> refusal_of(const CheckpointFile& file, const Digest& cluster, std::string_view engine,
-                                      const Group& group);
+// Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
+// newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
+// its slot is not the checkpoint's, or it has too few valid signatures. Between its borders, a group that signs nothing
+// has to take the file's content on trust.
+std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted);
 
-// Reads the checkpoint from a sound store. Returns an error if the store has no checkpoint yet, or if its state is not
-// at the checkpoint that the group certified last.
-std::expected<CheckpointFile, StoreError> read_checkpoint(const Store& store, const Digest& cluster,
-                                                          const std::string& engine, const Group& group);
+// Reads the checkpoint from a sound store, whose replica may be running. Returns an error if the store has no
+// checkpoint yet, or if its state is not at the checkpoint that the group certified last.
+std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted);
 
-// Returns the records that fill an empty store (store/start_mark.hpp). The file must have passed refusal_of().
-std::vector<Record> records_of(const CheckpointFile& file);
-GivenHistory history_in(const CheckpointFile& file);
+// For the functions below, the file must have passed refusal_of().
+
+// Returns `trusted` with the borders that only the file has.
+Chain chain_with(const CheckpointFile& file, Chain trusted);
+// Returns the clients in the checkpoint's state. `known` must have the founders.
+std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known);
+// If `trusted` has a break at this checkpoint, enough operators of that state must have signed it. Returns the reason
+// why they have not, or nothing.
+std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known);
+
+// Makes an empty store a learner's, in transactions of a bounded size. The identity is written last, so a store that a
+// crash left incomplete is refused at the next opening.
+std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted);
 
 }  // namespace breakwater::audit

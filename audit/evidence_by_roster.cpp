@@ -16,8 +16,9 @@ std::optional<ClientId> stranger_in(const pbft::Evidence& evidence, const Roster
   const Ed25519Checker checker(roster);
   std::optional<ClientId> stranger;
   for (const RequestPtr& request : batch->requests) {
+    if (key_version_of(request->body) != KeyVersion(0)) continue;  // only the founders' first keys can convict
     if (roster.client(request->client) == nullptr) stranger = request->client;
-    else if (!checker.holds({request_statement(roster.cluster(), *request), request->signature})) return std::nullopt;
+    else if (!checker.holds({request_statement(roster.group(), *request), request->signature})) return std::nullopt;
   }
   return stranger;
 }

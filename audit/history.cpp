@@ -18,17 +18,25 @@ bool applies_only_certified_slots() { return !mutant(Mutant::audit_uncertified);
 
 bool reads_on_after_a_gap() { return !mutant(Mutant::audit_skips_gap); }
 
+// A replay tells its roster of new keys. It gets a roster of its own, so that no store can plant keys for the others.
+Roster founders_of(const Roster& roster) {
+  Roster founders(roster.group());
+  for (const auto& [id, client] : founders_among(roster.clients())) founders.add_client(id, client);
+  return founders;
+}
+
 class Walk {
  public:
   Walk(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
        const std::function<bool(const HistorySlot&)>& visit)
       : store_(store),
-        reading_(group.reading),
-        signed_(group.signatures),
+        group_(group),
         signatures_(signatures),
         findings_(findings),
         visit_(visit),
-        application_(machine_, group.reading.roster, group.reading.rules) {}
+        clients_(founders_of(group.latest().reading.roster)),
+        application_(machine_, clients_, group.periods().front().reading.rules),
+        border_ahead_(border_ahead_of(group, store)) {}
 
   HistoryReport run() {
     const auto checkpoint = checkpoint_of(store_);  // read it first, because a running replica keeps adding slots
@@ -49,6 +57,10 @@ class Walk {
         end_history();
         previous_ = *std::prev(taken_over_.lower_bound(*n));  // the next slot follows from that state
       }
+      if (n && came_with_a_state(*n)) {
+        end_history();
+        previous_ = SequenceNumber(n->value - 1);
+      }
       if (is_over_) return false;
       read(n.value_or(SequenceNumber(0)), record, true);
       if (n) archived_ = *n;
@@ -63,7 +75,8 @@ class Walk {
     }
     const SequenceNumber state = is_whole_ && !taken_over_.empty() ? *taken_over_.rbegin() : SequenceNumber(0);
     if (state > report_.last) report_.last = std::max(report_.last, proven_part(state));
-    if (report_.first && is_whole_ && !is_over_ && checkpoint && std::max(report_.last, state) < *checkpoint) {
+    const bool is_at_its_end = border_ahead_ != nullptr && report_.last >= border_ahead_->slot;
+    if (report_.first && is_whole_ && !is_over_ && !is_at_its_end && checkpoint && std::max(report_.last, state) < *checkpoint) {
       findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
                     ", before checkpoint " + std::to_string(checkpoint->value));
     }
@@ -82,12 +95,19 @@ class Walk {
     taken_over_.erase(taken_over_.upper_bound(*checkpoint), taken_over_.end());
   }
 
-  // Any store can claim that it installed a state. Only the stable certificate proves how far the group got.
+  // Any store can claim that it installed a state. Only a border or a stable certificate proves how far the group got.
   SequenceNumber proven_part(SequenceNumber state) const {
-    if (!signed_) return state;
+    const Period& period = group_.of_slot(state);
+    if (!period.signatures || period.end != nullptr) return state;
     const auto stable = stable_certificate(store_);
-    if (!stable || !*stable || !certifies_checkpoint(*signed_, **stable)) return SequenceNumber(0);
+    if (!stable || !*stable || !certifies_checkpoint(*period.signatures, **stable)) return period.base();
     return std::min(state, (*stable)->statement.sequence);
+  }
+
+  // A Raft learner installs a state together with its last slot, and keeps its own older slots.
+  bool came_with_a_state(SequenceNumber n) const {
+    return group_.chain() != nullptr && has_begun_ && taken_over_.contains(n) && n != previous_.next() &&
+           !group_.of_slot(n).signatures;
   }
 
   // True if a state was installed between the previous slot and this one.
@@ -103,7 +123,7 @@ class Walk {
          next = past_.find(previous_.value + 1)) {
       read_past(next);
     }
-    can_apply_ = false;
+    can_apply_ = is_astray_ = false;
   }
 
   void read_past(Past::iterator place) {
@@ -114,8 +134,30 @@ class Walk {
     else if (*record) read(n, **record, false);
   }
 
+  // True if the record comes from a configuration that had ended before slot `n`.
+  bool is_void(SequenceNumber n, ByteView record, bool is_archived, bool is_past) const {
+    const Period& period = group_.of_slot(n);
+    if (can_apply_ && entered_ == &period && period.end == nullptr && application_.group().end()) {
+      return true;  // the configuration has ended, but no store has its end certificate yet
+    }
+    const std::span<const Period> ended(group_.periods().data(), &period);
+    if (ended.empty()) return false;
+    if (const auto slot = decode_pbft_slot(record); slot && slot->sequence == n) {
+      const Period* const signers = group_.named(slot->commits->statement.cluster);
+      return signers != nullptr && signers->ends_before(n) && signers->signatures && certifies(*signers->signatures, *slot);
+    }
+    // A Raft slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
+    const bool missed_an_end = is_astray_ || !is_archived || (is_past && period.signatures) ||
+                               (border_ahead_ != nullptr && n > border_ahead_->slot);
+    const auto is_raft = [](const Period& p) { return p.reading.decode == decode_raft_slot; };
+    return missed_an_end && std::ranges::any_of(ended, is_raft) && decode_raft_slot(record);
+  }
+
   void read(SequenceNumber n, ByteView record, bool is_archived) {
-    const std::optional<DecidedSlot> slot = reading_.decode(record);
+    const bool is_past = !is_archived || (!taken_over_.empty() && n <= *taken_over_.rbegin());
+    if (is_void(n, record, is_archived, is_past)) return;
+    const Period& period = group_.of_slot(n);
+    const std::optional<DecidedSlot> slot = period.reading.decode(record);
     if (!slot || slot->sequence != n) {
       findings_.add(store_.where() + ": archived slot " + std::to_string(n.value) + " does not decode");
       is_whole_ = can_apply_ = false;
@@ -127,9 +169,8 @@ class Walk {
     if (is_archived && !report_.first) report_.first = n;  // abandoned slots may be much older than the archive
     previous_ = n;
 
-    const bool is_past = !is_archived || (!taken_over_.empty() && n <= *taken_over_.rbegin());
-    HistorySlot visited{*slot, Standing::decided, is_past, {}, {}, {}};
-    if (signed_) visited.standing = signatures_.judge(*signed_, *slot);
+    HistorySlot visited{*slot, period, Standing::decided, is_past, {}, {}, {}};
+    if (period.signatures) visited.standing = signatures_.judge(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
     if (visited.standing == Standing::unproven) is_whole_ = false;
     if (visited.standing != Standing::decided && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
@@ -139,10 +180,17 @@ class Walk {
 
   void apply(HistorySlot& visited) {
     const DecidedSlot& slot = visited.slot;
-    const bool ends_in_checkpoint = slot.sequence.value % reading_.rules.checkpoint_interval == 0;
+    const Period& period = visited.period;
+    if (std::exchange(entered_, &period) != &period && period.era != nullptr) application_.enter(*period.era);
+    const bool ends_in_checkpoint = slot.sequence.value % period.reading.rules.checkpoint_interval == 0;
+    const bool is_at_border = period.end != nullptr && period.end->slot == slot.sequence;
     visited.answers = application_.apply({slot.sequence, slot.view, slot.batch, ends_in_checkpoint});
-    if (ends_in_checkpoint) visited.state = application_.root();
+    if (ends_in_checkpoint || is_at_border || application_.group().end() == slot.sequence) visited.state = application_.root();
     visited.now = application_.now();
+    if (is_at_border && visited.state != period.end->root) {  // the next configuration began with another state
+      is_astray_ = true;
+      can_apply_ = false;
+    }
   }
 
   // Replicas archive each slot once and in order, so a missing slot must have been lost.
@@ -160,13 +208,16 @@ class Walk {
   }
 
   const Store& store_;
-  const Reading& reading_;
-  const std::optional<SignedGroup>& signed_;
+  const Group& group_;
   Signatures& signatures_;
   Findings& findings_;
   const std::function<bool(const HistorySlot&)>& visit_;
   booking::BookingMachine machine_;
+  Roster clients_;
   Application application_;
+  const Border* border_ahead_;
+  const Period* entered_ = nullptr;  // by the application
+  bool is_astray_ = false;  // this history reached a border with another state than the border's
 
   std::set<SequenceNumber> taken_over_;
   Past past_;                // keys in Table::transcripts

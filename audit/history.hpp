@@ -14,11 +14,12 @@ namespace breakwater::audit {
 
 struct HistorySlot {
   const DecidedSlot& slot;
+  const Period& period;  // the configuration that decided it
   Standing standing;
   bool is_past;  // abandoned when the replica installed another state (replica/past_history.hpp)
   // The recomputed outcomes of the slot's requests. They are unknown if an earlier slot is missing or unproven.
   std::optional<std::vector<Application::Answer>> answers;
-  std::optional<Digest> state;  // recomputed, after a slot that ends in a checkpoint
+  std::optional<Digest> state;  // recomputed, after a slot that ends in a checkpoint or at a border
   AgreedTime now;               // after the slot
 };
 
@@ -30,7 +31,8 @@ struct HistoryReport {
 
 // Visits every archived slot of `store`; `visit` returns false to stop. Only proven slots are applied, so an undecided
 // slot changes no bookings. Damaged or missing slots are added to the
-// findings, and later slots are still visited. The replica may be running.
+// findings, and later slots are still visited. A slot after the end of its configuration is void, and is not visited.
+// The replica may be running.
 HistoryReport walk_history(const Store& store, const Group& group, Signatures& signatures, Findings& findings,
                            const std::function<bool(const HistorySlot&)>& visit);
 

@@ -22,6 +22,7 @@ struct SuiteId {
 struct DoubleSale {
   SuiteId suite;
   std::set<booking::BookingNumber> bookings;
+  SequenceNumber sequence = {};  // the last slot that made one of these sales; Occupancy does not know it
   bool operator==(const DoubleSale&) const = default;
 };
 

@@ -24,7 +24,9 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy
       const auto result = booking::decode_result(answer.results[i]);
       if (!command || !result) continue;  // "malformed": sells nothing
       if (before_command) before_command();
-      if (auto sale = occupancy.note(*command, *result)) twice.push_back(std::move(*sale));
+      if (auto sale = occupancy.note(*command, *result)) {
+ twice.push_back({sale->suite, sale->bookings, slot.slot.sequence});
+}
     }
   }
   return twice;
@@ -51,17 +53,20 @@ std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b)
   for (const auto& [suite, sales] : a.sales_) {
     const auto found = b.sales_.find(suite);
     if (found == b.sales_.end()) continue;
-    std::set<booking::BookingNumber> bookings;
+    DoubleSale twice{suite, {}};
     // Within one history, the sales of a suite never overlap. So we can move past whichever sale ends first.
     for (auto one = sales.begin(), other = found->second.begin(); one != sales.end() && other != found->second.end();) {
       const SalesBook::Place until = std::min(one->until, other->until);
       const bool both_stood = std::max(one->from, other->from) < std::min(until, end);
       const bool is_seen = compares_earlier_owners() || until >= end;
-      if (both_stood && is_seen && one->booking != other->booking) bookings.insert({one->booking, other->booking});
+      if (both_stood && is_seen && one->booking != other->booking) {
+        twice.bookings.insert({one->booking, other->booking});
+        twice.sequence = std::max(one->from, other->from).first;
+      }
       if (one->until <= other->until) ++one;
       else ++other;
     }
-    if (!bookings.empty()) out.push_back({suite, std::move(bookings)});
+    if (!twice.bookings.empty()) out.push_back(std::move(twice));
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "crypto/digest.hpp"
+#include "crypto/keys.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/rules.hpp"
 
@@ -16,30 +17,41 @@ bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
          });
 }
 
-Standing Signatures::judge(const SignedGroup& group, const DecidedSlot& slot) {
+Standing Signatures::judge(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed) {
   ++counts_.certificates_checked;
   if (!certifies(group, slot)) {
     ++counts_.certificates_invalid;
     return Standing::unproven;
   }
-  return slot.batch == nullptr || requests_hold(group, *slot.batch) ? Standing::decided : Standing::forged;
+  return slot.batch == nullptr || requests_hold(group, *slot.batch, replayed) ? Standing::decided : Standing::forged;
 }
 
-bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch) {
+bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed) {
   const auto [known, is_new] = batches_.try_emplace(batch.digest, true);
   if (!is_new) return known->second;
   for (const RequestPtr& request : batch.requests) {
+    const SignedStatement asked{request_statement(group.config.signed_by_clients(), *request), request->signature};
+    const Signatory& signer = asked.statement.signer;
+    const bool is_later_key = signer.version != KeyVersion(0);
+    const PublicKey* const learned = is_later_key && replayed != nullptr ? replayed->key_of(signer) : nullptr;
+    if (is_later_key && learned == nullptr && !group.checker.knows(signer)) {
+      ++counts_.requests_unchecked;
+      continue;
+    }
     ++counts_.requests_checked;
-    const SignedStatement asked{request_statement(group.config.cluster, *request), request->signature};
     if (group.checker.holds(asked)) continue;
+    if (learned != nullptr && ed25519_holds(*learned, asked.statement.encode(), asked.signature)) continue;
     ++counts_.requests_forged;
     known->second = false;
   }
   return known->second;
 }
 
-void Signatures::read_evidence(const SignedGroup& group, const Store& store, Findings& findings) {
-  std::size_t left = group.config.quorums.n * pbft::kMaxEvidencePerAccused;
+void Signatures::read_evidence(const Group& group, const Store& store, Findings& findings) {
+  std::size_t left = 0;
+  for (const Period& period : group.periods()) {
+    if (period.signatures) left += period.signatures->config.quorums.n * pbft::kMaxEvidencePerAccused;
+  }
   read_records(store, Table::evidence, findings, [&](ByteView, ByteView value) {
     if (left-- == 0) {
       findings.add(store.where() + " holds more evidence than a replica keeps; the rest was not read");
@@ -47,7 +59,8 @@ void Signatures::read_evidence(const SignedGroup& group, const Store& store, Fin
     }
     if (!judged_.insert(hash("evidence", value)).second) return true;
     const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(value);
-    if (evidence) add_evidence(group, *evidence);
+    const Period* const made_in = evidence ? group.named(evidence->first.statement.cluster) : nullptr;
+    if (made_in != nullptr && made_in->signatures) add_evidence(*made_in->signatures, *evidence);
     else ++counts_.evidence_rejected;
     return true;
   });

@@ -20,10 +20,11 @@ enum class Standing : std::uint8_t {
 // Uses only public keys. Checks each batch and each piece of evidence once, however many stores hold it. One thread.
 class Signatures {
  public:
-  // Checks the slot against the keys of `group`.
-  Standing judge(const SignedGroup& group, const DecidedSlot& slot);
+  // Checks the slot against the keys of `group`. `replayed` may know client keys that `group` lacks: those that the
+  // earlier slots of this history introduced.
+  Standing judge(const SignedGroup& group, const DecidedSlot& slot, const Roster* replayed = nullptr);
   // Reads a store's evidence, but no more than a correct replica would keep.
-  void read_evidence(const SignedGroup& group, const Store& store, Findings& findings);
+  void read_evidence(const Group& group, const Store& store, Findings& findings);
   // Returns true if the evidence convicts a replica.
   bool add_evidence(const SignedGroup& group, const pbft::Evidence& evidence);
 
@@ -31,13 +32,14 @@ class Signatures {
     std::uint64_t certificates_checked = 0, certificates_invalid = 0;
     std::uint64_t requests_checked = 0, requests_forged = 0;
     std::uint64_t evidence_rejected = 0;  // stored evidence that convicts nobody
+    std::uint64_t requests_unchecked = 0;  // under a later key that the reader does not know
   };
   const Counts& counts() const { return counts_; }
   // Returns the evidence that convicts, with each contradiction once, in order.
   std::vector<pbft::Evidence> evidence() const;
 
  private:
-  bool requests_hold(const SignedGroup& group, const Batch& batch);
+  bool requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed);
 
   Counts counts_;
   std::map<Digest, bool> batches_;            // whether their requests are genuine

@@ -18,9 +18,11 @@ class StoreReading {
 
   StoreReport run() {
     read_checkpoint();
-    if (group_.signatures) read_certificate();
+    note_foreign_borders(group_, store_, findings_);
+    if (group_.ever_signs()) read_certificate();
+    compare_with_border();
     read_archive();
-    if (group_.signatures) read_evidence();
+    if (group_.ever_signs()) read_evidence();
     report_.signatures = signatures_.counts();
     report_.problems = findings_.lines();
     return std::move(report_);
@@ -63,7 +65,7 @@ class StoreReading {
     if (!certificate || !*certificate) return;
     const Statement& stable = (*certificate)->statement;
     report_.stable_checkpoint = stable.sequence;
-    if (!certifies_checkpoint(*group_.signatures, **certificate)) {
+    if (!certifies_checkpoint(group_, **certificate)) {
       return problem("the certificate of checkpoint " + std::to_string(stable.sequence.value) + " does not hold");
     }
     report_.checkpoint_is_certified = report_.checkpoint == stable.sequence && report_.root == stable.digest;
@@ -71,6 +73,15 @@ class StoreReading {
       problem("this replica's state at checkpoint " + std::to_string(stable.sequence.value) +
               " is not the one that its group certified");
     }
+  }
+
+  void compare_with_border() {
+    const Border* const end = report_.checkpoint ? group_.of_slot(*report_.checkpoint).end : nullptr;
+    if (end == nullptr || end->slot != report_.checkpoint) return;
+    report_.checkpoint_is_certified = report_.root == end->root;
+    if (report_.checkpoint_is_certified) return;
+    problem("this replica's state at slot " + std::to_string(end->slot.value) + " is not the one that configuration " +
+            std::to_string(end->next.number) + " began with");
   }
 
   void read_archive() {
@@ -89,7 +100,7 @@ class StoreReading {
   }
 
   void read_evidence() {
-    signatures_.read_evidence(*group_.signatures, store_, findings_);
+    signatures_.read_evidence(group_, store_, findings_);
     report_.evidence = signatures_.evidence().size();
     if (signatures_.counts().evidence_rejected != 0) {
       problem(std::to_string(signatures_.counts().evidence_rejected) + " pieces of evidence convict nobody");
@@ -144,6 +155,11 @@ bool certifies_checkpoint(const SignedGroup& group, const Certificate& certifica
          std::ranges::all_of(certificate.entries, [&](const Certificate::Entry& entry) {
            return group.checker.holds(certificate.signed_by(entry));
          });
+}
+
+bool certifies_checkpoint(const Group& group, const Certificate& certificate) {
+  const Period& period = group.of_slot(certificate.statement.sequence);
+  return period.signatures && certifies_checkpoint(*period.signatures, certificate);
 }
 
 }  // namespace breakwater::audit

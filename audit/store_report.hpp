@@ -10,7 +10,7 @@ struct StoreReport {
   std::optional<SequenceNumber> checkpoint;         // the checkpoint whose leaves the store holds
   std::optional<Digest> root;                       // the root that these leaves hash to
   std::optional<SequenceNumber> stable_checkpoint;  // the latest with a stored certificate; only if replicas sign
-  bool checkpoint_is_certified = false;             // that certificate covers these leaves
+  bool checkpoint_is_certified = false;             // that certificate, or a border, covers these leaves
 
   std::optional<SequenceNumber> first_slot, last_slot;  // in the archive, up to the first missing or unproven slot
   Signatures::Counts signatures;                        // all zero where replicas sign nothing
@@ -32,5 +32,7 @@ std::expected<StoreEnd, StoreError> end_of(const Store& store);
 
 // True if the checkpoint has valid signatures from a quorum of the group.
 bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate);
+// The same for the configuration that decided the checkpoint's slot.
+bool certifies_checkpoint(const Group& group, const Certificate& certificate);
 
 }  // namespace breakwater::audit

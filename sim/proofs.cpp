@@ -42,8 +42,8 @@ audit::Report ProofJudge::examine(Disks& disks) const {
   const bool raft = plan_.options.engine == Engines::raft;
   GroupRules rules = world_.group_rules();
   rules.service = plan_.options.service;
-  audit::Group group{{roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules}, {}};
-  if (!raft) group.signatures.emplace(world_.crypto(), world_.config(0));
+  const audit::Group group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
+                           raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
   return audit::examine(group, exhibits, [](ReplicaId, SequenceNumber) {});
 }
 
