@@ -56,8 +56,8 @@ class Examination {
     SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
     std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
     std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
-    SequenceNumber replayed_to;  // from slot 1 on
-    std::optional<Seat> seat;  // nothing if it cannot be read
+    SequenceNumber replayed_to;               // from slot 1 on
+    std::optional<Seat> seat;                 // nothing if it cannot be read
     InstalledStates installed_before;         // when the audit began to read it
   };
 
@@ -197,7 +197,9 @@ class Examination {
   }
 
   std::span<Conflict> conflicts_in(const Period& period) {
-    const auto after = [&](SequenceNumber n) { return std::ranges::upper_bound(report_.conflicts, n, {}, &Conflict::sequence); };
+    const auto after = [&](SequenceNumber n) {
+      return std::ranges::upper_bound(report_.conflicts, n, {}, &Conflict::sequence);
+    };
     return {period.base().value == 0 ? report_.conflicts.begin() : after(period.base()),
             period.end == nullptr ? report_.conflicts.end() : after(period.end->slot)};
   }
@@ -226,7 +228,8 @@ class Examination {
     for (const Period& period : group_.periods()) {
       if (period.end == nullptr) continue;
       if (period.signatures) certified[period.end->slot].insert(period.end->root);
-      note_state(period.end->slot, period.end->root, "the beginning of configuration " + std::to_string(period.end->next.number));
+      note_state(period.end->slot, period.end->root,
+                 "the beginning of configuration " + std::to_string(period.end->next.number));
     }
     for (const Source& source : sources_) {
       if (!group_.ever_signs()) break;
@@ -249,7 +252,8 @@ class Examination {
     if (report_.conflicts.empty()) return;
     const auto unexplained = std::ranges::find_if(group_.periods(), [&](const Period& period) {
       const std::span<Conflict> conflicts = conflicts_in(period);
-      return period.signatures ? !is_accounted_for(conflicts, period.signatures->config.quorums.weak) : !conflicts.empty();
+      return period.signatures ? !is_accounted_for(conflicts, period.signatures->config.quorums.weak)
+                               : !conflicts.empty();
     });
     if (unexplained == group_.periods().end()) {
       report_.accountability = Accountability::complete;
@@ -257,7 +261,9 @@ class Examination {
     }
     report_.accountability = Accountability::indeterminate;
     if (!unexplained->signatures && group_.has_changed()) {
-      report_.indeterminate_because = "the members of configuration " + std::to_string(unexplained->era->configuration.number) + " sign nothing, so there is no proof";
+      report_.indeterminate_because = "the members of configuration " +
+                                      std::to_string(unexplained->era->configuration.number) +
+                                      " sign nothing, so there is no proof";
     } else if (!unexplained->signatures) {
       report_.indeterminate_because = "the members of this group sign nothing, so there is no proof";
     } else if (report_.transcripts == 0) {
@@ -376,7 +382,8 @@ class Examination {
       if (story.read_to && counts(id)) end = std::min(end, *story.read_to);
     }
     for (const ShortStore& store : report_.short_stores) {
-      if (counts(store.replica) || (store.is_old_copy() && !report_.accused.contains(store.replica))) end = std::min(end, store.end);
+      if (counts(store.replica) || (store.is_old_copy() && !report_.accused.contains(store.replica)))
+        end = std::min(end, store.end);
     }
     return end;
   }
@@ -389,10 +396,10 @@ class Examination {
     }
     const auto is_confirmed = [&](SequenceNumber n) { return n <= replayed && recomputed_.contains(n); };
     return replayed >= end && std::ranges::all_of(sources_, [&](const Source& source) {
-      const Story& story = *source.story;
-      return is_of_a_liar(source) || (story.first <= replayed.next() && story.last_unknown <= replayed &&
-                                      std::ranges::all_of(story.installed, is_confirmed));
-    });
+             const Story& story = *source.story;
+             return is_of_a_liar(source) || (story.first <= replayed.next() && story.last_unknown <= replayed &&
+                                             std::ranges::all_of(story.installed, is_confirmed));
+           });
   }
 
   // Sets the slots that the verdict is about.

@@ -28,9 +28,9 @@ struct Conflict {
   std::set<ReplicaId> guilty;  // the replicas proven to have signed both sides of this conflict
 };
 
-// A member's earlier store, or the store of a replica that is not a member. It can prove a violation, or show a doubtful state or slots that a current store lacks.
-// Such a store was often set aside because of damage, so its damage is reported separately and does not affect the
-// verdict.
+// A member's earlier store, or the store of a replica that is not a member. It can prove a violation, or show a
+// doubtful state or slots that a current store lacks. Such a store was often set aside because of damage, so its damage
+// is reported separately and does not affect the verdict.
 struct FormerStore {
   ReplicaId replica;  // the store's owner
   const Store* store;
@@ -74,7 +74,7 @@ struct Report {
   SequenceNumber to;                     // up to here; 0 when there are no slots
   std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
   std::vector<Latecomer> latecomers;
-  bool sales_are_known = false;          // true if there is one history, and a store has it from slot 1 to `to`
+  bool sales_are_known = false;  // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
   std::vector<DoubleSale> double_sold;
@@ -92,8 +92,8 @@ struct Report {
   std::optional<SequenceNumber> given_up_at;        // set if the verdict is about such a history
   std::uint64_t transcripts = 0;                    // kept new-views that were read; only when there is a conflict
   Accountability accountability = Accountability::no_conflict;
-  std::string indeterminate_because;  // a line; empty unless indeterminate
-  std::optional<Chain> chain;  // the configurations that the stores were judged by
+  std::string indeterminate_because;    // a line; empty unless indeterminate
+  std::optional<Chain> chain;           // the configurations that the stores were judged by
   std::optional<Chain> given_up_chain;  // those of the history that was given up at `given_up_at`
 
   bool violated() const { return verdict == Verdict::violated; }

@@ -42,7 +42,8 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
   // A restore from a checkpoint at a border takes the place of that border. So only the root must be the same there.
   const Chain known = chain_with(file, trusted);
   if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
-    return std::unexpected("its configuration had ended before " + at(file.sequence) + ", or a restore has given it up");
+    return std::unexpected("its configuration had ended before " + at(file.sequence) +
+                           ", or a restore has given it up");
   }
   for (const Border* const border : {file.border(), border_at(file.sequence, known)}) {
     if (border == nullptr || border->root == file.root) continue;
@@ -107,7 +108,8 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
   if (!in.failed() && format != 1 && format != 2) {
-    return std::unexpected("it has checkpoint format " + std::to_string(format) + ", this program knows format 1 and format 2; use the program that wrote it");
+    return std::unexpected("it has checkpoint format " + std::to_string(format) +
+                           ", this program knows format 1 and format 2; use the program that wrote it");
   }
   if (in.remaining() < Digest::kSize ||
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
@@ -221,8 +223,8 @@ std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Ch
   });
   const std::uint32_t needed = trusted.of_slot(file.sequence).configuration.protocol.operators_needed;
   if (signers >= needed) return std::nullopt;
-  return "cluster.toml restores the group from it, but " + std::to_string(signers) + " of its operators signed that, and " +
-         std::to_string(needed) + " must";
+  return "cluster.toml restores the group from it, but " + std::to_string(signers) +
+         " of its operators signed that, and " + std::to_string(needed) + " must";
 }
 
 std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted) {

@@ -22,11 +22,14 @@ struct CheckpointFile {
 
   std::uint32_t format() const { return borders.empty() ? 1 : 2; }
   // Null unless the checkpoint is at a border.
-  const Border* border() const { return !borders.empty() && borders.back().slot == sequence ? &borders.back() : nullptr; }
+  const Border* border() const {
+    return !borders.empty() && borders.back().slot == sequence ? &borders.back() : nullptr;
+  }
 };
 
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
-// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | in format 2, the borders | digest 32 of all before.
+// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | in format 2, the borders
+// | digest 32 of all before.
 Bytes encode(const CheckpointFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes);

@@ -76,7 +76,8 @@ class Walk {
     const SequenceNumber state = is_whole_ && !taken_over_.empty() ? *taken_over_.rbegin() : SequenceNumber(0);
     if (state > report_.last) report_.last = std::max(report_.last, proven_part(state));
     const bool is_at_its_end = border_ahead_ != nullptr && report_.last >= border_ahead_->slot;
-    if (report_.first && is_whole_ && !is_over_ && !is_at_its_end && checkpoint && std::max(report_.last, state) < *checkpoint) {
+    if (report_.first && is_whole_ && !is_over_ && !is_at_its_end && checkpoint &&
+        std::max(report_.last, state) < *checkpoint) {
       findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
                     ", before checkpoint " + std::to_string(checkpoint->value));
     }
@@ -144,7 +145,8 @@ class Walk {
     if (ended.empty()) return false;
     if (const auto slot = decode_pbft_slot(record); slot && slot->sequence == n) {
       const Period* const signers = group_.named(slot->commits->statement.cluster);
-      return signers != nullptr && signers->ends_before(n) && signers->signatures && certifies(*signers->signatures, *slot);
+      return signers != nullptr && signers->ends_before(n) && signers->signatures &&
+             certifies(*signers->signatures, *slot);
     }
     // A Raft slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
     const bool missed_an_end = is_astray_ || !is_archived || (is_past && period.signatures) ||
@@ -170,7 +172,8 @@ class Walk {
     previous_ = n;
 
     HistorySlot visited{*slot, period, Standing::decided, is_past, {}, {}, {}};
-    if (period.signatures) visited.standing = signatures_.judge(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
+    if (period.signatures)
+      visited.standing = signatures_.judge(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
     if (visited.standing == Standing::unproven) is_whole_ = false;
     if (visited.standing != Standing::decided && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
@@ -185,7 +188,8 @@ class Walk {
     const bool ends_in_checkpoint = slot.sequence.value % period.reading.rules.checkpoint_interval == 0;
     const bool is_at_border = period.end != nullptr && period.end->slot == slot.sequence;
     visited.answers = application_.apply({slot.sequence, slot.view, slot.batch, ends_in_checkpoint});
-    if (ends_in_checkpoint || is_at_border || application_.group().end() == slot.sequence) visited.state = application_.root();
+    if (ends_in_checkpoint || is_at_border || application_.group().end() == slot.sequence)
+      visited.state = application_.root();
     visited.now = application_.now();
     if (is_at_border && visited.state != period.end->root) {  // the next configuration began with another state
       is_astray_ = true;
@@ -217,7 +221,7 @@ class Walk {
   Application application_;
   const Border* border_ahead_;
   const Period* entered_ = nullptr;  // by the application
-  bool is_astray_ = false;  // this history reached a border with another state than the border's
+  bool is_astray_ = false;           // this history reached a border with another state than the border's
 
   std::set<SequenceNumber> taken_over_;
   Past past_;                // keys in Table::transcripts

@@ -25,8 +25,8 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy
       if (!command || !result) continue;  // "malformed": sells nothing
       if (before_command) before_command();
       if (auto sale = occupancy.note(*command, *result)) {
- twice.push_back({sale->suite, sale->bookings, slot.slot.sequence});
-}
+        twice.push_back({sale->suite, sale->bookings, slot.slot.sequence});
+      }
     }
   }
   return twice;

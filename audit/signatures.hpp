@@ -31,7 +31,7 @@ class Signatures {
   struct Counts {
     std::uint64_t certificates_checked = 0, certificates_invalid = 0;
     std::uint64_t requests_checked = 0, requests_forged = 0;
-    std::uint64_t evidence_rejected = 0;  // stored evidence that convicts nobody
+    std::uint64_t evidence_rejected = 0;   // stored evidence that convicts nobody
     std::uint64_t requests_unchecked = 0;  // under a later key that the reader does not know
   };
   const Counts& counts() const { return counts_; }

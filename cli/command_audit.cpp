@@ -7,7 +7,6 @@
 
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "harbor/engine_tools.hpp"
 #include "harbor/harbor_audit.hpp"
 #include "harbor/reading_apart.hpp"
 #include "replication/printable.hpp"
@@ -22,6 +21,26 @@ Json ids_json(const std::set<ReplicaId>& replicas) {
   return ids;
 }
 
+const Configuration& latest_of(const audit::Report& report) { return report.chain->latest().configuration; }
+
+const Chain& judged_chain(const audit::Report& report) {
+  return report.given_up_chain ? *report.given_up_chain : *report.chain;
+}
+
+std::uint32_t configuration_of(const pbft::Evidence& evidence, const audit::Report& report) {
+  return report.chain_of(evidence)->named(evidence.first.statement.cluster)->configuration.number;
+}
+
+// Returns each replica that is convicted in a configuration that has ended, with the number of that configuration.
+std::set<std::pair<ReplicaId, std::uint32_t>> accused_before(const audit::Report& report) {
+  std::set<std::pair<ReplicaId, std::uint32_t>> accused;
+  for (const pbft::Evidence& evidence : report.evidence) {
+    if (evidence.first.statement.cluster == report.chain->latest().name) continue;
+    accused.emplace(evidence.accused(), configuration_of(evidence, report));
+  }
+  return accused;
+}
+
 Json conflicts_json(const audit::Report& report) {
   Json conflicts = Json::array();
   for (const audit::Conflict& conflict : report.conflicts) {
@@ -31,6 +50,7 @@ Json conflicts_json(const audit::Report& report) {
       replicas.push_back(ids_json(holders));
     }
     conflicts.push_back({{"sequence", conflict.sequence.value},
+                         {"configuration", judged_chain(report).of_slot(conflict.sequence).configuration.number},
                          {"digests", std::move(digests)},
                          {"replicas", std::move(replicas)},
                          {"guilty", ids_json(conflict.guilty)}});
@@ -66,12 +86,15 @@ Json accountability_json(const audit::Report& report) {
   return nullptr;
 }
 
-void print_accountability(const audit::Report& report, const Harbor& harbor) {
+void print_accountability(const audit::Report& report) {
   if (report.accountability == audit::Accountability::no_conflict) return;
-  if (tools_of(harbor.config).signs) {
-    const Quorums quorums = harbor.quorums();
-    std::set<ReplicaId> guilty = report.accused;
-    guilty.insert(report.accused_before.begin(), report.accused_before.end());
+  const Era& era = judged_chain(report).of_slot(report.conflicts.front().sequence);
+  if (era.configuration.kind().signs) {
+    const Quorums quorums = era.configuration.quorums();
+    std::set<ReplicaId> guilty;
+    for (const pbft::Evidence& evidence : report.evidence) {
+      if (evidence.first.statement.cluster == era.name) guilty.insert(evidence.accused());
+    }
     std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << guilty.size()
               << " of " << quorums.n << " are proven guilty by their signatures\n";
   }
@@ -80,49 +103,60 @@ void print_accountability(const audit::Report& report, const Harbor& harbor) {
   }
 }
 
-Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
+Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& files) {
+  const Configuration& latest = latest_of(report);
+  Json latecomers = Json::array();
+  for (const audit::Latecomer& late : report.latecomers)
+    latecomers.push_back({{"replica", late.replica.value}, {"to", late.to.value}});
   Json evidence = Json::array(), damage = Json::array(), replaced = Json::array(), checkpoints = Json::array();
   for (const EvidenceFile& file : files) {
     evidence.push_back({{"accused", file.evidence.accused().value},
+                        {"configuration", configuration_of(file.evidence, report)},
                         {"kind", pbft::name_of(file.evidence.kind)},
                         {"view", file.evidence.view().value},
                         {"sequence", file.evidence.sequence().value},
                         {"file", file.file.string()}});
   }
-  for (const ReplicaId id : report.accused_before) replaced.push_back({{"replica", id.value}});
+  for (const auto& [id, number] : accused_before(report))
+    replaced.push_back({{"replica", id.value}, {"configuration", number}});
   for (const SequenceNumber n : report.checkpoints_in_conflict) checkpoints.push_back(n.value);
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
-  return {
-      {"verdict", name_of(report.verdict)},
-      {"doubts", report.doubts},
-      {"engine", harbor.config.engine},
-      {"survives", survives(harbor.config.kind(), harbor.quorums())},
-      {"slots", report.slots},
-      {"from", report.from.value},
-      {"to", report.to.value},
-      {"conflicts", conflicts_json(report)},
-      {"checkpoints_in_conflict", std::move(checkpoints)},
-      {"double_sold", sales_json(report.double_sold)},
-      {"sales_are_known", report.sales_are_known},
-      {"certificates",
-       {{"checked", report.signatures.certificates_checked}, {"invalid", report.signatures.certificates_invalid}}},
-      {"requests", {{"checked", report.signatures.requests_checked}, {"forged", report.signatures.requests_forged}}},
-      {"evidence", std::move(evidence)},
-      {"evidence_rejected", report.signatures.evidence_rejected},
-      {"accused", ids_json(report.accused)},
-      {"accused_under_replaced_keys", std::move(replaced)},
-      {"accountability", accountability_json(report)},
-      {"state_digests_equal", !report.states_differ_at},
-      {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
-      {"damage", std::move(damage)},
-      {"missing_stores", ids_json(report.missing)},
-      {"given_up_stores", report.given_up},
-      {"given_up_at", report.given_up_at ? Json(report.given_up_at->value) : Json(nullptr)},
-      {"former_damage", report.former_damage}};
+  return {{"verdict", name_of(report.verdict)},
+          {"doubts", report.doubts},
+          {"configuration", latest.number},
+          {"engine", latest.engine},
+          {"survives", survives(latest.kind(), latest.quorums())},
+          {"slots", report.slots},
+          {"from", report.from.value},
+          {"to", report.to.value},
+          {"known_only_from_others", std::move(latecomers)},
+          {"conflicts", conflicts_json(report)},
+          {"checkpoints_in_conflict", std::move(checkpoints)},
+          {"double_sold", sales_json(report.double_sold)},
+          {"sales_are_known", report.sales_are_known},
+          {"certificates",
+           {{"checked", report.signatures.certificates_checked}, {"invalid", report.signatures.certificates_invalid}}},
+          {"requests",
+           {{"checked", report.signatures.requests_checked},
+            {"forged", report.signatures.requests_forged},
+            {"unchecked", report.signatures.requests_unchecked}}},
+          {"evidence", std::move(evidence)},
+          {"evidence_rejected", report.signatures.evidence_rejected},
+          {"accused", ids_json(report.accused)},
+          {"accused_before", ids_json(report.accused_before)},
+          {"accused_under_replaced_keys", std::move(replaced)},
+          {"accountability", accountability_json(report)},
+          {"state_digests_equal", !report.states_differ_at},
+          {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
+          {"damage", std::move(damage)},
+          {"missing_stores", ids_json(report.missing)},
+          {"given_up_stores", report.given_up},
+          {"given_up_at", report.given_up_at ? Json(report.given_up_at->value) : Json(nullptr)},
+          {"former_damage", report.former_damage}};
 }
 
 // Prints the grounds for the verdict.
-void print_grounds(const audit::Report& report, const Harbor& harbor) {
+void print_grounds(const audit::Report& report) {
   const audit::Signatures::Counts& counts = report.signatures;
   if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
@@ -135,12 +169,22 @@ void print_grounds(const audit::Report& report, const Harbor& harbor) {
                   : is_a_part            ? " in these slots\n"
                                          : "\n");
   }
-  if (tools_of(harbor.config).signs) {
+  const auto signs = [](const Era& era) { return era.configuration.kind().signs; };
+  if (std::ranges::any_of(judged_chain(report).eras(), signs)) {
     std::cout << "  " << counts.certificates_checked << " commit certificates checked, " << counts.certificates_invalid
               << " invalid; " << counts.requests_checked << " client signatures checked, " << counts.requests_forged
               << " forged\n";
+    for (const Era& era : judged_chain(report).eras()) {
+      if (!signs(era))
+        std::cout << "  no slot of configuration " << era.configuration.number
+                  << " is signed, so the audit can only compare those\n";
+    }
   } else {
     std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";
+  }
+  if (counts.requests_unchecked != 0) {
+    std::cout << "  " << counts.requests_unchecked
+              << " client signatures were not checked, because cluster.toml lacks their keys\n";
   }
   for (const std::string& line : report.former_damage) {
     std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
@@ -173,21 +217,25 @@ void print_rest(std::size_t all, const char* what) {
 }
 
 // Prints the verdict and what it covers.
-void print_verdict(const audit::Report& report, const Harbor& harbor) {
-  const std::size_t stores = harbor.config.replicas.size() - report.missing.size();
+void print_verdict(const audit::Report& report) {
+  const Configuration& latest = latest_of(report);
+  const auto is_here = [&](const auto& member) {
+    return !member.second.is_vacant() && !report.missing.contains(member.first);
+  };
+  const auto stores = std::ranges::count_if(latest.replicas, is_here);
   const bool is_range =
       !report.violated() && report.from <= report.to && (report.from.value > 1 || report.to.value < report.slots);
   const std::string range =
       is_range ? "slots " + std::to_string(report.from.value) + " to " + std::to_string(report.to.value)
                : std::to_string(report.slots) + " slots";
-  const std::string slots = range + " in " + std::to_string(stores) + " stores of a " + harbor.config.engine + " group";
+  const std::string slots = range + " in " + std::to_string(stores) + " stores of a " + latest.engine + " group";
   switch (report.verdict) {
     case audit::Verdict::safe: std::cout << "safe: " << slots; break;
     case audit::Verdict::violated: std::cout << "VIOLATED: " << slots; break;
     case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but"; break;
   }
   if (report.verdict != audit::Verdict::indeterminate) {
-    std::cout << "; " << survives(harbor.config.kind(), harbor.quorums());
+    std::cout << "; " << survives(latest.kind(), latest.quorums());
   }
   std::cout << "\n";
   for (const std::string& doubt : report.doubts) std::cout << "  " << printable(doubt) << "\n";
@@ -200,12 +248,19 @@ void print_verdict(const audit::Report& report, const Harbor& harbor) {
       std::cout << ": any later decisions of that replica are not known\n";
     }
   }
+  for (const Border& border : judged_chain(report).borders()) {
+    std::cout << "  configuration " << border.next.number << " (" << border.next.engine << ") decides from slot "
+              << border.slot.value + 1 << (border.is_break ? ", after a restore\n" : "\n");
+  }
+  for (const audit::Latecomer& late : report.latecomers) {
+    std::cout << "  replica " << late.replica.value << " knows slots 1 to " << late.to.value << " only from others\n";
+  }
 }
 
 void print_accused(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
   for (const ReplicaId id : report.accused) std::cout << "  accused: replica " << id.value << "\n";
-  for (const ReplicaId id : report.accused_before) {
-    std::cout << "  accused, and no longer a member: replica " << id.value << "\n";
+  for (const auto& [id, number] : accused_before(report)) {
+    std::cout << "  accused in configuration " << number << ", which has ended: replica " << id.value << "\n";
   }
   if (files.empty() || files.front().file.empty()) return;
   for (const EvidenceFile& file : files) std::cout << "    " << file.file.string() << "\n";
@@ -214,7 +269,7 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
 }
 
 void print_report(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
-  print_verdict(report, harbor);
+  print_verdict(report);
   for (const audit::Conflict& c : std::span(report.conflicts).first(std::min(kListed, report.conflicts.size()))) {
     std::cout << "  slot " << c.sequence.value << " was decided in " << c.replicas.size() << " ways\n";
   }
@@ -223,14 +278,15 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
        std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
     std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to";
     for (const booking::BookingNumber b : sale.bookings) std::cout << " " << b;
+    if (!judged_chain(report).borders().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
   print_rest(report.double_sold.size(), "suites");
-  print_grounds(report, harbor);
+  print_grounds(report);
   for (const audit::Damage& d : report.damage)
     std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
   for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
-  print_accountability(report, harbor);
+  print_accountability(report);
   print_accused(report, files, harbor);
 }
 
@@ -246,12 +302,12 @@ int audit_harbor(const GlobalOptions& options) {
   if (watched) std::cerr << "\r                              \r";
   std::vector<EvidenceFile> evidence;
   try {
-    evidence = write_evidence(harbor, report.evidence);
+    evidence = write_evidence(harbor, report);
   } catch (const std::runtime_error& error) {  // the verdict is still valid
     std::cerr << "breakwater: the evidence is not written to files: " << error.what() << "\n";
     for (const pbft::Evidence& e : report.evidence) evidence.push_back({e, {}});
   }
-  if (options.json) print_json(report_json(report, evidence, harbor));
+  if (options.json) print_json(report_json(report, evidence));
   else print_report(report, evidence, harbor);
   return exit_code_of(report.verdict);
 }

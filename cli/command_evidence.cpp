@@ -2,13 +2,11 @@
 #include <iostream>
 #include <memory>
 
-#include "audit/evidence_by_roster.hpp"
+#include "audit/proofs_in_chain.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "crypto/keys.hpp"
 #include "harbor/proof_file.hpp"
-#include "harbor/store_files.hpp"
-#include "pbft/evidence.hpp"
+#include "node/cluster_config.hpp"
 
 namespace breakwater::cli {
 
@@ -18,14 +16,10 @@ struct EvidenceArguments {
   std::string file, roster;
 };
 
-constexpr std::size_t kMaxFileBytes = pbft::kMaxProofBodyBytes + 4096;
-
-std::expected<pbft::Evidence, std::string> read_evidence(const std::string& file) {
-  const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxFileBytes);
+std::expected<audit::Opened<pbft::Evidence>, std::string> read_evidence(const std::string& file, Chain& trusted) {
+  const std::expected<Bytes, std::string> bytes = read_proof_file(file, audit::kMaxEvidenceBytes + kMaxCarriedBytes);
   if (!bytes) return std::unexpected(bytes.error());
-  const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(*bytes);
-  if (!evidence || pbft::encode(*evidence) != *bytes) return std::unexpected("the file is not canonical evidence");
-  return *evidence;
+  return audit::open_evidence(*bytes, trusted);
 }
 
 Json statement_json(const SignedStatement& s) {
@@ -38,20 +32,23 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   if (const std::string warning = config->bench.warning(); !warning.empty()) {
     throw UserError("the roster's group is " + warning);
   }
-  const Roster roster = config->roster();
+  Chain chain = config->chain();
 
   std::expected<pbft::Conviction, std::string> judged;
   Json json = {{"convicts", false}, {"accused", nullptr}, {"kind", nullptr}, {"why", nullptr}};
   Json statements = Json::array();
   Json public_key = nullptr;
-  const std::expected<pbft::Evidence, std::string> evidence = read_evidence(arguments.file);
-  if (evidence) {
-    judged = audit::judge_by_roster(*evidence, roster, judging_config(*config));
+  const auto opened = read_evidence(arguments.file, chain);
+  const pbft::Evidence* const evidence = opened ? &opened->proof : nullptr;
+  const bool has_ended = opened && chain.end_of(opened->era) != nullptr;
+  if (opened) {
+    judged = audit::judge(*opened, chain, config->clients);
+    const Roster roster = opened->era.roster(config->roster());
     statements.push_back(statement_json(evidence->first));
     if (evidence->second) statements.push_back(statement_json(*evidence->second));
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
   } else {
-    judged = std::unexpected(evidence.error());
+    judged = std::unexpected(opened.error());
   }
   if (judged) {
     json["convicts"] = true;
@@ -59,12 +56,18 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     json["kind"] = judged->kind;
   }
   json["why"] = judged ? judged->why : judged.error();
+  json["configuration"] = opened ? Json(opened->era.configuration.number) : Json(nullptr);
+  json["configuration_has_ended"] = opened ? Json(has_ended) : Json(nullptr);
   json["statements"] = std::move(statements);
   json["public_key"] = std::move(public_key);
   if (options.json) {
     print_json(json);
   } else if (judged) {
     std::cout << "convicts replica " << judged->accused.value << ": " << judged->why << "\n";
+    if (!chain.borders().empty()) {
+      std::cout << "  in configuration " << opened->era.configuration.number
+                << (has_ended ? ", which has ended: whoever got its old keys since could have made this\n" : "\n");
+    }
     if (!evidence->second) {
       std::cout
           << "  this verdict rests on the other keys and the settings in the roster too: they must be the group's\n";

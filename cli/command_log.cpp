@@ -5,8 +5,6 @@
 #include "audit/history.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "crypto/keys.hpp"
-#include "harbor/engine_tools.hpp"
 #include "harbor/offline_store.hpp"
 #include "harbor/reading_apart.hpp"
 #include "harbor/store_files.hpp"
@@ -54,6 +52,8 @@ Json results_json(const Answers& answers) {
         results.push_back(result_line({false, booking::Reason::expired_request, {}}));
       } else if (answer.verdict == SessionVerdict::number_reused) {
         results.push_back(result_line({false, booking::Reason::number_reused, {}}));
+      } else if (answer.verdict == SessionVerdict::key_refused) {
+        results.push_back({{"outcome", "refused"}, {"reason", "key_refused"}, {"result", nullptr}});
       } else if (i < answer.results.size()) {
         results.push_back(outcome_json(answer.results[i]));
       } else {  // a long answer is not copied for a repeated request
@@ -66,7 +66,8 @@ Json results_json(const Answers& answers) {
 }
 
 // Lists the slot's signers only if their signatures were checked and form a quorum.
-Json slot_json(const audit::HistorySlot& history, bool is_signed, const ClusterConfig& config) {
+Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config) {
+  const bool is_signed = history.period.signatures.has_value();
   const audit::DecidedSlot& slot = history.slot;
   const bool is_proven = is_signed && history.standing != audit::Standing::unproven;
   Json commands = commands_json(slot);
@@ -79,6 +80,7 @@ Json slot_json(const audit::HistorySlot& history, bool is_signed, const ClusterC
     for (const Certificate::Entry& entry : slot.commits->entries) signers.push_back(entry.signer.value);
   }
   return {{"sequence", slot.sequence.value},
+          {"configuration", history.period.era->configuration.number},
           {"view", slot.view.value},
           {"digest", to_hex(slot.digest.view())},
           {"commands", std::move(commands)},
@@ -86,6 +88,11 @@ Json slot_json(const audit::HistorySlot& history, bool is_signed, const ClusterC
           {"signers", std::move(signers)},
           {"forged", history.standing == audit::Standing::forged},
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
+}
+
+void print_heading(const Era& era) {
+  std::cout << "configuration " << era.configuration.number << " (" << era.configuration.engine << "), from slot "
+            << era.base.value + 1 << "\n";
 }
 
 void print_slot(const Json& slot) {
@@ -130,11 +137,7 @@ std::string damaged(const Harbor& harbor, ReplicaId id, const std::vector<std::s
 
 int log(const GlobalOptions& options, const LogArguments& arguments) {
   const Harbor harbor = open_harbor(options.harbor());
-  const ReplicaId id(arguments.replica);
-  if (!harbor.config.replicas.contains(id)) {
-    throw UserError("--replica " + std::to_string(id.value) + ": this harbor has replicas 0 to " +
-                    std::to_string(harbor.config.replicas.size() - 1));
-  }
+  const ReplicaId id = known_replica(harbor, arguments.replica);
   if (arguments.to && *arguments.to < arguments.from) {
     throw UserError("--to " + std::to_string(*arguments.to) + " is before --from " + std::to_string(arguments.from));
   }
@@ -151,15 +154,13 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     throw UserError("replica " + std::to_string(id.value) + " has no store in " + harbor.replica_dir(id).string() +
                     "; start it first, or run this on its host");
   }
+  audit::Group group = audit_group(harbor.config, file->store());
+  if (!harbor.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
   bool first = true;
   if (options.json) {
-    std::cout << R"({"replica":)" << id.value << R"(,"engine":)" << Json(harbor.config.engine).dump()
-              << R"(,"slots":[)";
+    std::cout << R"({"replica":)" << id.value << R"(,"engine":)"
+              << Json(group.latest().era->configuration.engine).dump() << R"(,"slots":[)";
   }
-  const Roster roster = harbor.config.roster();
-  const Ed25519Checker checker(roster);
-  audit::Group group = audit_group(harbor.config, roster, checker);
-  if (!harbor.config.bench.warning().empty()) group.signatures.reset();  // made without signatures
   audit::Signatures signatures;
   audit::Findings findings;
   std::optional<SequenceNumber> last, begins;
@@ -172,10 +173,11 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
     last = n;
     if (n.value < arguments.from) return true;
-    const Json json = slot_json(history, group.signatures.has_value(), harbor.config);
+    const Json json = slot_json(history, harbor.config);
     if (options.json) {
       std::cout << (first ? "" : ",") << json.dump(-1, ' ', false, Json::error_handler_t::replace);
     } else {
+      if (group.has_changed() && (first || n == history.period.base().next())) print_heading(*history.period.era);
       print_slot(json);
     }
     first = false;

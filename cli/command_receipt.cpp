@@ -3,10 +3,9 @@
 #include <iostream>
 #include <memory>
 
+#include "audit/proofs_in_chain.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "crypto/keys.hpp"
-#include "crypto/receipt.hpp"
 #include "harbor/proof_file.hpp"
 #include "node/cluster_config.hpp"
 #include "replication/quorum.hpp"
@@ -19,12 +18,12 @@ struct ReceiptArguments {
   std::string file, roster;
 };
 
-std::expected<Receipt, std::string> read_receipt(const std::string& file) {
-  const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxReceiptBytes);
+using OpenedReceipt = audit::Opened<Receipt>;
+
+std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, Chain& trusted) {
+  const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxReceiptBytes + kMaxCarriedBytes);
   if (!bytes) return std::unexpected(bytes.error());
-  const std::optional<Receipt> receipt = decode_receipt(*bytes);
-  if (!receipt || encode(*receipt) != *bytes) return std::unexpected("the file is not a canonical receipt");
-  return *receipt;
+  return audit::open_receipt(*bytes, trusted);
 }
 
 // A command and its outcome, named as in the JSON output.
@@ -70,7 +69,8 @@ std::string signers(const Receipt& receipt) {
   return out;
 }
 
-Json proved_json(const Receipt& receipt, const std::vector<Line>& lines, const ClusterConfig& config) {
+Json proved_json(const OpenedReceipt& opened, const std::vector<Line>& lines, const ClusterConfig& config) {
+  const Receipt& receipt = opened.proof;
   Json commands = Json::array(), results = Json::array(), ids = Json::array();
   for (const Line& line : lines) {
     commands.push_back(line.command);
@@ -80,6 +80,7 @@ Json proved_json(const Receipt& receipt, const std::vector<Line>& lines, const C
   return {{"proves", true},
           {"why", nullptr},
           {"cluster", to_hex(config.cluster.view())},
+          {"configuration", opened.era.configuration.number},
           {"client", name_of_client(config, receipt.client)},
           {"request", receipt.number.value},
           {"sequence", receipt.sequence().value},
@@ -88,7 +89,8 @@ Json proved_json(const Receipt& receipt, const std::vector<Line>& lines, const C
           {"signers", std::move(ids)}};
 }
 
-void print_proved(const Receipt& receipt, const std::vector<Line>& lines, const ClusterConfig& config) {
+void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, const ClusterConfig& config) {
+  const Receipt& receipt = opened.proof;
   std::cout << "proves: slot " << receipt.sequence().value << " executed request " << receipt.number.value << " of "
             << name_of_client(config, receipt.client) << "\n";
   for (const Line& line : lines) {
@@ -97,8 +99,11 @@ void print_proved(const Receipt& receipt, const std::vector<Line>& lines, const 
     if (!line.result.is_null()) std::cout << ": " << words(line.result);
     std::cout << "\n";
   }
-  const Quorums quorums = Quorums::byzantine(static_cast<std::uint32_t>(config.replicas.size()));
+  const Configuration& configuration = opened.era.configuration;
+  const Quorums quorums = configuration.quorums();
+  const bool has_changed = config.number > 1 || configuration.number > 1;
   std::cout << "  signed by replicas " << signers(receipt) << " of " << quorums.n
+            << (has_changed ? " in configuration " + std::to_string(configuration.number) : "")
             << "; at least one of them is honest, "
             << "unless more than " << quorums.f << " of the group's replicas lie\n";
 }
@@ -106,17 +111,15 @@ void print_proved(const Receipt& receipt, const std::vector<Line>& lines, const 
 int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   const auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
-  const Roster roster = config->roster();
-  const Ed25519Checker checker(roster);
-
-  const std::expected<Receipt, std::string> receipt = read_receipt(arguments.file);
+  Chain chain = config->chain();
+  const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, chain);
   std::string why_not = receipt ? "" : receipt.error();
   std::optional<std::vector<Line>> lines;
   if (receipt) {
-    const auto judged = judge(*receipt, roster, checker);
+    const auto judged = audit::judge(*receipt, chain);
     if (!judged) why_not = judged.error();
-    else if (lines = lines_of(*receipt); !lines) why_not = "its outcome is in a form that this program does not know";
-    if (config->engine != "pbft") why_not = "the roster's group signs no replies: its engine is " + config->engine;
+    else if (lines = lines_of(receipt->proof); !lines)
+      why_not = "its outcome is in a form that this program does not know";
     if (const std::string warning = config->bench.warning(); !warning.empty()) {
       why_not = "the roster's group is " + warning;
     }

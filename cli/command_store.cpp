@@ -5,8 +5,6 @@
 #include "audit/store_report.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
-#include "crypto/authenticator.hpp"
-#include "harbor/engine_tools.hpp"
 #include "harbor/offline_store.hpp"
 #include "harbor/store_files.hpp"
 #include "replication/printable.hpp"
@@ -89,9 +87,7 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
   std::optional<audit::StoreReport> report;
   if (found.sound()) {
     const auto file = StoreFile::open(harbor, id);
-    const Roster roster = harbor.config.roster();
-    const Ed25519Checker checker(roster);
-    report = audit::read_store(audit_group(harbor.config, roster, checker), file->store());
+    report = audit::read_store(audit_group(harbor.config, file->store()), file->store());
     problems = report->problems;
   }
   const std::optional<SequenceNumber> dropped = mended_by_a_start(harbor, id, found);
@@ -121,7 +117,7 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
 }  // namespace
 
 void add_store_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("store", "check, export or import one replica's store, offline");
+  Subcommand command = app.add_subcommand("store", "check, export or import one replica's store");
   command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
   Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");

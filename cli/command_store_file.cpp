@@ -17,29 +17,38 @@ struct FileArguments {
   std::string file, roster;
 };
 
+std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
+  std::vector<std::uint32_t> ids;
+  if (file.border() != nullptr) {
+    for (const auto& [id, signature] : file.border()->votes) ids.push_back(id);
+  } else if (file.certificate) {
+    for (const Certificate::Entry& entry : file.certificate->entries) ids.push_back(entry.signer.value);
+  }
+  return ids;
+}
+
 std::string described(const CheckpointFile& file) {
   std::string text = "checkpoint " + std::to_string(file.sequence.value) + " of cluster " +
                      to_hex(file.cluster.view()).substr(0, 16) + ", " + std::to_string(file.leaves.size()) +
                      " leaves, root " + to_hex(file.root.view()).substr(0, 16);
-  if (!file.certificate) return text + "; unsigned: this group's replicas sign nothing, so nothing proves it";
+  if (const Border* const border = file.border()) {
+    text += ", with which configuration " + std::to_string(border->next.number) + " began";
+    if (border->is_break) return text + " after a restore";
+  } else if (!file.certificate) {
+    return text + "; unsigned: this group's replicas sign nothing, so nothing proves it";
+  }
   text += ", certified by";
-  for (const Certificate::Entry& entry : file.certificate->entries) text += " " + std::to_string(entry.signer.value);
+  for (const std::uint32_t id : signers_of(file)) text += " " + std::to_string(id);
   return text;
 }
 
 Json file_json(const CheckpointFile& file) {
-  Json signers = Json::array();
-  if (file.certificate) {
-    for (const Certificate::Entry& entry : file.certificate->entries) signers.push_back(entry.signer.value);
-  }
-  return {{"format", audit::kCheckpointFormat},
-          {"cluster", to_hex(file.cluster.view())},
-          {"engine", file.engine},
-          {"sequence", file.sequence.value},
-          {"root", to_hex(file.root.view())},
-          {"leaves", file.leaves.size()},
-          {"certified", file.certificate.has_value()},
-          {"signers", std::move(signers)}};
+  return {
+      {"format", file.format()},         {"cluster", to_hex(file.cluster.view())},
+      {"engine", file.engine},           {"configuration", file.borders.empty() ? 1 : file.borders.back().next.number},
+      {"sequence", file.sequence.value}, {"root", to_hex(file.root.view())},
+      {"leaves", file.leaves.size()},    {"certified", file.certificate || file.border() != nullptr},
+      {"signers", signers_of(file)}};
 }
 
 void tell(const GlobalOptions& options, const CheckpointFile& file, const std::string& done) {
@@ -48,7 +57,8 @@ void tell(const GlobalOptions& options, const CheckpointFile& file, const std::s
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
-  tell(options, export_checkpoint(open_harbor(options.harbor()), a.replica, a.file, std::cerr), a.file);
+  const Harbor harbor = open_harbor(options.harbor());
+  tell(options, export_checkpoint(harbor, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
   return kDone;
 }
 
@@ -80,7 +90,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   add("export", "write the replica's certified checkpoint to a portable file", run_export)
       .add_option("--replica", a->replica, "the replica to export from")
       .required();
-  add("import", "load an exported checkpoint into a replica's empty store", run_import)
+  add("import", "load an exported checkpoint into a learner's empty store", run_import)
       .add_option("--replica", a->replica, "the replica to import into")
       .required();
   add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)

@@ -1,9 +1,11 @@
 #include "cli/output.hpp"
-#include "booking/fields.hpp"
 
 #include <algorithm>
 #include <cmath>
 #include <iostream>
+
+#include "booking/fields.hpp"
+#include "chain/commands.hpp"
 
 namespace breakwater::cli {
 
@@ -30,6 +32,35 @@ Json suite_json(const booking::SuiteView& suite) {
           {"booking", suite.booking ? Json(*suite.booking) : Json(nullptr)}};
 }
 
+std::string short_name(const Digest& digest) { return to_hex(digest.view()).substr(0, 16); }
+
+Json group_command_json(const GroupCommand& command) {
+  return std::visit(
+      booking::Overloaded{
+          [](const Approve& approve) { return Json{{"kind", "approve"}, {"proposal", describe(approve.proposal)}}; },
+          [](const RollCall&) { return Json{{"kind", "roll-call"}}; },
+          [](const Reconfigure& order) {
+            Json ready = Json::array();
+            for (const auto& [id, signature] : order.ready) ready.push_back(id);
+            return Json{{"kind", "reconfigure"},
+                        {"plan", short_name(order.plan)},
+                        {"roll_call", order.roll_call.value},
+                        {"ready", std::move(ready)}};
+          },
+      },
+      command);
+}
+
+Json group_outcome_json(const GroupResult& result) {
+  const bool is_done = result.reason == GroupReason::none, counts = result.reason == GroupReason::approvals_missing;
+  Json details = nullptr;
+  if (counts) details["approvals"] = result.approvals;
+  for (const ReplicaId id : result.missing) details["missing"].push_back(id.value);
+  return {{"outcome", is_done || counts ? "accepted" : "refused"},
+          {"reason", is_done ? Json(nullptr) : Json(name_of(result.reason))},
+          {"result", std::move(details)}};
+}
+
 }  // namespace
 
 Json rounded(double value) { return std::round(value * 1000) / 1000; }
@@ -46,9 +77,13 @@ void print_json(const Json& json) {
   std::cout << json.dump(-1, ' ', false, Json::error_handler_t::replace) << std::endl;
 }
 
-Json command_json(ByteView encoded) { return command_json(booking::decode_command(encoded)); }
+Json command_json(ByteView encoded) {
+  if (const auto command = decode_group_command(encoded)) return group_command_json(*command);
+  return command_json(booking::decode_command(encoded));
+}
 
 Json outcome_json(ByteView encoded) {
+  if (const auto result = decode_group_result(encoded)) return group_outcome_json(*result);
   const auto result = booking::decode_result(encoded);
   if (!result) return nullptr;
   return {{"outcome", outcome_name(*result)}, {"reason", reason_json(*result)}, {"result", result_json(*result)}};
@@ -102,7 +137,10 @@ Json result_json(const booking::Result& result) {
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold) {
   Json sales = Json::array();
   for (const audit::DoubleSale& sale : double_sold) {
-    sales.push_back({{"voyage", sale.suite.voyage}, {"suite", sale.suite.suite}, {"bookings", sale.bookings}});
+    sales.push_back({{"voyage", sale.suite.voyage},
+                     {"suite", sale.suite.suite},
+                     {"bookings", sale.bookings},
+                     {"sequence", sale.sequence.value}});
   }
   return sales;
 }

@@ -23,13 +23,13 @@ Json rounded(const std::optional<double>& value);
 
 // Returns {"kind":"reserve", its arguments}, or {"kind":"malformed"} for a command that did not decode.
 Json command_json(const std::optional<booking::Command>& command);
-// The same for an encoded command.
+// The same for an encoded command, which may also be a command about the group.
 Json command_json(ByteView encoded);
 // Returns {"outcome","reason","result"} for an encoded result, otherwise null.
 Json outcome_json(ByteView encoded);
 // Returns the `result` field of the JSON output: an object, or null.
 Json result_json(const booking::Result& result);
-// [{"voyage","suite","bookings"}]
+// [{"voyage","suite","bookings","sequence"}]
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
 Json reason_json(const booking::Result& result);
 std::string_view outcome_name(const booking::Result& result);

@@ -3,11 +3,10 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <thread>
 #include <utility>
 
 #include "audit/store_report.hpp"
-#include "crypto/authenticator.hpp"
-#include "harbor/engine_tools.hpp"
 #include "harbor/file_lock.hpp"
 #include "harbor/offline_store.hpp"
 #include "harbor/ownership.hpp"
@@ -16,6 +15,7 @@
 #include "node/engine_config.hpp"
 #include "node/first_start.hpp"
 #include "node/former_stores.hpp"
+#include "node/process_table.hpp"
 #include "node/store_guard.hpp"
 #include "store/salvage.hpp"
 
@@ -25,11 +25,7 @@ namespace {
 
 using audit::CheckpointFile;
 
-std::optional<std::string> refusal_of(const CheckpointFile& file, const ClusterConfig& config) {
-  const Roster roster = config.roster();
-  const Ed25519Checker checker(roster);
-  return audit::refusal_of(file, config.cluster, config.engine, audit_group(config, roster, checker));
-}
+constexpr std::chrono::milliseconds kExportPause(2);
 
 void expect_secure(const ClusterConfig& config) {
   if (const std::string warning = config.bench.warning(); !warning.empty()) throw UserError("this group is " + warning);
@@ -46,8 +42,31 @@ CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, cons
   expect_secure(harbor.config);
   auto file = audit::decode_checkpoint_file(bytes);
   if (!file) throw UserError(path + ": " + file.error());
-  if (const auto refusal = refusal_of(*file, harbor.config)) throw UserError(path + ": " + *refusal);
+  if (const auto refusal = audit::refusal_of(*file, harbor.config.chain())) throw UserError(path + ": " + *refusal);
   return std::move(*file);
+}
+
+std::unique_ptr<StoreFile> open_for_export(const Harbor& harbor, ReplicaId id, bool runs) {
+  const std::filesystem::path directory = harbor.replica_dir(id) / "store";
+  if (runs) {
+    if (const auto read = try_reading(directory); !read) throw UserError(read.error().message);
+  } else if (const FileCheck found = check_offline(harbor, id); !found.sound()) {
+    throw UserError(directory.string() + " is damaged: " + found.problems().front() + "; export another replica's");
+  }
+  auto file = StoreFile::open(harbor, id);
+  if (file == nullptr) throw UserError(directory.string() + " holds no store yet; export another replica's");
+  return file;
+}
+
+// The new store remembers none of the promises that were made under the member's key.
+void expect_no_member_key(const Harbor& harbor, ReplicaId id, const Configuration& latest) {
+  const Member* const member = latest.member(id);
+  const auto keys = load_secret_keys(harbor.replica_dir(id) / "key");
+  if (member == nullptr || !keys || keys->public_keys() != member->keys()) return;
+  const std::string number = std::to_string(id.value);
+  throw UserError("replica " + number + " has the key of a member, and must not vote with it on another store; " +
+                  "'breakwater group change --replace " + number + "' replaces a lost store, and " +
+                  "'breakwater group restore' restores the whole group");
 }
 
 }  // namespace
@@ -56,24 +75,48 @@ CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& h
   return verified_checkpoint(path, read_checkpoint_bytes(path), harbor);
 }
 
+Clients clients_in(const CheckpointFile& file, const Harbor& harbor) {
+  auto clients = audit::clients_in(file, harbor.config.clients);
+  if (!clients) throw UserError("checkpoint " + std::to_string(file.sequence.value) + ": " + clients.error());
+  return std::move(*clients);
+}
+
+void fill_store(const Harbor& harbor, ReplicaId id, const CheckpointFile& file) {
+  const Chain chain = harbor.config.chain();
+  const Border* const end = chain.end_of(chain.of_slot(file.sequence));
+  const bool restores = end != nullptr && end->is_break && end->slot == file.sequence;
+  const std::filesystem::path home = harbor.replica_dir(id), directory = home / "store";
+  const std::filesystem::path aside =
+      restores ? place_for_given_up_store(home, file.sequence) : place_for_former_store(home);
+  const std::string put_aside = "; put it aside: mv " + directory.string() + " " + aside.string();
+  // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
+  if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) end_doubt(directory);
+  const auto opened = open_checked(directory, put_aside, [] { return false; });
+  if (!opened) throw UserError(opened.error().message);
+  auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
+  if (!store) throw UserError(store.error().message);
+  if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
+  forget_store(directory);
+  if (auto filled = audit::fill(*store, file, chain); !filled) throw UserError(filled.error().message);
+}
+
 CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
-                                 std::ostream& advice) {
+                                 std::chrono::milliseconds timeout, std::ostream& advice) {
   expect_secure(harbor.config);
-  const ReplicaId id = stopped_replica(harbor, replica);
+  const ReplicaId id = known_replica(harbor, replica);
   if (auto possible = can_write_new_file(path); !possible) throw UserError(possible.error());
-  const FileCheck found = check_offline(harbor, id);
-  if (!found.sound()) {
-    throw UserError((harbor.replica_dir(id) / "store").string() + " is damaged: " + found.problems().front() +
-                    "; export another replica's");
+  const bool runs = static_cast<bool>(running_replica(harbor.dir, replica));
+  const auto store = open_for_export(harbor, id, runs);
+  const Chain chain = harbor.config.chain();
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  auto file = audit::read_checkpoint(store->store(), chain);
+  while (!file && runs && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(kExportPause);
+    file = audit::read_checkpoint(store->store(), chain);
   }
-  const auto store = StoreFile::open(harbor, id);
-  const Roster roster = harbor.config.roster();
-  const Ed25519Checker checker(roster);
-  const audit::Group group = audit_group(harbor.config, roster, checker);
-  const auto file = audit::read_checkpoint(store->store(), harbor.config.cluster, harbor.config.engine, group);
   if (!file) throw UserError(file.error().message);
   // Write only a file that others will accept.
-  if (const auto refusal = audit::refusal_of(*file, harbor.config.cluster, harbor.config.engine, group)) {
+  if (const auto refusal = audit::refusal_of(*file, chain)) {
     throw UserError(store->store().where() + ": its checkpoint is not valid: " + *refusal +
                     "; export another replica's");
   }
@@ -101,26 +144,15 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
     throw UserError("another command is changing the keys of this harbor; run this again when it has ended");
   }
   const Harbor harbor = open_harbor(dir);
-  const ReplicaId id = stopped_replica(harbor, replica);
+  // A newcomer may have no directory yet.
+  const ReplicaId id = replica < kMostReplicas ? ReplicaId(replica) : known_replica(harbor, replica);
+  expect_stopped(harbor, id);
   CheckpointFile file = verified_checkpoint(path, std::exchange(bytes, {}), harbor);
-  const std::filesystem::path directory = harbor.replica_dir(id) / "store";
-  const std::string put_aside = "; to restore the whole group, put it aside: mv " + directory.string() + " " +
-                                place_for_given_up_store(harbor.replica_dir(id), file.sequence).string();
-  // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
-  if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) end_doubt(directory);
-  const auto opened = open_checked(directory, put_aside, [] { return false; });
-  if (!opened) throw UserError(opened.error().message);
-  auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
-  if (!store) throw UserError(store.error().message);
-  if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
-  forget_store(directory);
-  if (auto filled = fill_imported(*store, audit::history_in(file), audit::records_of(file)); !filled) {
-    throw UserError(filled.error().message);
-  }
-  if (tools_of(harbor.config).signs) {
-    advice << "breakwater: replica " << id.value
-           << " keeps its key, so old signatures for the next slots may convict replicas that never lied\n";
-  }
+  const Chain chain = audit::chain_with(file, harbor.config.chain());
+  expect_no_member_key(harbor, id, chain.latest().configuration);
+  if (const auto refusal = audit::refusal_of_break(file, chain, harbor.config.clients))
+    throw UserError(path + ": " + *refusal);
+  fill_store(harbor, id, file);
   return file;
 }
 

@@ -1,6 +1,7 @@
 // Saves a checkpoint as a portable file, and restores a replica from one. Every function throws UserError.
 #pragma once
 
+#include <chrono>
 #include <ostream>
 
 #include "audit/checkpoint_file.hpp"
@@ -8,13 +9,21 @@
 
 namespace breakwater {
 
+// The harbor's chain may be older or newer than the file.
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
 
-// The replica must be stopped, and `path` must be new. `advice` gets a line if the file may lack decided slots.
-audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
-                                        std::ostream& advice);
+// These two take a file that is verified. Returns the clients in its state, with those that were revoked.
+Clients clients_in(const audit::CheckpointFile& file, const Harbor& harbor);
+// Makes the empty store of a stopped replica a learner's. It checks neither the replica's key nor a break's signatures.
+// No store may be open in this process.
+void fill_store(const Harbor& harbor, ReplicaId id, const audit::CheckpointFile& file);
 
-// Fills the empty store of a stopped replica. `advice` gets lines that tell the operator what to watch for.
+// `path` must be new. If the replica runs, this waits up to `timeout` until its checkpoint is the certified one.
+// `advice` gets a line if the file may lack decided slots.
+audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
+                                        std::chrono::milliseconds timeout, std::ostream& advice);
+
+// Fills the empty store of a stopped replica that has no key of a present member. `advice` gets lines for the operator.
 // A process of root belongs to the harbor's owner afterwards.
 audit::CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica,
                                         const std::string& path, std::ostream& advice);

@@ -2,15 +2,11 @@
 
 #include <algorithm>
 
-#include "crypto/keys.hpp"
-#include "harbor/store_files.hpp"
-
 namespace breakwater {
 
 namespace {
 
-constexpr EngineTools kTools[] = {{"pbft", pbft_guide, audit::decode_pbft_slot, true},
-                                  {"raft", raft_guide, audit::decode_raft_slot, false}};
+constexpr EngineTools kTools[] = {{"pbft", pbft_guide, true}, {"raft", raft_guide, false}};
 static_assert(std::size(kTools) == std::size(kEngineKinds));
 
 // Wraps the engine's guide and overrides only whether requests are signed.
@@ -42,16 +38,6 @@ std::unique_ptr<Guide> guide_of(const ClusterConfig& config) {
   const BenchSettings& bench = config.bench;
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return guide;
   return std::make_unique<SigningAsTold>(std::move(guide), bench.signed_requests);
-}
-
-audit::Reading reading_of(const ClusterConfig& config, const Roster& roster) {
-  return {roster, tools_of(config).decode_slot, config.group_rules()};
-}
-
-audit::Group audit_group(const ClusterConfig& config, const Roster& roster, const SignatureChecker& checker) {
-  audit::Group group{reading_of(config, roster), std::nullopt};
-  if (tools_of(config).signs) group.signatures.emplace(checker, judging_config(config));
-  return group;
 }
 
 }  // namespace breakwater

@@ -2,8 +2,9 @@
 
 #include <unistd.h>
 
-#include "crypto/keys.hpp"
-#include "harbor/engine_tools.hpp"
+#include "chain/carried_proof.hpp"
+#include "crypto/digest.hpp"
+#include "harbor/offline_store.hpp"
 #include "harbor/ownership.hpp"
 #include "harbor/proof_file.hpp"
 #include "harbor/store_files.hpp"
@@ -15,11 +16,11 @@ namespace breakwater {
 
 namespace {
 
-// One store: a member's present one, or one that was put aside.
+// One store: a replica's present one, or one that was put aside.
 struct Place {
   ReplicaId replica;
   std::filesystem::path directory;
-  bool is_former = false;
+  bool is_former = false;  // put aside; once the chain is known, also the store of a replica that is not a member
   SequenceNumber given_up_at = {};  // node/former_stores.hpp
   // What we found there. With neither a file nor a problem, there is no store or its replica has not begun yet.
   bool can_be_read = false;
@@ -31,7 +32,7 @@ struct Place {
 
 std::vector<Place> places_of(const Harbor& harbor, audit::Unread& unread) {
   std::vector<Place> places;
-  for (const auto& [id, replica] : harbor.config.replicas) {
+  for (const ReplicaId id : replicas_of(harbor)) {
     places.push_back({id, harbor.replica_dir(id) / "store"});
     const FormerStores former = former_stores(harbor.replica_dir(id));
     for (const FormerDirectory& d : former.found) places.push_back({id, d.path, true, d.given_up_at});
@@ -103,12 +104,33 @@ void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
   }
 }
 
-audit::Report examine(const ClusterConfig& config, const std::map<ReplicaId, audit::Exhibit>& present,
-                      const std::function<void(ReplicaId, SequenceNumber)>& progress,
-                      const std::vector<audit::FormerStore>& former, const audit::Unread& unread) {
-  const Roster roster = config.roster();
-  const Ed25519Checker checker(roster);
-  return audit::examine(audit_group(config, roster, checker), present, progress, former, unread);
+// Returns the chain of cluster.toml, with the later borders that the stores of its history prove.
+Chain latest_chain(const Harbor& harbor, const std::vector<Place>& places) {
+  Chain chain = harbor.config.chain();
+  for (const Place& place : places) {
+    if (place.file != nullptr && place.given_up_at == SequenceNumber(0))
+      audit::follow_borders_in(place.file->store(), chain);
+  }
+  return chain;
+}
+
+// Judges the stores of a history that a restore gave up. Returns a report only if it proves a violation.
+std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, const Harbor& harbor,
+                                          const std::function<void(ReplicaId, SequenceNumber)>& progress) {
+  const Chain present = harbor.config.chain();
+  Chain chain = present.up_to(present.eras().front());
+  for (const audit::FormerStore& former : given_up) audit::follow_borders_in(*former.store, chain, &present);
+  // That history may have had other later client keys than the present one.
+  const audit::Group group(std::move(chain), founders_among(harbor.config.clients));
+  if (!group.ever_signs()) return std::nullopt;
+  audit::Report report = audit::examine(group, {}, progress, given_up, {});
+  // Without signatures, we cannot tell apart two histories that ended at the same checkpoint.
+  const auto signs = [](const audit::Period& period) { return period.signatures.has_value(); };
+  const auto is_signed = [&](const audit::Conflict& conflict) { return signs(group.of_slot(conflict.sequence)); };
+  const bool is_proven = std::ranges::all_of(group.periods(), signs) ||
+                         std::ranges::any_of(report.conflicts, is_signed) || !report.checkpoints_in_conflict.empty() ||
+                         report.signatures.requests_forged != 0;
+  return report.violated() && is_proven ? std::optional(std::move(report)) : std::nullopt;
 }
 
 }  // namespace
@@ -128,6 +150,9 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
       }
     }
   }
+  const audit::Group group(latest_chain(harbor, places), harbor.config.clients);
+  const std::set<ReplicaId> members = group.members();
+  for (Place& place : places) place.is_former |= !members.contains(place.replica);
   settle_whose_rules_hold(harbor, places);
   for (Place& place : places) {
     if (place.unread.empty()) continue;
@@ -151,16 +176,20 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   if (present.empty()) {
     throw UserError("no replica of " + harbor.dir.string() + " has a store yet; start the group first");
   }
-  audit::Report report = examine(harbor.config, present, progress, former, unread);
+  audit::Report report = audit::examine(group, present, progress, former, unread);
+  if (latest_chain(harbor, places).latest().name != group.latest().name()) {
+    places.clear();  // the group has changed meanwhile, so its newest slots looked like damage
+    return audit_stores(harbor, progress);
+  }
   for (const Place& place : places) {
     if (place.is_former) std::ranges::copy(place.problems, std::back_inserter(report.former_damage));
   }
   for (const auto& [checkpoint, stores] : given_up) {
     report.given_up += stores.size();
-    // Without signatures, we cannot tell apart two histories that ended at the same checkpoint.
-    if (report.violated() || !tools_of(harbor.config).signs) continue;
-    audit::Report before = examine(harbor.config, {}, progress, stores, {});
-    if (!before.violated()) continue;
+    std::optional<audit::Report> violation = report.violated() ? std::nullopt : violation_in(stores, harbor, progress);
+    if (!violation) continue;
+    audit::Report& before = *violation;
+    before.given_up_chain = std::exchange(before.chain, report.chain);
     before.missing = report.missing;
     std::ranges::move(report.evidence, std::back_inserter(before.evidence));
     before.slots = report.slots;
@@ -174,16 +203,17 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   return report;
 }
 
-std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector<pbft::Evidence>& found) {
+std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const audit::Report& report) {
   std::vector<EvidenceFile> files;
-  if (found.empty()) return files;
+  if (report.evidence.empty()) return files;
   const std::filesystem::path directory = harbor.dir / "evidence";
   if (std::filesystem::is_symlink(directory) && ::geteuid() == 0) {
     throw UserError(directory.string() + " is a link, which root does not follow; run this as the harbor's owner");
   }
   if (std::filesystem::create_directories(directory)) static_cast<void>(give_to_owner_of(harbor.dir, directory));
-  for (const pbft::Evidence& evidence : found) {
-    const Bytes bytes = pbft::encode(evidence);
+  for (const pbft::Evidence& evidence : report.evidence) {
+    const Chain& chain = *report.chain_of(evidence);
+    const Bytes bytes = with_borders(chain, *chain.named(evidence.first.statement.cluster), pbft::encode(evidence));
     const std::string name = "replica-" + std::to_string(evidence.accused().value) + "-" +
                              std::string(pbft::name_of(evidence.kind)) + "-v" + std::to_string(evidence.view().value) +
                              "-s" + std::to_string(evidence.sequence().value) + "-" +

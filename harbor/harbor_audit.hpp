@@ -18,7 +18,8 @@ struct EvidenceFile {
 };
 
 // Writes files such as <harbor>/evidence/replica-0-conflicting_pre_prepares-v0-s20-<hash>.bwe. The hash separates two
-// contradictions of the same kind, view and slot. The result refers to `found`. Throws if a file cannot be written.
-std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const std::vector<pbft::Evidence>& found);
+// contradictions of the same kind, view and slot. Evidence from a later configuration carries its borders. The
+// result refers to `report`. Throws if a file cannot be written.
+std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const audit::Report& report);
 
 }  // namespace breakwater

@@ -5,15 +5,35 @@
 
 namespace breakwater {
 
+std::set<ReplicaId> replicas_of(const Harbor& harbor) {
+  std::set<ReplicaId> ids;
+  for (ReplicaId id(0); id.value < kMostReplicas; id = id.next()) {
+    std::error_code unread;
+    const bool is_here = std::filesystem::is_directory(harbor.replica_dir(id), unread);
+    if (is_here || harbor.config.replicas.contains(id)) ids.insert(id);
+  }
+  return ids;
+}
+
+ReplicaId known_replica(const Harbor& harbor, std::uint32_t id) {
+  const std::set<ReplicaId> ids = replicas_of(harbor);
+  if (ids.contains(ReplicaId(id))) return ReplicaId(id);
+  std::string list;
+  for (const ReplicaId known : ids) list += (list.empty() ? "" : ", ") + std::to_string(known.value);
+  if (ids.rbegin()->value + 1 == ids.size()) list = "0 to " + std::to_string(ids.size() - 1);
+  throw UserError("--replica " + std::to_string(id) + ": this harbor has replicas " + list);
+}
+
+void expect_stopped(const Harbor& harbor, ReplicaId id) {
+  if (running_replica(harbor.dir, id.value)) {
+    throw UserError("replica " + std::to_string(id.value) + " runs; stop it first, because it changes its store");
+  }
+}
+
 ReplicaId stopped_replica(const Harbor& harbor, std::uint32_t id) {
-  if (!harbor.config.replicas.contains(ReplicaId(id))) {
-    throw UserError("--replica " + std::to_string(id) + ": this harbor has replicas 0 to " +
-                    std::to_string(harbor.config.replicas.size() - 1));
-  }
-  if (running_replica(harbor.dir, id)) {
-    throw UserError("replica " + std::to_string(id) + " runs; stop it first, because it changes its store");
-  }
-  return ReplicaId(id);
+  const ReplicaId known = known_replica(harbor, id);
+  expect_stopped(harbor, known);
+  return known;
 }
 
 FileCheck check_offline(const Harbor& harbor, ReplicaId id) {

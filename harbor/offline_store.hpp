@@ -1,11 +1,19 @@
 // Checks the store of a stopped replica before anything in it is trusted.
 #pragma once
 
+#include <set>
+
 #include "harbor/harbor.hpp"
 #include "store/lmdb_check.hpp"
 
 namespace breakwater {
 
+// Returns the members, and every other replica that has a directory here: learners, and replicas that left.
+std::set<ReplicaId> replicas_of(const Harbor& harbor);
+// Throws UserError for a replica that is not one of those.
+ReplicaId known_replica(const Harbor& harbor, std::uint32_t id);
+// Throws UserError if the replica runs.
+void expect_stopped(const Harbor& harbor, ReplicaId id);
 // Throws UserError for a replica that the harbor does not have, or that runs.
 ReplicaId stopped_replica(const Harbor& harbor, std::uint32_t id);
 

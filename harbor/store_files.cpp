@@ -30,6 +30,10 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   return file;
 }
 
-pbft::Config judging_config(const ClusterConfig& config) { return pbft_config(config, ReplicaId(0)); }
+audit::Group audit_group(const ClusterConfig& config, const Store& store) {
+  Chain chain = config.chain();
+  audit::follow_borders_in(store, chain);
+  return {std::move(chain), config.clients};
+}
 
 }  // namespace breakwater

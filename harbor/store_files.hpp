@@ -1,8 +1,8 @@
 // Opens the stores of a harbor for reading, whether their replicas run or not.
 #pragma once
 
+#include "audit/group.hpp"
 #include "harbor/harbor.hpp"
-#include "pbft/config.hpp"
 #include "store/lmdb_disk.hpp"
 #include "store/store.hpp"
 
@@ -27,6 +27,7 @@ class StoreFile {
   // The same for a store in `directory`, such as a former store.
   static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory);
   const Store& store() const { return *store_; }
+  Store& store() { return *store_; }
 
  private:
   StoreFile() = default;
@@ -34,7 +35,7 @@ class StoreFile {
   std::optional<Store> store_;
 };
 
-// Returns the part of the protocol's configuration needed to check certificates and evidence. It has no `self`.
-pbft::Config judging_config(const ClusterConfig& config);
+// Says how to read and judge `store`. The store may know later configurations than `config`.
+audit::Group audit_group(const ClusterConfig& config, const Store& store);
 
 }  // namespace breakwater

@@ -5,7 +5,6 @@
 #include "audit/sales.hpp"
 #include "bench/live/contrast_load.hpp"
 #include "crypto/keys.hpp"
-#include "harbor/engine_tools.hpp"
 #include "harbor/harbor_audit.hpp"
 #include "harbor/live_group.hpp"
 #include "harbor/partition.hpp"
@@ -61,11 +60,9 @@ Story story_of(const Harbor& harbor, ReplicaId id) {
   Story story;
   const auto file = StoreFile::open(harbor, id);
   if (file == nullptr) return story;
-  const Roster roster = harbor.config.roster();
-  const Ed25519Checker checker(roster);
   audit::Signatures signatures;
   audit::Findings findings;  // ignored here; the audit reports them
-  audit::walk_history(file->store(), audit_group(harbor.config, roster, checker), signatures, findings,
+  audit::walk_history(file->store(), audit_group(harbor.config, file->store()), signatures, findings,
                       [&](const audit::HistorySlot& slot) {
                         story.length = slot.slot.sequence;
                         audit::note_sales(slot, story.occupancy);
@@ -316,7 +313,7 @@ std::string first_sale(const ContrastResult& result) {
 ContrastResult byzantine(const std::filesystem::path& dir, const std::string& engine) {
   const ReplicaId liar(0);
   Trial trial(dir, engine, {{liar, "equivocate"}});
-  const bool signs = tools_of(trial.group.harbor().config).signs;
+  const bool signs = trial.group.harbor().config.kind().signs;
   trial.load.reset_gap();
   const bool raced = race_for_suites(trial);
   trial.result.live = raced && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
