@@ -25,17 +25,24 @@ class FakeTransport final : public ClientTransport {
     for (const auto& [from, frame] : arrived) on_frame(ReplicaId(from), frame);
     return arrived.size();
   }
+  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> next, std::size_t) override {
+    servers = std::move(next);
+    return std::nullopt;
+  }
+  std::size_t open_links() const override { return links; }
   std::string receivers() {
     std::string out;
     for (const auto& [to, frame] : sent) out += std::to_string(to) + " ";
     return out;
   }
   std::vector<std::pair<std::uint32_t, Bytes>> sent, inbox;
+  std::map<ReplicaId, ClientTransportConfig::Server> servers;  // from the last renew()
+  std::size_t links = SIZE_MAX;                                // all are open
 };
 
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.
 struct Desk {
-  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_guide(replicas)) {}
+  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_guide(Quorums::byzantine(replicas))) {}
   explicit Desk(std::unique_ptr<Guide> guide) : client({kSelf, kCluster}, std::move(guide), transport, signer) {}
 
   void submit(std::uint64_t number = 3, Client::Clock::duration timeout = std::chrono::seconds(30)) {
@@ -68,7 +75,7 @@ struct Desk {
   bool concluded() const { return !outcomes.empty(); }
 
   FakeTransport transport;
-  Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value, Incarnation(0)}};
+  Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   Client client;
   Client::Clock::time_point now{std::chrono::hours(1)};
   std::vector<Outcome> outcomes;
