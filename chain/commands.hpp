@@ -79,7 +79,7 @@ enum class GroupReason : std::uint8_t {
   not_permitted,
   approvals_missing,    // not a refusal: the approval counts, but others must follow
   configuration_ended,  // the command was meant for an earlier configuration
-  cannot_start,         // the next configuration is not valid, or too many of its members are absent
+  cannot_start,         // the next configuration is not valid, or too many of its members are absent or move
   key_taken,
   name_taken,
   unknown_client,

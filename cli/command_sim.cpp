@@ -76,7 +76,9 @@ sim::PlanOptions plan_options(const SimArguments& a) {
   const bool raft = a.engine == "raft";
   if (!raft && a.engine != "pbft") throw UserError("--engine " + a.engine + ": choose pbft or raft");
   const auto profile = sim::profile_named(a.profile);
-  if (!profile) throw UserError("--profile " + a.profile + ": choose mixed, calm, brutal, colluders, twins, costly, changes or border");
+  if (!profile)
+    throw UserError("--profile " + a.profile +
+                    ": choose mixed, calm, brutal, colluders, twins, costly, changes or border");
   sim::PlanOptions options;
   options.profile = *profile;
   options.commands = a.commands;
@@ -92,7 +94,8 @@ sim::PlanOptions plan_options(const SimArguments& a) {
     throw UserError("--profile costly has its own liar, in a PBFT group; leave out --engine and --byzantine");
   }
   if (*profile == sim::Profile::border && (raft || !a.byzantine.empty() || options.replicas != 4)) {
-    throw UserError("--profile border has four PBFT replicas and its own liar; leave out --engine, --replicas and --byzantine");
+    throw UserError(
+        "--profile border has four PBFT replicas and its own liar; leave out --engine, --replicas and --byzantine");
   }
   for (const std::string& item : a.byzantine) add_liar(options, item);
   return options;
@@ -221,7 +224,8 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
                      "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
   const Option seeds = command.add_option("--seeds", a->seeds, "A..B").show_default();
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
-  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly, changes, border").show_default();
+  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly, changes, border")
+      .show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();
   command

@@ -28,7 +28,10 @@ Learner::Learner(Parts parts, const Recovered& recovered)
       delivered_(recovered.delivered),
       executed_(recovered.delivered),
       oldest_archived_(recovered.oldest_archived) {
-  for (const ReplicaId id : parts_.sources) sources_[id];
+  for (const ReplicaId id : parts_.sources) {
+    const Member* const member = parts_.chain.latest().configuration.member(id);
+    sources_[id].has_left = member == nullptr || member->is_vacant();
+  }
   if (const Border* const end = parts_.chain.end_of(era_)) last_ = end->slot;
   else if (parts_.joins_latest) last_ = era_.base;
 }
@@ -45,10 +48,10 @@ void Learner::step(Verified<MessagePtr> verified) {
   if (const auto reason = admit(message)) return outbox_.reject(*reason, message.name(), message.sender());
   const Followed& m = *chain_body<Followed>(message);
   Source& source = sources_.at(message.sender());
-  source.executed = m.executed;
+  if (!source.has_left) source.executed = m.executed;
   source.heard = ticks_;
-  source.leads = m.leads;
-  if (m.checkpoint && (source.checkpoints.empty() || source.checkpoints.back().sequence != m.checkpoint->sequence)) {
+  source.leads = m.leads && !source.has_left;
+  if (m.checkpoint && !source.has_left && (source.checkpoints.empty() || source.checkpoints.back().sequence != m.checkpoint->sequence)) {
     source.checkpoints.push_back(*m.checkpoint);
     if (source.checkpoints.size() > kCheckpointsPerSource) source.checkpoints.pop_front();
   }
@@ -83,6 +86,8 @@ void Learner::take_slots(ReplicaId from, const Followed& m) {
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
+  // No member of a configuration without certificates may lie. Its border's root will show whether one did.
+  if (sources_.at(from).has_left) return parts_.chain.borders().back().previous == era_.name;
   if (weak_ == 1) return true;
   if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
   const Digest digest = hash("witnessed slot", record);
@@ -185,7 +190,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
 // The owner would have replaced this learner if its state were the one that the chain names.
 bool Learner::is_astray() const {
   const Border* const end = parts_.chain.end_of(era_);
-  return end != nullptr ? executed_ >= end->slot : parts_.joins_latest;
+  return has_run_ && end != nullptr && executed_ >= end->slot;
 }
 
 void Learner::consider_fetch() {
@@ -221,7 +226,10 @@ void Learner::installed(bool ok) {
   parts_.seat.era = parts_.chain.latest().name;
 }
 
-Ready Learner::finish_round() { return outbox_.take(); }
+Ready Learner::finish_round() {
+  has_run_ = true;
+  return outbox_.take();
+}
 
 EngineStatus Learner::status() const {
   EngineStatus status;

@@ -26,7 +26,7 @@ class Learner final : public Engine {
     Seat seat;
     const EngineFactory& archive;                 // of the seat's era
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that era has none
-    std::vector<ReplicaId> sources;               // empty for a replica that has left, and learns nothing
+    std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
     bool joins_latest;         // it will vote in the latest era, so it must not execute that era's slots
     std::uint64_t far_behind;  // in slots; beyond this it takes a checkpoint
   };
@@ -56,6 +56,7 @@ class Learner final : public Engine {
     SequenceNumber executed;
     std::optional<std::uint64_t> heard;  // the tick; absent if it left a question unanswered
     bool leads = false;
+    bool has_left = false;  // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
   struct Taken {
@@ -92,6 +93,7 @@ class Learner final : public Engine {
   std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, next_fetch_at_ = 0;
   std::optional<Snapshot> fetching_;
   bool has_moved_ = false, was_useful_ = false;
+  bool has_run_ = false;  // its owner has had the chance to replace it
 };
 
 }  // namespace breakwater

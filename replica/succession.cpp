@@ -13,6 +13,17 @@ namespace {
 std::unexpected<StoreError> cannot_go_on(std::string line) { return std::unexpected(StoreError::not_of_the_store(std::move(line))); }
 std::string name_of(const Era& era) { return "configuration " + std::to_string(era.configuration.number); }
 
+// The caller guarantees a border. After a break, the earlier members are gone.
+std::vector<Member> last_leavers(const Chain& chain) {
+  const Border& border = chain.borders().back();
+  std::vector<Member> leavers;
+  for (const auto& [id, member] : chain.named(border.previous)->configuration.replicas) {
+    const Member* const successor = border.next.member(id);
+    if (!border.is_break && !member.is_vacant() && (successor == nullptr || successor->is_vacant())) leavers.push_back(member);
+  }
+  return leavers;
+}
+
 }  // namespace
 
 std::expected<std::unique_ptr<Engine>, std::string> Succession::LearnerFactory::create(const Recovered& recovered) {
@@ -122,7 +133,7 @@ bool Succession::may_have_to_move() const {
   if (learner_->seat() != seat_) return true;
   const Border* const end = chain_.end_of(era());
   if (end != nullptr) return replica_->executed() == end->slot && replica_->state_digest() == end->root;
-  return duty_ == Duty::learns && chain_.era_with(keys_.public_keys().curve_key) == &chain_.latest();
+  return duty_ == Duty::learns && is_member_;
 }
 
 std::expected<void, StoreError> Succession::run() {
@@ -209,18 +220,20 @@ std::expected<ReplicaParts, StoreError> Succession::equip(const Move& move) {
   keys_ = move.keys;
   if (duty_ == Duty::leaves) keys_.seed = {};
   learner_factory_.reset();
-  const auto equipment = parts_.host.equip({chain_, era(), duty_, keys_});
+  is_member_ = chain_.era_with(curve_public_key(keys_.curve)) == &chain_.latest();
+  const std::vector<Member> leavers = is_member_ && &era() != &chain_.latest() ? last_leavers(chain_) : std::vector<Member>{};
+  const auto equipment = parts_.host.equip({chain_, era(), duty_, keys_, leavers});
   if (!equipment) return cannot_go_on(equipment.error());
 
   const Configuration& latest = chain_.latest().configuration;
-  const bool is_member = chain_.era_with(keys_.public_keys().curve_key) == &chain_.latest();
   std::vector<ReplicaId> others;
   for (const auto& [id, member] : latest.replicas) {
-    if (!member.is_vacant() && !(is_member && id == parts_.self) && duty_ != Duty::leaves) others.push_back(id);
+    if (!member.is_vacant() && !(is_member_ && id == parts_.self) && duty_ != Duty::leaves) others.push_back(id);
   }
+  for (const Member& leaver : leavers) others.push_back(leaver.id);
   if (duty_ != Duty::votes) {
     learner_factory_ = std::make_unique<LearnerFactory>(
-        Learner::Parts{parts_.self, chain_, seat_, equipment->factory, equipment->proves, others, is_member, parts_.far_behind},
+        Learner::Parts{parts_.self, chain_, seat_, equipment->factory, equipment->proves, others, is_member_, parts_.far_behind},
         learner_);
   }
   const ProtocolSettings& protocol = era().configuration.protocol;

@@ -21,6 +21,9 @@ struct Station {
   const Era& era;  // decides the slot after its state; the latest era if it votes
   Duty duty;
   SecretKeys keys;  // for its connections. Only a replica that votes signs with them.
+  // Set for a member that is not at the border yet: those who left there. They may be the only ones that have the last
+  // slot. The host must connect to them as a learner too, under their ids and old keys, and deliver their answers.
+  std::vector<Member> leavers = {};
 };
 
 // The parts of a replica that depend on its station.
@@ -129,6 +132,7 @@ class Succession {
   Seat seat_{};
   Duty duty_ = Duty::learns;
   SecretKeys keys_{};
+  bool is_member_ = false;  // these keys are in the latest configuration
   std::optional<Move> move_;  // its records wait for the disk
   std::unique_ptr<LearnerFactory> learner_factory_;
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes

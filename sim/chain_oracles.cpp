@@ -49,7 +49,8 @@ void ChainOracles::check_chain(const std::string& who, const Chain& chain) {
     Account& account = account_of(*chain.named(border.previous));
     if (!account.successor) account.successor = border.name();
     if (account.successor == border.name() && account.end == border.slot && account.next == border.next) continue;
-    violated("one-successor", who + " believes in a configuration " + std::to_string(border.next.number) + " that was not ordered");
+    violated("one-successor",
+             who + " believes in a configuration " + std::to_string(border.next.number) + " that was not ordered");
   }
 }
 
@@ -58,7 +59,8 @@ void ChainOracles::stationed(ReplicaId id, const Station& station, const std::ve
   for (const Era& era : station.chain.eras()) {
     const Member* const self = era.configuration.member(id);
     if (&era == &station.chain.latest() || self == nullptr || std::ranges::count(keys, self->key) == 0) continue;
-    violated("keys-erased", text_of(id) + " can still sign for configuration " + std::to_string(era.configuration.number));
+    violated("keys-erased",
+             text_of(id) + " can still sign for configuration " + std::to_string(era.configuration.number));
   }
   account_of(station.era);
   const Position position{station.era.name, station.duty == Duty::votes};
@@ -67,7 +69,9 @@ void ChainOracles::stationed(ReplicaId id, const Station& station, const std::ve
   tell_engine(id, [&](Oracles& engine) { engine.started(id, executed_by(id)); });
 }
 
-void ChainOracles::client_follows(ClientId id, const Chain& chain) { check_chain("client " + std::to_string(id.value), chain); }
+void ChainOracles::client_follows(ClientId id, const Chain& chain) {
+  check_chain("client " + std::to_string(id.value), chain);
+}
 
 void ChainOracles::started(ReplicaId id, SequenceNumber executed) {
   Oracles::started(id, executed);
@@ -91,7 +95,8 @@ void ChainOracles::has_signed(ReplicaId id, const Statement& statement) {
 // A learner may write the slot of a checkpoint of a later configuration. Cluster::violation() reads its archive.
 void ChainOracles::wrote(ReplicaId id, const Record& record) {
   if (!positions_.contains(id)) return;  // a newcomer claims its store
-  if (record.table == Table::archive && record.value && positions_.at(id).votes) check_not_void(id, sequence_of_key(record.key).value(), "archived");
+  if (record.table == Table::archive && record.value && positions_.at(id).votes)
+    check_not_void(id, sequence_of_key(record.key).value(), "archived");
   tell_engine(id, [&](Oracles& engine) { engine.wrote(id, record); });
 }
 
@@ -121,7 +126,8 @@ void ChainOracles::ticked(ReplicaId id, const Replica& replica) {
 void ChainOracles::check_not_void(ReplicaId id, SequenceNumber n, std::string_view did) {
   const std::optional<SequenceNumber>& end = accounts_.at(positions_.at(id).era).end;
   if (!end || n <= *end) return;
-  violated("nothing-void", text_of(id) + " " + std::string(did) + " " + text_of(n) + " of a configuration that ended with " + text_of(*end));
+  violated("nothing-void", text_of(id) + " " + std::string(did) + " " + text_of(n) +
+                               " of a configuration that ended with " + text_of(*end));
 }
 
 void ChainOracles::note_slot(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
@@ -132,18 +138,21 @@ void ChainOracles::note_slot(ReplicaId id, const Committed& slot, const std::vec
     if (a.verdict != SessionVerdict::fresh) continue;
     const ClientId client = a.request->client;
     if (const auto key = keys_.find(client); key == keys_.end() || key->second != key_version_of(a.request->body)) {
-      violated("no-stale-key", "client " + std::to_string(client.value) + " used a key that does not count, in " + text_of(slot.sequence));
+      violated("no-stale-key", "client " + std::to_string(client.value) + " used a key that does not count, in " +
+                                   text_of(slot.sequence));
     }
     const std::vector<ByteView> commands = decode_commands(a.request->body).value();
     for (std::size_t i = 0; i < commands.size(); ++i) {
       const auto command = decode_group_command(commands[i]);
       const auto result = decode_group_result(a.results[i]);
-      if (command && result) note_command(accounts_.at(positions_.at(id).era), client, slot.sequence, *command, result->reason);
+      if (command && result)
+        note_command(accounts_.at(positions_.at(id).era), client, slot.sequence, *command, result->reason);
     }
   }
 }
 
-void ChainOracles::note_command(Account& account, ClientId by, SequenceNumber n, const GroupCommand& command, GroupReason reason) {
+void ChainOracles::note_command(Account& account, ClientId by, SequenceNumber n, const GroupCommand& command,
+                                GroupReason reason) {
   if (const auto* order = std::get_if<Reconfigure>(&command); order != nullptr && reason == GroupReason::none) {
     const auto plan = plans_.find(order->plan);
     if (account.end || plan == plans_.end()) return violated("one-successor", "a wrong order counted in " + text_of(n));
@@ -160,7 +169,8 @@ void ChainOracles::note_command(Account& account, ClientId by, SequenceNumber n,
     violated("authority", "too few operators approved '" + describe(proposal) + "' in " + text_of(n));
   }
   if (const auto* plan = std::get_if<PlannedChange>(&proposal)) plans_.emplace(plan->digest(), *plan);
-  if (const auto* rotate = std::get_if<RotateClient>(&proposal)) keys_[names_.at(rotate->name)] = rotate->replaces.next();
+  if (const auto* rotate = std::get_if<RotateClient>(&proposal))
+    keys_[names_.at(rotate->name)] = rotate->replaces.next();
   if (const auto* revoke = std::get_if<RevokeClient>(&proposal)) keys_[names_.at(revoke->name)].reset();
   if (const auto* add = std::get_if<AddClient>(&proposal)) {
     const ClientId id = keys_.rbegin()->first.next();

@@ -51,9 +51,9 @@ class Cluster {
     RequestNumber number;
     booking::Command command;  // meaningless for a group command
     RequestPtr request;
-    std::optional<booking::Result> result;  // set once f+1 replicas agree
+    std::optional<booking::Result> result;    // set once f+1 replicas agree
     std::optional<GroupResult> group_result;  // the same for a group command
-    bool is_refused = false;  // its client was revoked
+    bool is_refused = false;                  // its client was revoked
     SequenceNumber sequence;
     std::map<ReplicaId, Reply> replies;
     std::uint64_t submitted_ms = 0, last_sent_ms = 0;
@@ -244,8 +244,8 @@ class Cluster {
     std::unique_ptr<MemoryKeyRing> keys;
     std::optional<Chain> known;  // as in its cluster.toml
     std::uint32_t latest_rules = 1;
-    Roster roster;                       // with the clients' keys that this process has learned
-    const Protocol* protocol = nullptr;  // of its era
+    Roster roster;                                  // with the clients' keys that this process has learned
+    const Protocol* protocol = nullptr;             // of its era
     std::unique_ptr<PricedChecker> priced_checker;  // used if checks cost processor time
     std::unique_ptr<MemberChecker> checker;
     std::unique_ptr<GateAuthenticator> authenticator;
@@ -254,7 +254,7 @@ class Cluster {
     Replica* replica = nullptr;  // of the succession; null while it is down
     Channel channel;
     std::uint32_t questions = 0;  // that it asked as a guest
-    std::string refusal;  // why it last did not start
+    std::string refusal;          // why it last did not start
     bool is_off = false;          // it was never started, or has left
     std::optional<adversary::Strategy> strategy;
     std::optional<std::uint64_t> sends_left, commits_left;
@@ -278,7 +278,7 @@ class Cluster {
 
   void at(std::uint64_t ms, std::function<void()> act);
   void make_node(Node& node, std::uint32_t place, ReplicaId id);
-  bool start(Node& node);  // false: its store is damaged
+  bool start(Node& node);   // false: its store is damaged
   void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
   void watch(Node& node);
   // cluster_chain.cpp
@@ -356,7 +356,7 @@ class Cluster {
   Roster roster_;
   Chain history_;
   std::map<Digest, std::unique_ptr<Protocol>> protocols_;  // by the name of the configuration
-  const Protocol* protocol_;  // of the first one
+  const Protocol* protocol_;                               // of the first one
   std::vector<Node> nodes_;
   std::priority_queue<Event, std::vector<Event>, std::greater<>> events_;
   std::uint64_t next_order_ = 0;

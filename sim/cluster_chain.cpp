@@ -11,9 +11,15 @@ namespace {
 
 constexpr std::uint64_t kGuestPauseMs = 100;  // between two questions about the chain
 
-bool is_of_guests(const Message& m) { return chain_body<ChainQuestion>(m) != nullptr || chain_body<ChainAnswer>(m) != nullptr; }
-bool is_learners_question(const Message& m) { return chain_body<Follow>(m) != nullptr || dynamic_cast<const StateRequest*>(&m) != nullptr; }
-bool is_answer_to_learner(const Message& m) { return chain_body<Followed>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr; }
+bool is_of_guests(const Message& m) {
+  return chain_body<ChainQuestion>(m) != nullptr || chain_body<ChainAnswer>(m) != nullptr;
+}
+bool is_learners_question(const Message& m) {
+  return chain_body<Follow>(m) != nullptr || dynamic_cast<const StateRequest*>(&m) != nullptr;
+}
+bool is_answer_to_learner(const Message& m) {
+  return chain_body<Followed>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
+}
 
 bool names_channel(const Configuration& configuration, ReplicaId id, const CurvePublicKey& key) {
   const Member* const member = configuration.member(id);
@@ -37,7 +43,8 @@ std::unique_ptr<Host> Cluster::make_host(Node& node) { return std::make_unique<N
 
 Chain Cluster::found_group() {
   Configuration first = first_configuration(options_);
-  for (auto& [id, member] : first.replicas) member = member_at(id, keys_of_host(cluster_id_, id.value, 0).public_keys());
+  for (auto& [id, member] : first.replicas)
+    member = member_at(id, keys_of_host(cluster_id_, id.value, 0).public_keys());
   return {cluster_id_, std::move(first)};
 }
 
@@ -58,7 +65,8 @@ Equipment Cluster::equip(Node& node, const Station& station) {
     if (observer_ != nullptr) observer_->stationed(node.id, station, node.keys->signing_keys());
   }
   if (node.replica != nullptr) {
-    note("  " + std::to_string(node.place) + " moves: configuration " + std::to_string(station.era.configuration.number) + " of " + std::to_string(latest.configuration.number));
+    note("  " + std::to_string(node.place) + " moves: configuration " +
+         std::to_string(station.era.configuration.number) + " of " + std::to_string(latest.configuration.number));
     if (node.channel.latest != latest.name) say_farewell(node, station.chain, node.channel.latest);
   }
   const CurvePublicKey key = curve_public_key(station.keys.curve);
@@ -68,7 +76,8 @@ Equipment Cluster::equip(Node& node, const Station& station) {
   node.protocol = &protocol;
   node.roster = station.era.roster(node.roster);
   node.factory = protocol.factory(node.id, *node.signer);
-  const SignatureChecker& crypto = node.priced_checker ? static_cast<const SignatureChecker&>(*node.priced_checker) : crypto_;
+  const SignatureChecker& crypto =
+      node.priced_checker ? static_cast<const SignatureChecker&>(*node.priced_checker) : crypto_;
   node.checker = std::make_unique<MemberChecker>(crypto, node.roster);
   node.authenticator = protocol_of(latest).authenticator(node.id, *node.checker);
   Equipment equipment{node.roster, *node.factory, nullptr, nullptr};
@@ -122,7 +131,8 @@ bool Cluster::deliver_to_succession(const Sent& sent) {
   if (const auto* vote = std::get_if<EndVote>(&message->body)) {
     node.succession->take(from, *vote);
   } else if (const auto* question = std::get_if<ChainQuestion>(&message->body)) {
-    transmit(sent.to, sent.from, std::make_shared<ChainMessage>(node.id, falsify(node, node.succession->answer(*question))));
+    transmit(sent.to, sent.from,
+             std::make_shared<ChainMessage>(node.id, falsify(node, node.succession->answer(*question))));
   } else if (const auto* answer = std::get_if<ChainAnswer>(&message->body)) {
     const bool is_members = sent.channel.is_member && sent.channel.latest == node.channel.latest;
     node.succession->take(*answer, is_members ? std::optional(from) : std::nullopt);
@@ -174,7 +184,9 @@ bool Cluster::are_operators_done() const { return std::ranges::all_of(operators_
 
 std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host, const GroupQuestion& question) {
   Node& node = nodes_[host];
-  if (node.replica == nullptr || now_ms_ < node.paused_until_ms || node.channel.latest != chain_of(client).latest().name) return std::nullopt;
+  if (node.replica == nullptr || now_ms_ < node.paused_until_ms ||
+      node.channel.latest != chain_of(client).latest().name)
+    return std::nullopt;
   const GroupReport report = node.succession->answer(question);
   if (!node.dying) return report;
   crash(host);
@@ -204,7 +216,8 @@ bool Cluster::is_faulty(const Member& member) const {
 bool Cluster::has_begun() const {
   return std::ranges::all_of(history_.latest().configuration.replicas, [&](const auto& entry) {
     const Node& node = nodes_[entry.first.value];
-    return is_faulty(entry.second) || (node.replica != nullptr && node.succession->duty() == Duty::votes && node.channel.latest == history_.latest().name);
+    return is_faulty(entry.second) || (node.replica != nullptr && node.succession->duty() == Duty::votes &&
+                                       node.channel.latest == history_.latest().name);
   });
 }
 
@@ -224,11 +237,12 @@ bool Cluster::may_lose(const Node& node) const {
   if (!options_.may_change) return true;  // the plan keeps to the budget
   if (node.is_off || node.lost) return false;
   const std::deque<Era>& eras = history_.eras();
-  if (eras.size() > 1 && !has_begun() && !is_within_budget(eras[eras.size() - 2].configuration, {node.id})) return false;
+  if (eras.size() > 1 && !has_begun() && !is_within_budget(eras[eras.size() - 2].configuration, {node.id}))
+    return false;
   return is_within_budget(eras.back().configuration, {node.id}) && std::ranges::all_of(plans_, [&](PlannedChange plan) {
-    plan.absent.insert(node.id);
-    return plan.ends != eras.back().name || is_within_budget(plan.next, plan.absent);
-  });
+           plan.absent.insert(node.id);
+           return plan.ends != eras.back().name || is_within_budget(plan.next, plan.absent);
+         });
 }
 
 }  // namespace breakwater::sim

@@ -16,7 +16,8 @@ std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring) {
 // A slot with a sale that no client asked for. Its certificate holds only if `crypto` signs it.
 Bytes invented_slot(const Era& era, SequenceNumber n, const StandInCrypto* crypto) {
   const Bytes sale = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, 960'000});
-  const Request request = make_request(ClientId(Cluster::kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
+  const Request request =
+      make_request(ClientId(Cluster::kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
   Certificate commits{without_signer({StatementKind::commit, era.name, {}, {}, n, batch->digest}), {}};
   for (const auto& [id, member] : era.configuration.replicas) {

@@ -18,7 +18,8 @@ Cluster::Client& Cluster::client_of(ClientId id) {
 }
 
 bool Cluster::connects(ClientId client, const Node& node) {
-  return !options_.may_change || (node.channel.is_member && node.channel.latest == client_of(client).chain.latest().name);
+  return !options_.may_change ||
+         (node.channel.is_member && node.channel.latest == client_of(client).chain.latest().name);
 }
 
 void Cluster::use_key(std::uint32_t client, KeyVersion version) {
@@ -51,7 +52,8 @@ void Cluster::tell_client(ClientId id, const ChainAnswer& answer) {
 
 RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
                                         std::uint64_t nonce) {
-  Request request = make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce, key_of(client)), {});
+  Request request =
+      make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce, key_of(client)), {});
   request.signature = crypto_.sign(request_statement(cluster_id_, request));
   if (observer_ != nullptr) observer_->submitted(request);
   return std::make_shared<const Request>(std::move(request));
@@ -128,7 +130,8 @@ void Cluster::drive_clients() {
 }
 
 void Cluster::send_to_all(const Call& call) {
-  for (const auto& [id, member] : client_of(call.client).chain.latest().configuration.replicas) send_request(call.request, id);
+  for (const auto& [id, member] : client_of(call.client).chain.latest().configuration.replicas)
+    send_request(call.request, id);
 }
 
 void Cluster::on_reply(const Node& from, const Reply& reply) {
@@ -140,11 +143,14 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   Call& call = *it->second;
   Client& client = client_of(call.client);
   const Era& era = client.chain.latest();
-  if (reply.status == ReplyStatus::redirected && reply.leader && *reply.leader != heard.leader.value_or(era.configuration.first)) {
+  if (reply.status == ReplyStatus::redirected && reply.leader &&
+      *reply.leader != heard.leader.value_or(era.configuration.first)) {
     heard.leader = reply.leader;
     return send_request(call.request, *reply.leader);
   }
-  if (reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused && reply.status != ReplyStatus::key_refused) return;
+  if (reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
+      reply.status != ReplyStatus::key_refused)
+    return;
   if (reply.request != call.request->digest) return;
   call.replies.insert_or_assign(reply.replica, reply);
   std::size_t agreeing = 0;

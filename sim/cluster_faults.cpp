@@ -245,13 +245,13 @@ void Cluster::impersonate(std::uint64_t how) {
       for (std::uint64_t k = 0; k < 2; ++k) {
         const auto request = make_signed_request(kDesks + 1, 500'000 + lies_++, booking::Cancel{950'000 + k});
         const BatchPtr batch = make_batch(AgreedTime(wall_clock_us(node)), {request});
-        const Statement s{StatementKind::pre_prepare, config.cluster,  primary, status.view,
+        const Statement s{StatementKind::pre_prepare, config.cluster, primary, status.view,
                           status.chosen.next(),       batch->digest};
         tell_all(std::make_shared<pbft::PrePrepare>(SignedStatement{s, {}}, batch));
       }
     } else if (how % 3 == 1) {
       const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
-      const Statement s{StatementKind::view_change, config.cluster, config.signatory(node.id),
+      const Statement s{StatementKind::view_change, config.cluster,    config.signatory(node.id),
                         status.view.next(),         SequenceNumber(0), pbft::view_change_body_digest(body)};
       tell_all(std::make_shared<pbft::ViewChange>(SignedStatement{s, {}}, pbft::ViewChange::Body{}, body));
     }

@@ -28,7 +28,8 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
     const auto& [sequence, digest] = *slot;
     const bool is_next = previous && sequence == previous->next();
     const bool follows_a_state = sequence.value > 0 && taken_over_here.contains(SequenceNumber(sequence.value - 1));
-    if (previous && !is_next && !follows_a_state) problem = who + "a gap in the archive";
+    const bool came_with_state = options_.may_change && taken_over_here.contains(sequence);  // to a learner of Raft
+    if (previous && !is_next && !follows_a_state && !came_with_state) problem = who + "a gap in the archive";
     previous = sequence;
     const auto [it, added] = decided.emplace(sequence, digest);
     if (!added && it->second != digest) problem = who + "agreement violated";

@@ -42,10 +42,11 @@ enum class FaultKind : std::uint8_t {
 inline constexpr std::size_t kDrawnFaultKinds = 22;
 inline constexpr std::size_t kFaultKinds = 26;
 inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
-    "crash",      "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
-    "disk-full",  "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
-    "partition",  "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
-    "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "disk-room", "group-change", "client-change", "leaked-keys"};
+    "crash",         "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
+    "disk-full",     "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
+    "partition",     "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
+    "clock-skew",    "clock-frozen", "lying-client",  "impersonation",   "disk-room",    "group-change",
+    "client-change", "leaked-keys"};
 
 // One fault at one moment of a plan. A place is a process: replica ids first, then the second copies of twins.
 struct FaultEvent {

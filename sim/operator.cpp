@@ -9,9 +9,9 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint64_t kPollTicks = 5;
-constexpr std::uint64_t kAnswerMs = 1500;  // until it stops waiting for keys or readiness
-constexpr std::uint32_t kRollCalls = 3;    // until it names those that are not ready as absent
-constexpr std::uint64_t kBusyTicks = 12;   // for so long, a client whose key changes sends a request at each tick
+constexpr std::uint64_t kAnswerMs = 1500;   // until it stops waiting for keys or readiness
+constexpr std::uint32_t kRollCalls = 3;     // until it names those that are not ready as absent
+constexpr std::uint64_t kBusyTicks = 12;    // for so long, a client whose key changes sends a request at each tick
 constexpr std::uint32_t kLastRotated = 12;  // the desks after it may be revoked instead
 
 // The caller guarantees a name from client_name().
@@ -136,8 +136,10 @@ void Operator::approve() {
   const std::uint32_t other = change_.by == 0 ? kSecondOperator : 0;
   const auto result = result_of(Approve{*proposal_}, needs_other_operator_ ? other : change_.by);
   if (!result) return;
-  if (result->reason == GroupReason::approvals_missing && !std::exchange(needs_other_operator_, true)) return go_to(Step::approval);
-  if (result->reason != GroupReason::none) return fail("the approval is refused: " + std::string(name_of(result->reason)));
+  if (result->reason == GroupReason::approvals_missing && !std::exchange(needs_other_operator_, true))
+    return go_to(Step::approval);
+  if (result->reason != GroupReason::none)
+    return fail("the approval is refused: " + std::string(name_of(result->reason)));
   if (changes_group()) return go_to(Step::roll_call);
   tell_client();
   has_succeeded_ = true;
@@ -146,8 +148,10 @@ void Operator::approve() {
 
 void Operator::keep_client_busy() {
   if (ticks_ > kBusyTicks) return;
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) world_.submit(client_called(rotate->name), some_booking(world_));
-  if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_)) world_.submit(client_called(revoke->name), some_booking(world_));
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
+    world_.submit(client_called(rotate->name), some_booking(world_));
+  if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_))
+    world_.submit(client_called(revoke->name), some_booking(world_));
 }
 
 // The client uses its new key at once, though some replicas may not know it yet.
@@ -173,7 +177,8 @@ void Operator::collect_readiness() {
   for (const auto& [id, member] : plan().next.replicas) {
     if (plan().absent.contains(id) || ready_.contains(id)) continue;
     const auto report = world_.ask(change_.by, id.value, {.with_next_keys = true});
-    if (report && report->ready && report->ready->plan == digest && report->ready->roll_call == roll_call_) ready_[id] = *report->ready;
+    if (report && report->ready && report->ready->plan == digest && report->ready->roll_call == roll_call_)
+      ready_[id] = *report->ready;
   }
   const Signatures agreeing = order().ready;
   if (agreeing.size() + plan().absent.size() == plan().next.replicas.size()) return go_to(Step::order);
@@ -217,7 +222,8 @@ Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
   // Raft promises nothing if a member lies.
   if (world.options().byzantine.empty() && random.percent(35)) change.engine = now.engine == "raft" ? "pbft" : "raft";
   const std::size_t least = engine_kind(change.engine.value_or(now.engine))->least_replicas;
-  constexpr std::pair<std::size_t, std::size_t> kComeAndGo[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1}, {3, 0}, {0, 3}, {2, 2}, {4, 4}};
+  constexpr std::pair<std::size_t, std::size_t> kComeAndGo[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1},
+                                                                {3, 0}, {0, 3}, {2, 2}, {4, 4}};
   const auto [come, go] = kComeAndGo[random.below(std::size(kComeAndGo))];
   take(outside, std::max(come, least - std::min(least, inside.size())), change.add);
   take(inside, std::min(go, inside.size() + change.add.size() - least), change.remove);

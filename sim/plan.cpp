@@ -19,7 +19,7 @@ constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kRecollectionTicks = 30;  // in the same proportion as on real nodes
 constexpr std::uint64_t kColludersEvery = 16;     // one mixed seed in this many has colluders
 constexpr std::uint64_t kChangesEvery = 8;
-constexpr std::uint64_t kTwinPartitions = 8;      // ways to divide three other replicas between the two copies
+constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::size_t kJobs = 2;  // few, so that their candidates compete
 constexpr std::uint64_t kLongestHoldSeconds = 5;
@@ -81,7 +81,8 @@ class Planner {
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     commands();
-    const bool changes_too = given_.profile == Profile::mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
+    const bool changes_too =
+        given_.profile == Profile::mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
     if (given_.profile == Profile::changes || changes_too) plan_changes(plan_, kFaultPhaseMs);
     in_order(plan_.faults);
     return std::move(plan_);

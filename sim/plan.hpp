@@ -18,9 +18,9 @@ struct PlannedCommand {
 // What happens at the first border of a group of four with one liar. A set has a bit for each correct founder.
 struct BorderSchedule {
   std::uint32_t liar = 0;
-  std::uint32_t gets_commits = 0;     // of the last slot; the others do not get the decided slot either
-  std::uint32_t hears_liar = 0;       // its end vote
-  std::uint32_t is_heard = 0;         // whose end vote and farewell reach the other correct members
+  std::uint32_t gets_commits = 0;   // of the last slot; the others do not get the decided slot either
+  std::uint32_t hears_liar = 0;     // its end vote
+  std::uint32_t is_heard = 0;       // whose end vote and farewell reach the other correct members
   std::optional<FaultEvent> crash;  // applied when the last slot is proposed
 };
 
@@ -42,7 +42,8 @@ struct Plan {
 //   partitions of four views, for each of four replicas. Later seeds are random.
 // - costly: processor time and memory can run out, and a liar searches for the costliest attack.
 // - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
-// - border: a member of four is exchanged. Seeds 1 to 16,384 enumerate all BorderSchedules. Later seeds repeat them with
+// - border: a member of four is exchanged. Seeds 1 to 16,384 enumerate all BorderSchedules. Later seeds repeat them
+// with
 //   other delays.
 enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, border };
 std::optional<Profile> profile_named(std::string_view name);

@@ -13,13 +13,17 @@ constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
 
 // A change takes some round trips. These faults come at about the time of its border.
 void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
-  constexpr FaultKind kKinds[] = {FaultKind::crash_at_commit, FaultKind::crash_at_send, FaultKind::sync_error, FaultKind::disk_full, FaultKind::isolate, FaultKind::split, FaultKind::kill_all};
+  constexpr FaultKind kKinds[] = {FaultKind::crash_at_commit, FaultKind::crash_at_send, FaultKind::sync_error,
+                                  FaultKind::disk_full,       FaultKind::isolate,       FaultKind::split,
+                                  FaultKind::kill_all};
   const FaultKind kind = kKinds[random.below(std::size(kKinds))];
   const std::uint64_t at_ms = change_ms + random.below(100 + 15 * plan.options.max_delay_ms);
   const auto place = static_cast<std::uint32_t>(random.below(plan.options.hosts()));
   plan.faults.push_back({at_ms, kind, place, 0, kind == FaultKind::split ? random.next() : random.below(8)});
   const bool cuts = kind == FaultKind::isolate || kind == FaultKind::split;
-  const FaultKind end = cuts ? FaultKind::heal : kind == FaultKind::disk_full ? FaultKind::disk_room : FaultKind::restart;
+  const FaultKind end = cuts                           ? FaultKind::heal
+                        : kind == FaultKind::disk_full ? FaultKind::disk_room
+                                                       : FaultKind::restart;
   plan.faults.push_back({at_ms + random.between(200, 4000), end, place, 0, 0});
 }
 
@@ -39,7 +43,8 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
     o.byzantine[spare()] = strategy;
   }
   for (FaultEvent& fault : plan.faults) {
-    if (fault.kind != FaultKind::disk_full && fault.kind != FaultKind::disk_room && random.percent(20)) fault.place = spare();
+    if (fault.kind != FaultKind::disk_full && fault.kind != FaultKind::disk_room && random.percent(20))
+      fault.place = spare();
   }
   const auto add = [&](std::uint64_t at_ms, FaultKind kind) {
     plan.faults.push_back({at_ms, kind, 0, static_cast<std::uint32_t>(random.below(2)), random.next()});
@@ -60,7 +65,9 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
 void plan_border(Plan& plan) {
   ClusterOptions& o = plan.options;
   std::uint64_t index = o.seed - 1;
-  const auto digit = [&](std::uint64_t base) { return static_cast<std::uint32_t>(std::exchange(index, index / base) % base); };
+  const auto digit = [&](std::uint64_t base) {
+    return static_cast<std::uint32_t>(std::exchange(index, index / base) % base);
+  };
   BorderSchedule& schedule = plan.border.emplace();
   schedule.liar = digit(2) == 0 ? 0 : 3;  // the primary, or a backup
   const std::uint32_t first_correct = schedule.liar == 0 ? 1 : 0;
@@ -81,7 +88,8 @@ void plan_border(Plan& plan) {
 
 void stage_border(Cluster& world, const BorderSchedule& schedule) {
   world.change({.add = {kNewcomer}, .remove = {kLeaver}});
-  world.filter([&world, schedule, last = std::optional<SequenceNumber>()](ReplicaId from, ReplicaId to, const Message& m) mutable {
+  world.filter([&world, schedule, last = std::optional<SequenceNumber>()](ReplicaId from, ReplicaId to,
+                                                                          const Message& m) mutable {
     const auto has = [](std::uint32_t set, ReplicaId id) { return (set >> id.value & 1) != 0; };
     const auto* const proposal = dynamic_cast<const pbft::PrePrepare*>(&m);
     if (!last && proposal != nullptr && may_end_configuration(proposal->batch)) {
@@ -94,7 +102,8 @@ void stage_border(Cluster& world, const BorderSchedule& schedule) {
     }
     const auto* const commit = dynamic_cast<const pbft::Commit*>(&m);
     const auto* const decided = dynamic_cast<const pbft::DecidedSlot*>(&m);
-    const bool decides = (commit != nullptr && commit->sequence() == last) || (decided != nullptr && decided->commits.statement.sequence == last);
+    const bool decides = (commit != nullptr && commit->sequence() == last) ||
+                         (decided != nullptr && decided->commits.statement.sequence == last);
     return !decides || has(schedule.gets_commits, to);
   });
 }
@@ -105,7 +114,9 @@ std::string describe(const BorderSchedule& schedule) {
     for (std::uint32_t id = 0; id < kNewcomer; ++id) ids += (set >> id & 1) != 0 ? " " + std::to_string(id) : "";
     return ids.empty() ? " nobody" : ids;
   };
-  return "at the border: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" + list(schedule.hears_liar) + "; heard are" + list(schedule.is_heard) + (schedule.crash ? "; then " + describe(*schedule.crash) : "");
+  return "at the border: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" +
+         list(schedule.hears_liar) + "; heard are" + list(schedule.is_heard) +
+         (schedule.crash ? "; then " + describe(*schedule.crash) : "");
 }
 
 }  // namespace breakwater::sim

@@ -32,7 +32,9 @@ class RaftProtocol final : public Protocol {
   }
 
   const Quorums& quorums() const override { return quorums_; }
-  std::unique_ptr<GateAuthenticator> authenticator(ReplicaId, const SignatureChecker&) const override { return std::make_unique<ChannelAuthenticator>(); }
+  std::unique_ptr<GateAuthenticator> authenticator(ReplicaId, const SignatureChecker&) const override {
+    return std::make_unique<ChannelAuthenticator>();
+  }
   bool signs_replies() const override { return false; }
 
   std::unique_ptr<EngineFactory> factory(ReplicaId self, Signer&) const override {

@@ -61,7 +61,8 @@ class Run {
     const ClusterOptions& o = plan_.options;
     const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.quorums().f;
     const bool is_raft = o.engine == Engines::raft && !o.may_change;
-    const std::uint64_t ticks = is_raft ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
+    const std::uint64_t ticks =
+        is_raft ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
     return ticks * Cluster::kTickMs + kTransferMs;
   }
 
@@ -106,7 +107,9 @@ class Run {
   }
 
   // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited.
-  bool is_audited() const { return plan_.is_beyond_budget || (plan_.options.seed % kAuditedEvery == 0 && !plan_.options.may_change); }
+  bool is_audited() const {
+    return plan_.is_beyond_budget || (plan_.options.seed % kAuditedEvery == 0 && !plan_.options.may_change);
+  }
 
   void after_faults() {
     world_.end_faults();
@@ -132,9 +135,11 @@ class Run {
   void judge_liveness() {
     const std::uint64_t limit_ms = patience_ms();
     const std::uint64_t last_order = world_.now_ms() + kLastAttempts * limit_ms;
-    while (!world_.are_operators_done() && world_.now_ms() < last_order && advance(world_.now_ms() + Cluster::kTickMs)) {
+    while (!world_.are_operators_done() && world_.now_ms() < last_order &&
+           advance(world_.now_ms() + Cluster::kTickMs)) {
     }
-    if (!found_ && !world_.are_operators_done()) found_ = Violation{"liveness", "an operator still waits\n" + standing()};
+    if (!found_ && !world_.are_operators_done())
+      found_ = Violation{"liveness", "an operator still waits\n" + standing()};
     const std::uint64_t end = world_.now_ms() + limit_ms;
     while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
@@ -191,7 +196,9 @@ class Run {
       if (plan_.options.may_change) {
         const Succession& at = world_.succession(id);
         const Configuration& latest = at.chain().latest().configuration;
-        out += "in configuration " + std::to_string(at.era().configuration.number) + " of " + std::to_string(latest.number) + " (" + latest.engine + ", " + std::to_string(latest.replicas.size()) + " members), ";
+        out += "in configuration " + std::to_string(at.era().configuration.number) + " of " +
+               std::to_string(latest.number) + " (" + latest.engine + ", " + std::to_string(latest.replicas.size()) +
+               " members), ";
       }
       out += s.role + ", view " + std::to_string(s.view.value) + ", chosen " + std::to_string(s.chosen.value) +
              ", executed " + std::to_string(s.executed.value) + ", stable " +
