@@ -1,0 +1,48 @@
+// Seeded worlds whose group changes. More of them: breakwater sim --profile changes --replicas mixed --seeds A..B
+#include <boost/test/unit_test.hpp>
+
+#include "sim/run.hpp"
+
+namespace breakwater::sim::changes_test {
+namespace {
+
+void expect_clean(std::uint64_t seed, const PlanOptions& options, FaultCounts& faults) {
+  const Outcome outcome = run(make_plan(seed, options));
+  if (outcome.violation)
+    BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
+  for (const auto& [name, count] : outcome.faults) faults[name] += count;
+}
+
+BOOST_AUTO_TEST_SUITE(changes)
+
+BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
+  FaultCounts faults;
+  for (const Engines engine : {Engines::pbft, Engines::raft}) {
+    PlanOptions options;
+    options.engine = engine;
+    options.profile = Profile::changes;
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_clean(seed, options, faults);
+  }
+  BOOST_TEST(faults["border"] > 80u);
+  for (const char* name : {"newcomer", "switched-off", "disk-wiped", "client-change", "leaked-keys", "false-end-vote",
+                           "false-chain", "lie-to-learner", "void-slot-offered"}) {
+    BOOST_TEST(faults[name] > 0u, name << " never took effect");
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_border) {
+  constexpr std::uint64_t kSchedules = 16'384, kStride = 163;  // a prime, so that every digit varies
+  PlanOptions options;
+  options.profile = Profile::border;
+  options.commands = 20;
+  FaultCounts faults;
+  std::uint64_t worlds = 0;
+  for (std::uint64_t seed = 1; seed <= kSchedules; seed += kStride, ++worlds) expect_clean(seed, options, faults);
+  BOOST_TEST(faults["border"] == worlds);
+  BOOST_TEST(faults["crash-at-commit"] > worlds / 2);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::sim::changes_test

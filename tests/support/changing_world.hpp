@@ -1,0 +1,112 @@
+// A simulated group that may change, with the oracles of sim/ and the usual steps of a change.
+#pragma once
+
+#include <boost/test/unit_test.hpp>
+
+#include "pbft/messages.hpp"
+#include "sim/chain_oracles.hpp"
+
+namespace breakwater::testing {
+
+// Four spare hosts follow the founders. A `puppet` counts as a liar, but lies only when the test speaks for it.
+inline sim::ClusterOptions changing(sim::Engines engine, std::optional<std::uint32_t> puppet = {}) {
+  sim::ClusterOptions options;
+  options.engine = engine;
+  options.replicas = engine == sim::Engines::raft ? 3 : 4;
+  options.may_change = true;
+  options.spare_hosts = 4;
+  options.view_change_timeout_ticks = 50;
+  if (puppet) options.byzantine[*puppet] = "silent:from=1000000000";
+  return options;
+}
+
+// Every failure is a line "violated: ...", as tests/mutants/run.py expects it. One thread.
+class ChangingWorld : public sim::Cluster {
+ public:
+  static constexpr std::uint64_t kPatienceMs = 20'000;
+
+  // Opens a voyage.
+  explicit ChangingWorld(sim::ClusterOptions options) : Cluster(std::move(options)), oracles(*this) {
+    observe(oracles);
+    submit(0, booking::Open{"V", "A", 200, {}});
+    settles();
+  }
+
+  sim::ChainOracles oracles;
+
+  bool soon(const std::function<bool()>& holds) { return run_until(holds, kPatienceMs); }
+  bool settles() {
+    return soon([&] { return all_answered(); });
+  }
+  std::size_t reserve(std::uint32_t client) {
+    return submit(client, booking::Reserve{{"V", std::nullopt, "A"}, ++bookings_});
+  }
+  booking::BookingNumber last_booking() const { return bookings_; }
+  std::uint32_t configurations() const { return history().latest().configuration.number; }
+  std::uint32_t leader() const {
+    for (std::uint32_t id = 0; id < options().hosts(); ++id) {
+      if (is_up(id) && (status(id).role == "leader" || status(id).role == "primary")) return id;
+    }
+    return 0;
+  }
+
+  const sim::Operator& work_on(const sim::Change& wanted) {
+    const sim::Operator& at_work = change(wanted);
+    soon([&] { return at_work.is_done(); });
+    return at_work;
+  }
+  // True once the next configuration has begun.
+  bool changes(const sim::Change& wanted) {
+    return work_on(wanted).has_succeeded() && soon([&] { return has_begun(); });
+  }
+  // Does all but give the order, and returns that.
+  Reconfigure prepare(sim::Change wanted) {
+    wanted.stops_before = sim::Change::Step::order;
+    return work_on(wanted).order();
+  }
+  std::optional<GroupResult> ask_group(const GroupCommand& command, std::uint32_t client = 0) {
+    const std::size_t index = submit_to_group(client, command);
+    soon([&] { return call(index).group_result.has_value(); });
+    return call(index).group_result;
+  }
+  void send_to_members(const RequestPtr& request) {
+    for (const auto& [id, member] : history().latest().configuration.replicas) send_request(request, id);
+  }
+  // The two steps each make the PBFT primary propose a slot. The second slot is decided before the first.
+  void decide_in_reverse(const std::function<void()>& first, const std::function<void()>& second) {
+    const SequenceNumber held = replica(leader()).executed().next();
+    filter([held](ReplicaId, ReplicaId, const Message& m) {
+      const auto* const commit = dynamic_cast<const pbft::Commit*>(&m);
+      return commit == nullptr || commit->sequence() != held;
+    });
+    first();
+    run_for(40);
+    second();
+    run_for(200);
+    BOOST_TEST((status(leader()).chosen > held));
+    heal();
+  }
+
+  // Returns whether all is well so far.
+  bool is_safe() {
+    std::string problems;
+    for (const std::string& property : oracles.violated_properties()) problems += property + " ";
+    if (oracles.violation()) problems += "(" + oracles.violation()->detail + ")";
+    if (problems.empty()) problems = violation();
+    if (!problems.empty()) BOOST_ERROR("violated: " << problems);
+    return problems.empty();
+  }
+  // The network heals, but what is down stays down. The group must be safe, and take one more booking.
+  void judge() {
+    if (!is_safe()) return;
+    heal();
+    reserve(kDesks);
+    soon([&] { return all_answered() || oracles.violation(); });
+    if (is_safe() && !all_answered()) BOOST_ERROR("violated: liveness");
+  }
+
+ private:
+  booking::BookingNumber bookings_ = 0;
+};
+
+}  // namespace breakwater::testing
