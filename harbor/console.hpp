@@ -1,0 +1,65 @@
+// An operator's connection to the group: it gives orders, and asks the members about the group's affairs.
+#pragma once
+
+#include <ostream>
+
+#include "harbor/harbor.hpp"
+
+namespace breakwater {
+
+// Why a command about the group did not get done, as one line.
+struct NotDone : std::runtime_error {
+  enum class Because : std::uint8_t { refused, waits_for_operators, no_quorum };
+  NotDone(Because cause, const std::string& line) : std::runtime_error(line), because(cause) {}
+  Because because;
+};
+inline NotDone refused(const std::string& line) { return {NotDone::Because::refused, line}; }
+
+using GroupReports = std::map<ReplicaId, GroupReport>;
+
+// Functions throw NotDone or UserError. `progress` must outlive it.
+class Console {
+ public:
+  using Clock = Client::Clock;
+  // `timeout` limits each step that waits for the group.
+  Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress);
+
+  // Its configuration is the latest one that the console has heard of.
+  const Harbor& harbor() const { return harbor_; }
+  const Chain& chain() const { return client_.chain(); }
+  const std::string& name() const { return client_.name(); }
+  std::chrono::milliseconds timeout() const { return timeout_; }
+  std::ostream& progress() { return progress_; }
+
+  struct Ordered {
+    GroupResult result;
+    SequenceNumber slot;
+  };
+  Ordered order(const GroupCommand& command);
+  // Returns once the proposal is in effect.
+  void approve(const Proposal& proposal);
+
+  // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
+  // a quorum has, or after `patience`.
+  GroupReports ask(const GroupQuestion& question, std::chrono::milliseconds patience);
+  // Returns the clients and the affairs that a weak quorum reports, and keeps the clients. Nothing if none agree.
+  std::optional<GroupReport> believed(std::chrono::milliseconds patience, GroupReports* all = nullptr);
+  // Like ask(), but it does not wait. The answers come to `on_report` during wait().
+  void send(ReplicaId to, const GroupQuestion& question);
+  std::function<void(ReplicaId, const GroupReport&)> on_report;
+  void wait(std::chrono::milliseconds time);
+
+  // Writes to cluster.toml what the console has learned, and these clients.
+  void save(const Clients& clients = {});
+
+ private:
+  Harbor harbor_;
+  HarborClient client_;
+  std::chrono::milliseconds timeout_;
+  std::ostream& progress_;
+};
+
+// The first digits of a proposal's digest, which `group approve` takes.
+std::string short_name(const Proposal& proposal);
+
+}  // namespace breakwater

@@ -1,0 +1,247 @@
+// The first half of a change: from an operator's wishes to an approved plan. harbor/crossing.cpp has the second half.
+#include "harbor/group_change.hpp"
+
+#include <algorithm>
+
+#include "harbor/group_status.hpp"
+#include "harbor/homes.hpp"
+#include "harbor/hosts.hpp"
+#include "harbor/proof_file.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Lets the same command go on after an interruption: with the same ids, ports and keys, and never a second time.
+class Note {
+ public:
+  Note(const Harbor& harbor, const Wishes& wishes) : file_(harbor.dir / "change.pending"), wishes_(wishes.digest()) {}
+
+  std::optional<Sketch> read() const {
+    constexpr std::size_t kLongest = 65536;
+    const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
+    Reader in(bytes);
+    const bool is_same = in.fixed<Digest>() == wishes_;
+    const PlannedChange kept = decode_plan(in);
+    return is_same && in.finished() ? std::optional(Sketch{kept.ends, kept.next, kept.absent}) : std::nullopt;
+  }
+  void write(const Sketch& sketch) const {
+    Writer out;
+    encode(out.fixed(wishes_), PlannedChange{sketch.ends, sketch.next, sketch.fresh});
+    remove();
+    if (const auto written = write_new_file(file_, out.take()); !written) throw UserError(written.error());
+  }
+  void remove() const { std::filesystem::remove(file_); }
+
+ private:
+  std::filesystem::path file_;
+  Digest wishes_;
+};
+
+// Whether the configuration after the sketch's end is the one that it drew.
+bool has_happened(const Sketch& sketch, const Chain& chain) {
+  const std::span<const Border> later = chain.after(sketch.ends);
+  if (later.empty()) return false;
+  const Configuration& began = later.front().next;
+  const auto is_as_drawn = [](const auto& drawn, const auto& real) {
+    const Member &a = drawn.second, &b = real.second;
+    return a.id == b.id && a.host == b.host && a.replica_port == b.replica_port && (a.is_vacant() || a.keys() == b.keys());
+  };
+  return began.engine == sketch.next.engine && began.protocol == sketch.next.protocol &&
+         std::ranges::equal(sketch.next.replicas, began.replicas, is_as_drawn);
+}
+
+std::string replicas(const std::set<ReplicaId>& ids) { return (ids.size() == 1 ? "replica " : "replicas ") + listed(ids); }
+
+// Asks the members for their next keys, and decides who is absent, who leads and which rules run.
+class Planner {
+ public:
+  Planner(Console& console, const Wishes& wishes, const Sketch& sketch)
+      : console_(console), harbor_(console.harbor()), wishes_(wishes), sketch_(sketch), plan_{sketch.ends, sketch.next, {}} {}
+
+  PlannedChange plan(const GroupStatus& status) {
+    reports_ = console_.ask({.with_next_keys = true}, console_.timeout());
+    if (console_.chain().latest().name != sketch_.ends) throw refused("another operator's change came first; see 'breakwater group show'");
+    for (const std::uint32_t id : wishes_.absent) plan_.absent.insert(ReplicaId(id));
+    expect_new_programs(status);
+    expect_quorum();
+    forget_taken_keys();
+    for (auto& [id, member] : plan_.next.replicas) {
+      if (stays(id)) take_keys(member);
+    }
+    if (!wishes_.rules.empty()) choose_rules();
+    const std::uint32_t f = plan_.next.quorums().f;
+    if (plan_.absent.size() > f) {
+      throw refused("the next configuration would lack " + replicas(plan_.absent) + ", and it may lack " + std::to_string(f) +
+                    "; start them, or name them with --replace or --remove. Nothing was changed");
+    }
+    choose_first(status);
+    return plan_;
+  }
+
+ private:
+  // It brings its own keys for the next configuration, over its present connection.
+  bool stays(ReplicaId id) const { return !sketch_.fresh.contains(id) && sketch_.next.member(id)->is_vacant(); }
+
+  void expect_new_programs(const GroupStatus& status) const {
+    for (const auto& [id, report] : status.reports) {
+      if (report.configuration != 0 || plan_.absent.contains(id) || plan_.next.member(id) == nullptr) continue;
+      throw refused(replicas({id}) + " runs a program that knows no changes; upgrade it first, or name it with --absent");
+    }
+  }
+
+  // A replica of this machine that is replaced has to stop before the change.
+  void expect_quorum() const {
+    std::set<ReplicaId> missing;
+    for (const auto& [id, member] : harbor_.config.replicas) {
+      const bool stops = sketch_.fresh.contains(id) && lives_here(harbor_, member);
+      if (stops || !reports_.contains(id) || !reports_.at(id).votes) missing.insert(id);
+    }
+    const Quorums quorums = harbor_.quorums();
+    if (quorums.n - missing.size() >= quorums.quorum) return;
+    throw NotDone(NotDone::Because::no_quorum, "a change needs " + std::to_string(quorums.quorum) + " replicas that vote, and it cannot count on " +
+                                                   replicas(missing) + "; see 'breakwater status'. Nothing was changed");
+  }
+
+  // A liar may offer keys that somebody else has. The group would refuse the whole plan for that.
+  void forget_taken_keys() {
+    std::map<Bytes, int> uses;
+    const auto count = [&](const PublicKeys& keys, int more) {
+      const auto of = [&](ByteView key) { return uses[Bytes(key.begin(), key.end())] += more; };
+      return std::max(of(keys.key.view()), of(keys.curve_key.view()));
+    };
+    count({}, 1);
+    for (const Era& era : console_.chain().eras()) {
+      for (const auto& [id, member] : era.configuration.replicas) count(member.keys(), 1);
+    }
+    for (const auto& [id, member] : sketch_.next.replicas) count(member.keys(), 1);
+    for (const auto& [id, client] : harbor_.config.clients) {
+      count(client.keys(), 1);
+      for (const PublicKeys& keys : client.earlier) count(keys, 1);
+    }
+    for (const auto& [id, report] : reports_) count(report.next_keys.value_or(PublicKeys{}), 1);
+    for (auto& [id, report] : reports_) {
+      if (report.next_keys && count(*report.next_keys, 0) > 1) report.next_keys.reset();
+    }
+  }
+
+  void take_keys(Member& member) {
+    const Member& present = *harbor_.config.member(member.id);
+    const auto report = reports_.find(member.id);
+    std::optional<PublicKeys> keys = report == reports_.end() ? std::nullopt : report->second.next_keys;
+    if (!keys) {
+      if (!is_local(present.host) && !present.is_vacant() && !plan_.absent.contains(member.id)) {
+        const std::string id = std::to_string(member.id.value);
+        throw refused("replica " + id + " on " + present.host + " gives no keys for the next configuration; start it, or name it "
+                      "with --replace, --remove or --absent " + id + ". Nothing was changed");
+      }
+      plan_.absent.insert(member.id);
+      if (!lives_here(harbor_, present) || present.is_vacant()) return;
+      keys = next_keys_in(harbor_, harbor_.replica_dir(member.id));  // so that it can follow when it is back
+    }
+    member.key = keys->key;
+    member.curve_key = keys->curve_key;
+  }
+
+  // The highest version that all but f can run. A liar can neither raise that nor lower it.
+  void choose_rules() {
+    std::vector<std::uint32_t> known;
+    for (const auto& [id, member] : plan_.next.replicas) {
+      if (!plan_.absent.contains(id)) known.push_back(stays(id) ? reports_.at(id).latest_rules : UINT32_MAX);
+    }
+    std::ranges::sort(known, std::greater{});
+    const Quorums quorums = plan_.next.quorums();
+    const std::uint32_t rules = known.size() < quorums.n - quorums.f ? 0 : known[quorums.n - quorums.f - 1];
+    std::set<ReplicaId> behind;
+    const std::uint32_t wanted = std::max(rules, plan_.next.rules + 1);
+    for (const auto& [id, member] : plan_.next.replicas) {
+      if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_rules < wanted)) behind.insert(id);
+    }
+    if (rules <= plan_.next.rules || rules == UINT32_MAX) {
+      throw refused("the group runs rules " + std::to_string(plan_.next.rules) + ", and too few programs know later ones" +
+                    (behind.empty() ? "" : "; upgrade " + replicas(behind) + " first") + ". Nothing was changed");
+    }
+    plan_.next.rules = rules;
+    plan_.absent.merge(behind);
+  }
+
+  // The present leader goes on leading, unless the operator names another.
+  void choose_first(const GroupStatus& status) {
+    if (wishes_.lead) {
+      if (plan_.absent.contains(plan_.next.first)) throw refused(replicas({plan_.next.first}) + " is absent, so it cannot lead");
+      return;
+    }
+    const std::set<ReplicaId> liars = status.liars(harbor_.quorums());
+    const auto fitness = [&](ReplicaId id) {
+      const bool leads = status.reports.contains(id) && status.reports.at(id).role == harbor_.config.kind().leading_role;
+      return std::tuple(!plan_.absent.contains(id), !liars.contains(id), stays(id), leads);
+    };
+    plan_.next.first = std::ranges::max(plan_.next.quorums().ids(), {}, fitness);
+  }
+
+  Console& console_;
+  const Harbor& harbor_;
+  const Wishes& wishes_;
+  const Sketch& sketch_;
+  PlannedChange plan_;
+  GroupReports reports_;
+};
+
+// Gives each fresh member a directory with keys. An interrupted run may have done that already.
+void prepare_homes(Console& console, Sketch& sketch) {
+  const Harbor& harbor = console.harbor();
+  for (const ReplicaId id : sketch.fresh) {
+    Member& member = sketch.next.replicas.at(id);
+    if (!member.is_vacant()) continue;
+    const bool was_used = std::ranges::any_of(console.chain().eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; });
+    if (const auto place = was_used ? clear_home(harbor, id) : std::nullopt) {
+      console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
+    }
+    const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
+    member.key = keys.key;
+    member.curve_key = keys.curve_key;
+  }
+}
+
+void expect_to_fit_in_a_command(PlannedChange plan) {
+  Reconfigure order{};
+  for (const auto& [id, member] : plan.next.replicas) order.ready[id.value] = {};
+  if (std::max(encode(Approve{std::move(plan)}).size(), encode(order).size()) <= kMaxCommandBytes) return;
+  throw refused("that configuration does not fit in one command; take fewer replicas, or shorter names of hosts");
+}
+
+}  // namespace
+
+std::optional<Changed> change_group(Console& console, const Wishes& wishes, const std::function<bool(const PlannedChange&)>& shown) {
+  const Harbor& harbor = console.harbor();
+  const Note note(harbor, wishes);
+  console.ask({}, console.timeout());  // the group may have moved on
+  std::optional<Sketch> sketch = note.read();
+  std::optional<Changed> changed;
+  if (sketch && has_happened(*sketch, console.chain())) {
+    if (!shown({sketch->ends, console.chain().after(sketch->ends).front().next, {}})) return std::nullopt;
+    console.progress() << "an earlier run of this command has ordered that already" << std::endl;
+    changed = wait_until_begun(console, sketch->ends, std::nullopt);
+  } else {
+    if (!sketch || sketch->ends != console.chain().latest().name) sketch = sketch_of(harbor, wishes);
+    constexpr std::chrono::seconds kForStatus{2};
+    PlannedChange plan = Planner(console, wishes, *sketch).plan(ask_group(harbor, kForStatus, false));
+    expect_to_fit_in_a_command(plan);
+    if (!shown(plan)) return std::nullopt;
+    prepare_homes(console, *sketch);
+    note.write(*sketch);
+    for (const ReplicaId id : sketch->fresh) {
+      const Member& member = plan.next.replicas[id] = sketch->next.replicas.at(id);
+      if (is_local(member.host)) continue;
+      console.progress() << "move " << harbor.replica_dir(id).string() << " to " << member.host
+                         << ", copy cluster.toml beside it, and start replica " << id.value << " there" << std::endl;
+    }
+    console.save();
+    console.approve(plan);
+    changed = carry_out(console, plan);
+  }
+  note.remove();
+  return changed;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,28 @@
+// Changes a group's configuration: the steps of `group change` (docs/protocol.md, "Configurations").
+#pragma once
+
+#include "harbor/console.hpp"
+#include "harbor/wishes.hpp"
+
+namespace breakwater {
+
+struct Changed {
+  Era era;                       // that has begun
+  std::set<ReplicaId> voting;    // its members that said so
+  std::vector<Member> left;      // their hosts may be switched off
+  std::chrono::milliseconds took;  // from the order to the first decision of `era`; 0 if an earlier run gave the order
+};
+
+// `shown` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
+// caller holds the HarborLock. Throws NotDone or UserError; after that, the same wishes go on with the same change.
+std::optional<Changed> change_group(Console& console, const Wishes& wishes, const std::function<bool(const PlannedChange&)>& shown);
+
+// The second half of a change: it takes an approved plan across the border.
+Changed carry_out(Console& console, PlannedChange plan);
+// Waits until the configuration after the one named `ended` works.
+Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Console::Clock::time_point> ordered);
+
+// Stops the processes on this machine that only wait to become members by this plan.
+void stop_newcomers(const Harbor& harbor, const PlannedChange& plan);
+
+}  // namespace breakwater
