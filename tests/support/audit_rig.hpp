@@ -48,7 +48,8 @@ class Keys {
     }
     for (const ClientId id : {kOperator, kDesk, kOtherDesk}) {
       const SigningKey key = SigningKey::from_seed(seed_of(2, id.value));
-      roster.add_client(id, {key.public_key(), id == kOperator ? ClientRole::operator_role : ClientRole::desk});
+      const ClientRole role = id == kOperator ? ClientRole::operator_role : ClientRole::desk;
+      roster.add_client(id, {key.public_key(), role, id == kOtherDesk ? "other-desk" : std::string(name_of(role))});
     }
   }
 

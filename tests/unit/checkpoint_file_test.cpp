@@ -4,20 +4,26 @@
 #include <boost/test/unit_test.hpp>
 
 #include "audit/store_report.hpp"
-#include "crypto/authenticator.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/content_check.hpp"
-#include "tests/support/audit_rig.hpp"
+#include "store/lmdb_disk.hpp"
+#include "tests/support/chain_rig.hpp"
+#include "tests/support/scratch.hpp"
 
 namespace breakwater::audit::testing::checkpoint_file_test {
 namespace {
 
 // A group at a stable checkpoint. The rig's checkpoint interval is 2, so that is slot 2.
 struct Stage {
-  Stage() : checker(harbor.keys.roster), group{{harbor.keys.roster, decode_pbft_slot, {2}}, std::nullopt} {
-    group.signatures.emplace(checker, harbor.keys.config);
+  Stage() : chain(chain_of("pbft")), group(chain, harbor.keys.roster.clients()) {
     harbor.decide(2, harbor.reservation(kDesk, 11));
     for (std::uint32_t id = 0; id < kReplicas; ++id) keep_checkpoint(harbor[id], 2);
+  }
+  Chain chain_of(const std::string& engine) const {
+    Configuration first = configuration_of(1, engine);
+    first.protocol.checkpoint_interval = harbor.keys.config.checkpoint_interval;
+    for (auto& [id, member] : first.replicas) member.key = *harbor.keys.roster.key_of({SignerRole::replica, id.value});
+    return {harbor.keys.cluster, first};
   }
   // Stores the leaves, the root and the certificate, as a replica does.
   void keep_checkpoint(Ledger& ledger, std::uint64_t sequence) {
@@ -31,16 +37,14 @@ struct Stage {
     ledger.put(Table::journal, to_bytes("S"), stable.take());
   }
   CheckpointFile file() {
-    auto read = read_checkpoint(harbor[0].store, harbor.keys.cluster, "pbft", group);
+    auto read = read_checkpoint(harbor[0].store, chain);
     BOOST_REQUIRE_MESSAGE(read.has_value(), (read ? "" : read.error().message));
     return *read;
   }
-  std::string refusal(const CheckpointFile& file) const {
-    return refusal_of(file, harbor.keys.cluster, "pbft", group).value_or("");
-  }
+  std::string refusal(const CheckpointFile& file) const { return refusal_of(file, chain).value_or(""); }
 
   Harbor harbor;
-  Ed25519Checker checker;
+  Chain chain;
   Group group;
 };
 
@@ -113,41 +117,53 @@ BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
   BOOST_TEST(stage.refusal(bad) == "its last slot is not the checkpoint's");
   bad.slot.clear();
   BOOST_TEST(stage.refusal(bad) == "its certificate is for another state");
-  stage.group.signatures.reset();  // as under Raft, where no certificate can be checked
-  BOOST_TEST(mentions(stage.refusal(good), "this group signs nothing"));
+  bad = good;
+  stage.chain = stage.chain_of("raft");  // no certificate can be checked
+  bad.engine = "raft";
+  bad.slot = archived_in(stage.chain.latest(), bad.sequence, nullptr);
+  BOOST_TEST(mentions(stage.refusal(bad), "this group signs nothing"));
 }
 
 BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
   Stage stage;
   Ledger& ledger = stage.harbor[0];
   ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
-  const auto read = read_checkpoint(ledger.store, stage.harbor.keys.cluster, "pbft", stage.group);
+  const auto read = read_checkpoint(ledger.store, stage.chain);
   BOOST_REQUIRE(!read.has_value());
   BOOST_TEST(mentions(read.error().message, "its state is at checkpoint 4, the last certified is checkpoint 2"),
              read.error().message);
 }
 
-BOOST_AUTO_TEST_CASE(an_imported_store_says_so_until_its_replica_begins) {
+BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
   Stage stage;
   const CheckpointFile file = stage.file();
   MemoryDisk disk;
   const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
-  BOOST_REQUIRE(fill_imported(store, history_in(file), records_of(file)).has_value());
+  BOOST_REQUIRE(fill(store, file, stage.chain).has_value());
   BOOST_TEST(check_content(disk).value().sound());
   Store again = Store::open(disk, ours).value();
   BOOST_TEST(!again.was_empty());
-  const GivenHistory given{SequenceNumber(2), ViewNumber(0)};
-  BOOST_TEST((not_begun(again).value() == NotBegun{given, false}));
+  BOOST_TEST((seat_of(again).value() == Seat{ours.cluster, false, SequenceNumber(0)}));
+  BOOST_TEST(!again.last_key(Table::journal).value().has_value());
   const StoreReport report = read_store(stage.group, again);
   BOOST_TEST(report.problems.empty());
-  BOOST_TEST(report.checkpoint_is_certified);
   BOOST_TEST((report.root == file.root));
-  BOOST_TEST((encode(read_checkpoint(again, stage.harbor.keys.cluster, "pbft", stage.group).value()) == encode(file)));
-  BOOST_REQUIRE(note_joined(again).has_value());
-  BOOST_TEST((not_begun(again).value() == NotBegun{given, true}));
-  BOOST_REQUIRE(note_begun(again).has_value());
-  BOOST_TEST(!not_begun(again).value().has_value());
+}
+
+// A reader of a running replica has a read-only disk.
+BOOST_AUTO_TEST_CASE(a_checkpoint_is_read_from_a_read_only_disk) {
+  ChangingGroup group("raft");
+  group.decide_up_to(4);
+  const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
+  const breakwater::testing::Scratch directory;
+  const StoreIdentity ours{group.keys.cluster, ReplicaId(3)};
+  for (const OpenMode mode : {OpenMode::read_write, OpenMode::read_only}) {
+    const auto disk = LmdbDisk::open(directory.path() / "store", mode).value();
+    Store store = Store::open(*disk, ours).value();
+    if (mode == OpenMode::read_write) BOOST_REQUIRE(fill(store, file, group.first));
+    BOOST_TEST((encode(read_checkpoint(store, group.first).value()) == encode(file)));
+  }
 }
 
 // A crash before the end of an import leaves a store without an identity. No replica accepts such a store.
@@ -158,7 +174,7 @@ BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
   const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
   disk.fail_commit(1);
-  BOOST_TEST(!fill_imported(store, history_in(file), records_of(file)).has_value());
+  BOOST_TEST(!fill(store, file, stage.chain).has_value());
   const auto opened = Store::open(disk, ours);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST(mentions(opened.error().message, "holds data but no identity"), opened.error().message);

@@ -1,0 +1,165 @@
+// Stores of a group that changes, built by hand with real signatures, for the offline readers to examine.
+#pragma once
+
+#include <deque>
+
+#include "raft/entry.hpp"
+#include "replica/leaf_keys.hpp"
+#include "replica/past_history.hpp"
+#include "replica/seat.hpp"
+#include "tests/support/audit_rig.hpp"
+
+namespace breakwater::audit::testing {
+
+inline SigningKey member_key(std::uint32_t configuration, std::uint32_t id) {
+  return SigningKey::from_seed(seed_of(static_cast<std::uint8_t>(3 + configuration), id));
+}
+
+// Replicas 0 to 3, with a checkpoint every four slots.
+inline Configuration configuration_of(std::uint32_t number, const std::string& engine) {
+  Configuration made;
+  made.number = number;
+  made.engine = engine;
+  made.protocol.checkpoint_interval = 4;
+  made.protocol.log_window = 8;
+  for (std::uint32_t id = 0; id < kReplicas; ++id) {
+    const PublicKey key = member_key(number, id).public_key();
+    made.replicas[ReplicaId(id)] = {ReplicaId(id), "host-" + std::to_string(id), 1, 2, key, {key.bytes}};
+  }
+  return made;
+}
+
+inline SignedStatement signed_in(const Era& era, std::uint32_t id, Statement statement) {
+  statement.signer = {SignerRole::replica, id};
+  return {statement, member_key(era.configuration.number, id).sign(statement.encode())};
+}
+
+inline Certificate certified_in(const Era& era, StatementKind kind, SequenceNumber n, const Digest& digest,
+                                const std::vector<std::uint32_t>& signers = kQuorum) {
+  Certificate out{without_signer({kind, era.name, {}, {}, n, digest}), {}};
+  for (const std::uint32_t id : signers)
+    out.entries.push_back({ReplicaId(id), signed_in(era, id, out.statement).signature});
+  return out;
+}
+
+inline pbft::Evidence contradiction_in(const Era& era, std::uint32_t id) {
+  const auto prepare = [&](std::uint8_t digest) {
+    return signed_in(era, id, {StatementKind::prepare, era.name, {}, {}, era.base.next(), Digest{{digest}}});
+  };
+  return pbft::contradiction(prepare(1), prepare(2), {}).value();
+}
+
+// Returns the archive's record of a slot that `era` decided, even beyond its end.
+inline Bytes archived_in(const Era& era, SequenceNumber n, const BatchPtr& batch,
+                         const std::vector<std::uint32_t>& signers = kQuorum) {
+  if (!era.configuration.kind().signs) return raft::encode_archived({n, {ViewNumber(1), batch}});
+  const Digest digest = batch == nullptr ? kNullDigest : batch->digest;
+  return pbft::encode_archived(certified_in(era, StatementKind::commit, n, digest, signers), batch);
+}
+
+// Slot 1 opens suites C-1 and C-2 of voyage V. Each ledger's own application is the state of that replica.
+struct ChangingGroup {
+  explicit ChangingGroup(const std::string& engine) : first(keys.cluster, configuration_of(1, engine)), chain(first) {
+    for (std::uint32_t id = 0; id < kReplicas; ++id) {
+      present[id] = &ledgers.emplace_back(keys, id);
+      present[id]->application.enter(chain.latest());
+    }
+    decide(Harbor::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
+  }
+
+  Ledger& operator[](std::uint32_t id) { return *present.at(id); }
+  static void write(Ledger& ledger, const Record& record) { BOOST_REQUIRE(ledger.store.commit({&record, 1})); }
+  static void keep_checkpoint(Ledger& ledger, SequenceNumber n) {
+    std::vector<Record> leaves = ledger.application.take_unsaved();
+    BOOST_REQUIRE(ledger.store.commit_sealed(leaves));
+    ledger.keep_root(n.value, ledger.application.root());
+    ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(n.value).take());
+  }
+  void execute(std::uint32_t id, const Era& era, SequenceNumber n, const BatchPtr& batch,
+               const std::vector<std::uint32_t>& signers = kQuorum) {
+    Ledger& ledger = (*this)[id];
+    ledger.put(Table::archive, sequence_key(n), archived_in(era, n, batch, signers));
+    ledger.application.apply({n, {}, batch, false});
+    if (n.value % 4 == 0) keep_checkpoint(ledger, n);
+  }
+  // The replicas that are `up` decide the next slot.
+  void decide(const BatchPtr& batch = nullptr) {
+    last = last.next();
+    for (const std::uint32_t id : up) execute(id, chain.latest(), last, batch);
+  }
+  void decide_up_to(std::uint64_t n) {
+    while (last.value < n) decide();
+  }
+  BatchPtr sale(ClientId client, std::uint64_t booking) const {
+    return Harbor::batch(2, {keys.request(client, booking, booking::Reserve{{"V", "C-1", std::nullopt}, booking})});
+  }
+
+  // Returns a certified border at the last slot, with the state of replica 0.
+  Border border_to(const std::string& engine) {
+    const Era& era = chain.latest();
+    Border border{era.name, last, (*this)[0].application.root(),
+                  configuration_of(era.configuration.number + 1, engine)};
+    for (const std::uint32_t id : kQuorum) {
+      border.votes[id] = member_key(era.configuration.number, id).sign(border.statement(id).encode());
+    }
+    return border;
+  }
+  void cross(const Border& border) {
+    const auto added = chain.add(border, Chain::Breaks::trusted);
+    BOOST_REQUIRE_MESSAGE(added.has_value(), (added ? "" : added.error()));
+    for (const std::uint32_t id : up) {
+      keep_checkpoint((*this)[id], last);
+      seat(id, 1);
+    }
+  }
+  void change_to(const std::string& engine) { cross(border_to(engine)); }
+  void seat(std::uint32_t id, std::uint64_t votes_from) {
+    for (const Border& border : chain.borders()) write((*this)[id], border_record(border));
+    write((*this)[id], seat_record({chain.latest().name, true, SequenceNumber(votes_from)}));
+    (*this)[id].application.enter(chain.latest());
+  }
+  // The replica takes the state of replica 0, which must be at a checkpoint.
+  void take_over(std::uint32_t id, std::uint64_t votes_from) {
+    Ledger& ledger = (*this)[id];
+    ledger.application.clear();
+    BOOST_REQUIRE((*this)[0].store.scan(Table::leaves, {}, [&](ByteView key, ByteView value) {
+      return ledger.application.load(leaf_key(key), value);
+    }));
+    ledger.forget_roots();
+    keep_checkpoint(ledger, last);
+    write(ledger, taken_over_record({last}));
+    write(ledger, installed_states_record({{last, ledger.application.root()}}));
+    if (const Era& era = chain.latest(); !era.configuration.kind().signs && last > era.base) {  // for its term
+      ledger.put(Table::archive, sequence_key(last), (*this)[0].store.get(Table::archive, sequence_key(last))->value());
+    }
+    seat(id, votes_from);
+    up.insert(id);
+  }
+  // The replica loses its store, and begins again at the latest border.
+  void replace(std::uint32_t id) {
+    present[id] = &ledgers.emplace_back(keys, id);
+    take_over(id, last.value + 1);
+  }
+
+  // The reader trusts `trusted`, and learns the rest from the stores.
+  Group group(Chain trusted) const {
+    for (const auto& [id, ledger] : present) follow_borders_in(ledger->store, trusted);
+    return {std::move(trusted), keys.roster.clients()};
+  }
+  Report examine(const Chain& trusted) const {
+    std::map<ReplicaId, Exhibit> stores;
+    for (const auto& [id, ledger] : present) stores[ReplicaId(id)] = &ledger->store;
+    return audit::examine(group(trusted), stores, [](ReplicaId, SequenceNumber) {});
+  }
+  Report examine() const { return examine(first); }
+
+  Keys keys;
+  const Chain first;
+  Chain chain;
+  std::deque<Ledger> ledgers;
+  std::map<std::uint32_t, Ledger*> present;
+  std::set<std::uint32_t> up = {0, 1, 2, 3};
+  SequenceNumber last;
+};
+
+}  // namespace breakwater::audit::testing
