@@ -15,7 +15,7 @@ struct Group::Owned {
   std::deque<Ed25519Checker> checkers;
 };
 
-Group::Group(Chain chain, const Clients& clients) {
+Group::Group(Chain chain, const Clients& clients, const SignatureChecker* stand_in) {
   const auto owned = std::make_shared<Owned>(std::move(chain));
   Roster of_clients(owned->chain.group());
   for (const auto& [id, client] : clients) of_clients.add_client(id, client);
@@ -27,7 +27,8 @@ Group::Group(Chain chain, const Clients& clients) {
         roster, signs ? decode_pbft_slot : decode_raft_slot, {protocol.checkpoint_interval, protocol.service}};
     periods_.push_back({reading, std::nullopt, &era, owned->chain.end_of(era)});
     if (!signs) continue;
-    periods_.back().signatures.emplace(owned->checkers.emplace_back(roster), judging_config(of_clients.group(), era));
+    const SignatureChecker& checker = stand_in != nullptr ? *stand_in : owned->checkers.emplace_back(roster);
+    periods_.back().signatures.emplace(checker, judging_config(of_clients.group(), era));
   }
   owned_ = owned;
 }

@@ -44,7 +44,8 @@ class Group {
  public:
   // A group without a chain, which can never change.
   Group(Reading reading, std::optional<SignedGroup> signatures) : periods_{{reading, std::move(signatures)}} {}
-  Group(Chain chain, const Clients& clients);
+  // The simulator checks signatures with `stand_in`, which must outlive the group.
+  Group(Chain chain, const Clients& clients, const SignatureChecker* stand_in = nullptr);
 
   std::span<const Period> periods() const { return periods_; }
   const Period& latest() const { return periods_.back(); }

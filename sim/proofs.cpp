@@ -1,6 +1,7 @@
 #include "sim/proofs.hpp"
 
 #include <algorithm>
+#include <deque>
 
 #include "audit/decided_slot.hpp"
 #include "crypto/batch.hpp"
@@ -11,6 +12,7 @@
 namespace breakwater::sim {
 
 std::optional<Violation> ProofJudge::run() {
+  if (plan_.options.may_change) return run_across_borders();
   Disks disks;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
   // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
@@ -23,6 +25,32 @@ std::optional<Violation> ProofJudge::run() {
   if (!problem.empty())
     return Violation{"proofs", "the store of replica " + std::to_string(id) + " " + what + ": " + problem};
   return std::nullopt;
+}
+
+// Audits the stores as they are. The hosts that are no members of the latest configuration give former stores.
+std::optional<Violation> ProofJudge::run_across_borders() const {
+  const Chain& chain = world_.history();
+  std::deque<Store> stores;
+  std::map<ReplicaId, audit::Exhibit> exhibits;
+  std::vector<audit::FormerStore> former;
+  for (std::uint32_t host = 0; host < plan_.options.hosts(); ++host) {
+    const ReplicaId id(host);
+    const auto store = Store::open(world_.disk(host), {chain.group(), id});
+    if (world_.is_lost(host) || !store || store->was_empty()) continue;
+    const Member* const member = chain.latest().configuration.member(id);
+    stores.push_back(*store);
+    if (member != nullptr && !member->is_vacant()) exhibits[id] = {&stores.back()};
+    else former.push_back({id, &stores.back()});
+  }
+  const audit::Group group(chain, world_.roster().clients(), &world_.crypto());
+  audit::Report report = audit::examine(group, exhibits, [](ReplicaId, SequenceNumber) {}, former);
+  report.accused.merge(report.accused_before);
+  std::string problem = objection(report, std::nullopt);
+  if (problem.empty() && !report.former_damage.empty())
+    problem = "the audit reports damage: " + report.former_damage.front();
+  if (problem.empty() && report.missing.empty() && !report.doubts.empty())
+    problem = "the audit doubts a sound group: " + report.doubts.front();
+  return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
 
 audit::Report ProofJudge::examine(Disks& disks) const {

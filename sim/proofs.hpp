@@ -27,6 +27,7 @@ class ProofJudge {
  private:
   using Disks = std::map<std::uint32_t, MemoryDisk>;
 
+  std::optional<Violation> run_across_borders() const;
   audit::Report examine(Disks& disks) const;
   std::string objection(const audit::Report& report, std::optional<std::uint32_t> altered) const;
   std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);

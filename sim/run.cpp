@@ -107,9 +107,7 @@ class Run {
   }
 
   // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited.
-  bool is_audited() const {
-    return plan_.is_beyond_budget || (plan_.options.seed % kAuditedEvery == 0 && !plan_.options.may_change);
-  }
+  bool is_audited() const { return plan_.is_beyond_budget || plan_.options.seed % kAuditedEvery == 0; }
 
   void after_faults() {
     world_.end_faults();
