@@ -28,11 +28,11 @@ class NewGroup {
     if (member.runs || member.is_refused) return;
     member.runs = true;
     member.store.emplace(Store::open(member.disk, {cluster_.cluster, ReplicaId(id)}).value());
-    const std::optional<NotBegun> mark = not_begun(*member.store).value();
-    if (!mark) return;
+    const Start start = start_of(*member.store).value();
+    if (start == Start::begun) return;
     member.beginning.emplace(
         Beginning::Parts{ReplicaId(id), cluster_.quorums(), cluster_.protocol, *member.store, *member.kit, member},
-        *mark);
+        start == Start::joined);
   }
   void die(std::uint32_t id) {
     members_[id]->runs = false;
@@ -66,7 +66,7 @@ class NewGroup {
  private:
   struct Member final : Outlet {
     Member(NewGroup& g, std::uint32_t i)
-        : group(g), id(i), kit(make_engine_kit(g.cluster_, ReplicaId(i), Seed{{1}}, *g.roster_)) {}
+        : group(g), id(i), kit(make_engine_kit(g.cluster_, g.cluster_.chain().latest(), ReplicaId(i), Seed{{1}}, *g.roster_)) {}
     void send(std::optional<ReplicaId>, const MessagePtr& message) override {
       for (std::uint32_t to = 0; to < kMembers; ++to) {
         if (to != id) group.links_.push_back({id, to, message});
