@@ -15,6 +15,7 @@ class IdleEngine : public Engine {
   void tick(AgreedTime) override {}
   void persisted(PersistToken) override {}
   void executed(const Committed&, const Execution&) override {}
+  void end_at(SequenceNumber) override {}
   Ready finish_round() override { return {}; }
   EngineStatus status() const override { return {}; }
 };
