@@ -55,7 +55,7 @@ void write_diagram(std::ofstream& out, std::uint64_t seed, const sim::Plan& plan
   const std::size_t shown = std::min(lines.size(), kDiagramArrows);
   out << kFirstWords << " " << seed << ", the last " << shown << " events: " << end.substr(0, end.find('\n'))
       << "\nsequenceDiagram\n";
-  const std::size_t places = plan.options.replicas + plan.options.twins.size();
+  const std::size_t places = plan.options.hosts() + plan.options.twins.size();
   for (std::size_t place = 0; place < places; ++place) out << "  participant R" << place << "\n";
   for (auto line = lines.end() - static_cast<std::ptrdiff_t>(shown); line != lines.end(); ++line) {
     out << line->diagram << "\n";

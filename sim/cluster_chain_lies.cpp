@@ -72,7 +72,9 @@ MessagePtr Cluster::falsify(const Node& liar, Followed answer) {
 }
 
 ChainAnswer Cluster::falsify(const Node& liar, ChainAnswer answer) {
-  if (!options_.lies_about_chain || !is_byzantine(liar.id.value) || random_.percent(40)) return answer;
+  if (!options_.lies_about_chain || !is_byzantine(liar.id.value)) return answer;
+  if ((options_.seed + liar.place) % 3 == 0) return {};  // this liar never helps anybody across a border
+  if (random_.percent(40)) return answer;
   ++counts_["false-chain"];
   answer.votes_in = history_.latest().configuration.number;
   if (answer.borders.empty()) return answer;

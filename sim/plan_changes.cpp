@@ -7,6 +7,7 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint32_t kSpareHosts = 4;
+constexpr std::uint64_t kShortRetention = 50;   // slots; more than any window
 constexpr std::uint64_t kBorderPhaseMs = 2500;  // long enough for a view change
 constexpr std::uint64_t kCrashSteps = 5;        // prepare, commit, the last checkpoint, the move, the keys
 constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
@@ -35,6 +36,8 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   o.may_change = o.lies_about_chain = true;
   o.spare_hosts = kSpareHosts;
   if (random.percent(40)) o.far_behind = 8;
+  // Then a newcomer cannot get the first slots. An audit would miss them too, so these seeds are not audited ones.
+  if (o.seed % 4 == 2) o.archive_retention = kShortRetention;
   const auto spare = [&] { return o.replicas + static_cast<std::uint32_t>(random.below(kSpareHosts)); };
   const auto founder = [&] { return static_cast<std::uint32_t>(random.below(o.replicas)); };
   const bool is_calm = plan.faults.empty();
