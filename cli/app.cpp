@@ -64,6 +64,8 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_stop_command(app, options);
   add_replica_command(app, options);
   add_status_command(app, options);
+  add_group_commands(app, options);
+  add_client_command(app, options);
   add_book_command(app, options);
   add_replay_command(app, options);
   add_log_command(app, options);
@@ -88,7 +90,7 @@ std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
   return std::chrono::milliseconds(std::llround(timeout_s.value_or(seconds) * 1000));
 }
 
-int run(int argc, char** argv) {
+int run(int argc, char** argv, const Program& program) {
   occupy_standard_descriptors();
   std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
   std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
@@ -98,6 +100,7 @@ int run(int argc, char** argv) {
     return kDone;
   }
   GlobalOptions options;
+  options.program = program;
   int exit_code = kDone;
   try {
     if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "harbor/user_error.hpp"
+#include "node/program.hpp"
 
 namespace breakwater::cli {
 
@@ -16,11 +17,12 @@ struct GlobalOptions {
   std::string dir;  // as given; empty: see node/harbor_dir.hpp
   bool json = false;
   std::optional<double> timeout_s;
+  Program program = this_program();
 
   std::filesystem::path harbor() const;  // absolute
   std::chrono::milliseconds timeout_or(double seconds) const;
 };
 
-int run(int argc, char** argv);
+int run(int argc, char** argv, const Program& program = this_program());
 
 }  // namespace breakwater::cli

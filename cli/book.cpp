@@ -77,6 +77,7 @@ std::string why_unknown(const Answer& answer, const Quorums& quorums) {
   if (answer.outcome->status == ReplyStatus::expired) {
     return "the group has forgotten the outcome of request " + std::to_string(answer.outcome->number.value);
   }
+  if (answer.outcome->status == ReplyStatus::key_refused) return "this client was revoked, or has new keys";
   if (answer.outcome->status) return "this program does not understand the answer";
   if (quorums.weak == 1) return "no replica answered in time";
   return "fewer than " + std::to_string(quorums.weak) + " replicas agreed in time";
@@ -213,9 +214,9 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   std::optional<ReceiptKeeper> receipt;
   if (!receipt_file.empty()) receipt.emplace(harbor, receipt_file);
   HarborClient client(harbor, as, nullptr, HarborClient::kOne);
-  if (receipt) receipt->ask(client.client());
+  if (receipt) receipt->ask(client);
   const Answer answer = ask(harbor, client, command, options.timeout_or(30));
-  if (receipt && answer.outcome) receipt->keep(*answer.outcome);
+  if (receipt && answer.outcome) receipt->keep(*answer.outcome, client.chain());
   if (options.json) {
     Json json = answer_json(answer, as);
     const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;

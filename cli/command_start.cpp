@@ -33,8 +33,7 @@ std::map<ReplicaId, std::string> liars(const Harbor& harbor, const std::vector<s
     }
     const ReplicaId id(static_cast<std::uint32_t>(std::stoul(id_text)));
     if (!harbor.config.replicas.contains(id)) {
-      throw UserError("--byzantine '" + item + "': this harbor has replicas 0 to " +
-                      std::to_string(harbor.config.replicas.size() - 1));
+      throw UserError("--byzantine '" + item + "': this harbor has replicas " + ids_of(harbor.config));
     }
     const auto strategy = parse_strategy(harbor.config, item.substr(equals + 1));
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
@@ -103,6 +102,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   // If the reader of "ready" is gone, nobody else would stop the replicas.
   for (std::uint64_t look = 0; !was_interrupted() && std::cout; ++look) {
     for (const ReplicaId id : started.fallen()) std::cerr << "breakwater: " << started.describe_fall(id) << "\n";
+    if (started.count() == 0) started.adopt_restarted();
     if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
     if (look % 10 == 0) started.adopt_restarted();  // this reads all of /proc
     std::this_thread::sleep_for(std::chrono::milliseconds(100));

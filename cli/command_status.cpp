@@ -55,6 +55,7 @@ Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus
           {"up", true},
           {"votes", group.voting().contains(id)},
           {"role", r.role},
+          {"configuration", std::max(r.configuration, 1u)},
           {"view", r.view.value},
           {"chosen", r.chosen.value},
           {"executed", r.executed.value},
@@ -69,7 +70,7 @@ Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus
           {"counters", std::move(counters)}};
 }
 
-std::string listed(const auto& ids) {
+std::string spaced(const auto& ids) {
   std::string text;
   for (const ReplicaId id : ids) text += (text.empty() ? "" : " ") + std::to_string(id.value);
   return text;
@@ -77,6 +78,7 @@ std::string listed(const auto& ids) {
 
 // Describes a replica that did not answer.
 std::string what_is_known(const Harbor& harbor, const Member& replica) {
+  if (replica.is_vacant()) return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
   switch (process_of(harbor, replica)) {
     case ReplicaProcess::runs:
       return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();
@@ -106,15 +108,15 @@ void print_replica(const Harbor& harbor, const StatusReport& r, const GroupStatu
   else if (group.deaf.contains(r.replica)) {
     note("it hears too few others: check its firewall, and restart the others if its address has changed");
   } else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
-    note("it and replica " + listed(others->second) + " have heard nothing from each other for some seconds");
+    note("it and replica " + spaced(others->second) + " have heard nothing from each other for some seconds");
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
-  if (!r.cut_off.empty()) note("CUT OFF from " + listed(r.cut_off));
+  if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
   const std::set<ReplicaId> liars = group.liars(harbor.quorums());
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
   for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);
-  if (!convicted.empty()) note("convicted: " + listed(convicted));
-  if (!claimed.empty()) note("claims that replica " + listed(claimed) + " lied; 'breakwater audit' checks that");
+  if (!convicted.empty()) note("convicted: " + spaced(convicted));
+  if (!claimed.empty()) note("claims that replica " + spaced(claimed) + " lied; 'breakwater audit' checks that");
   if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
   const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
   constexpr std::uint64_t kWorthTelling = 60'000;
@@ -135,16 +137,16 @@ std::string outlook(const GroupStatus& group, const Quorums& q) {
   }
   if (!spare) return votes + ", and a quorum needs " + std::to_string(q.quorum) + ": nothing is decided";
   const std::set<ReplicaId> liars = group.liars(q);
-  std::string besides = liars.empty() ? "" : ", replica " + listed(liars) + " proved to lie";
+  std::string besides = liars.empty() ? "" : ", replica " + spaced(liars) + " proved to lie";
   if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
-    besides += ", replica " + listed(late) + " far behind";
+    besides += ", replica " + spaced(late) + " far behind";
   if (*spare == 0) return votes + besides + ": NO SPARE, the group stops if one more replica stops";
   return votes + besides + ": " + std::to_string(*spare) + " more may stop";
 }
 
 void print_table(const Harbor& harbor, const GroupStatus& group) {
   const Quorums q = harbor.quorums();
-  std::cout << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  engine " << harbor.config.engine
+  std::cout << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  configuration " << harbor.config.number << "  engine " << harbor.config.engine
             << "  n " << q.n << "  " << survives(harbor.config.kind(), q) << "\n"
             << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  "
             << outlook(group, q) << "\n";
@@ -182,6 +184,7 @@ Json status_json(const Harbor& harbor, const GroupStatus& group) {
   Json convicted = Json::array();
   for (const ReplicaId id : group.liars(q)) convicted.push_back(id.value);
   return {{"engine", harbor.config.engine},
+          {"configuration", harbor.config.number},
           {"n", q.n},
           {"f", q.f},
           {"quorum", q.quorum},
@@ -196,8 +199,9 @@ Json status_json(const Harbor& harbor, const GroupStatus& group) {
           {"replicas", std::move(replicas)}};
 }
 
-int show_status(const Harbor& harbor, const GlobalOptions& options, bool on_cleared_screen) {
+int show_status(Harbor harbor, const GlobalOptions& options, bool on_cleared_screen) {
   const GroupStatus group = ask_group(harbor, options.timeout_or(3), true);
+  if (group.later) harbor.config.move_to(*group.later);
   if (on_cleared_screen) std::cout << "\033[H\033[2J";
   if (options.json) print_json(status_json(harbor, group));
   else print_table(harbor, group);

@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "chain/carried_proof.hpp"
 #include "harbor/proof_file.hpp"
 
 namespace breakwater::cli {
@@ -12,7 +13,7 @@ constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
 ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file)
-    : file_(file), weak_quorum_(harbor.quorums().weak), roster_(harbor.config.roster()), checker_(roster_) {
+    : file_(file) {
   if (harbor.config.engine != "pbft") {
     throw UserError("no receipt from a group with engine \"" + harbor.config.engine + "\" (" +
                     harbor.cluster_file().string() +
@@ -26,15 +27,18 @@ ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file)
   if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
 }
 
-void ReceiptKeeper::ask(Client& client) const { client.want_receipts(roster_, checker_, kWaitForReceipt); }
+void ReceiptKeeper::ask(HarborClient& client) const { client.want_receipts(kWaitForReceipt); }
 
-void ReceiptKeeper::keep(const Outcome& outcome) {
+void ReceiptKeeper::keep(const Outcome& outcome, const Chain& chain) {
+  const Era& era = chain.of_slot(outcome.sequence);
   if (outcome.receipt) {
-    const auto written = write_new_file(file_, encode(*outcome.receipt));
+    const auto written = write_new_file(file_, with_borders(chain, era, encode(*outcome.receipt)));
     trouble_ = written ? "" : "no receipt: " + written.error() + "; the outcome stands";
+  } else if (outcome.status == ReplyStatus::executed && !era.configuration.kind().signs) {
+    trouble_ = "no receipt: a " + era.configuration.engine + " configuration decided that slot; the outcome stands";
   } else if (outcome.status == ReplyStatus::executed) {
     trouble_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
-               std::to_string(weak_quorum_) + " required replicas still had their signature of slot " +
+               std::to_string(era.configuration.quorums().weak) + " required replicas still had their signature of slot " +
                std::to_string(outcome.sequence.value) +
                "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
   } else {

@@ -6,17 +6,14 @@
 
 namespace breakwater::cli {
 
-// Not movable; it must outlive the client that it asks.
 class ReceiptKeeper {
  public:
   // Throws UserError before anything is sent if the group does not sign replies, or the file exists or is unwritable.
   ReceiptKeeper(const Harbor& harbor, const std::string& file);
-  ReceiptKeeper(const ReceiptKeeper&) = delete;
-  ReceiptKeeper& operator=(const ReceiptKeeper&) = delete;
 
-  void ask(Client& client) const;
+  void ask(HarborClient& client) const;
   // Writes the receipt atomically, if the outcome has one.
-  void keep(const Outcome& outcome);
+  void keep(const Outcome& outcome, const Chain& chain);
   bool kept() const { return trouble_.empty(); }
   const std::string& file() const { return file_; }
   // Prints where the receipt is, or explains on stderr why there is none and how to fix that. Returns the exit code,
@@ -25,9 +22,6 @@ class ReceiptKeeper {
 
  private:
   std::string file_;
-  std::uint32_t weak_quorum_;
-  Roster roster_;
-  Ed25519Checker checker_;
   std::string trouble_ = "no outcome yet";  // why there is no receipt
 };
 

@@ -7,15 +7,18 @@
 #include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/proof_file.hpp"
+#include "node/key_files.hpp"
 
 namespace breakwater {
 
 namespace {
 
+constexpr const char* kNote = "change.pending";
+
 // Lets the same command go on after an interruption: with the same ids, ports and keys, and never a second time.
 class Note {
  public:
-  Note(const Harbor& harbor, const Wishes& wishes) : file_(harbor.dir / "change.pending"), wishes_(wishes.digest()) {}
+  Note(const Harbor& harbor, const Wishes& wishes) : file_(harbor.dir / kNote), wishes_(wishes.digest()) {}
 
   std::optional<Sketch> read() const {
     constexpr std::size_t kLongest = 65536;
@@ -192,7 +195,8 @@ void prepare_homes(Console& console, Sketch& sketch) {
   const Harbor& harbor = console.harbor();
   for (const ReplicaId id : sketch.fresh) {
     Member& member = sketch.next.replicas.at(id);
-    if (!member.is_vacant()) continue;
+    const bool has_keys = std::ranges::contains(KeyFiles(harbor.replica_dir(id)).spares(), member.keys(), &SecretKeys::public_keys);
+    if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
     const bool was_used = std::ranges::any_of(console.chain().eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; });
     if (const auto place = was_used ? clear_home(harbor, id) : std::nullopt) {
       console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
@@ -211,6 +215,8 @@ void expect_to_fit_in_a_command(PlannedChange plan) {
 }
 
 }  // namespace
+
+void forget_change(const Harbor& harbor) { std::filesystem::remove(harbor.dir / kNote); }
 
 std::optional<Changed> change_group(Console& console, const Wishes& wishes, const std::function<bool(const PlannedChange&)>& shown) {
   const Harbor& harbor = console.harbor();

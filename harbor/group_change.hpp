@@ -17,6 +17,9 @@ struct Changed {
 // caller holds the HarborLock. Throws NotDone or UserError; after that, the same wishes go on with the same change.
 std::optional<Changed> change_group(Console& console, const Wishes& wishes, const std::function<bool(const PlannedChange&)>& shown);
 
+// After this, the same wishes mean a new change.
+void forget_change(const Harbor& harbor);
+
 // The second half of a change: it takes an approved plan across the border.
 Changed carry_out(Console& console, PlannedChange plan);
 // Waits until the configuration after the one named `ended` works.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "harbor/engine_tools.hpp"
+#include "harbor/guides.hpp"
 #include "node/key_files.hpp"
 
 namespace breakwater {

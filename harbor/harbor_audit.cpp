@@ -32,7 +32,7 @@ struct Place {
 
 std::vector<Place> places_of(const Harbor& harbor, audit::Unread& unread) {
   std::vector<Place> places;
-  for (const ReplicaId id : replicas_of(harbor)) {
+  for (const ReplicaId id : harbor.homes()) {
     places.push_back({id, harbor.replica_dir(id) / "store"});
     const FormerStores former = former_stores(harbor.replica_dir(id));
     for (const FormerDirectory& d : former.found) places.push_back({id, d.path, true, d.given_up_at});

@@ -5,6 +5,7 @@
 #include "harbor/console.hpp"
 #include "harbor/ownership.hpp"
 #include "harbor/process.hpp"
+#include "harbor/wishes.hpp"
 #include "node/former_stores.hpp"
 #include "node/key_files.hpp"
 #include "node/process_table.hpp"
@@ -36,6 +37,25 @@ std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId 
   if (error) throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
   sync_directory(home);
   return place;
+}
+
+Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost) {
+  const std::string name = "replica " + std::to_string(id.value);
+  const Member* const present = harbor.config.member(id);
+  if (address.empty() && present == nullptr) throw UserError(name + " is no member yet; say where it will listen, with --host");
+  Member member = address.empty() ? *present : address_of(harbor, id, address, "--host");
+  if (is_lost) clear_home(harbor, id);
+  KeyFiles files(harbor.replica_dir(id));
+  if (const std::optional<SecretKeys> current = files.current()) {
+    if (running_replica(harbor.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
+      throw UserError(name + " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
+    }
+    if (const auto erased = files.erase_current(); !erased) throw UserError(erased.error());  // of an ended configuration
+  }
+  const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
+  member.key = keys.key;
+  member.curve_key = keys.curve_key;
+  return member;
 }
 
 HarborLock::HarborLock(const std::filesystem::path& dir) {

@@ -5,18 +5,8 @@
 
 namespace breakwater {
 
-std::set<ReplicaId> replicas_of(const Harbor& harbor) {
-  std::set<ReplicaId> ids;
-  for (ReplicaId id(0); id.value < kMostReplicas; id = id.next()) {
-    std::error_code unread;
-    const bool is_here = std::filesystem::is_directory(harbor.replica_dir(id), unread);
-    if (is_here || harbor.config.replicas.contains(id)) ids.insert(id);
-  }
-  return ids;
-}
-
 ReplicaId known_replica(const Harbor& harbor, std::uint32_t id) {
-  const std::set<ReplicaId> ids = replicas_of(harbor);
+  const std::set<ReplicaId> ids = harbor.homes();
   if (ids.contains(ReplicaId(id))) return ReplicaId(id);
   std::string list;
   for (const ReplicaId known : ids) list += (list.empty() ? "" : ", ") + std::to_string(known.value);

@@ -8,9 +8,7 @@
 
 namespace breakwater {
 
-// Returns the members, and every other replica that has a directory here: learners, and replicas that left.
-std::set<ReplicaId> replicas_of(const Harbor& harbor);
-// Throws UserError for a replica that is not one of those.
+// Throws UserError for a replica that is not one of Harbor::homes().
 ReplicaId known_replica(const Harbor& harbor, std::uint32_t id);
 // Throws UserError if the replica runs.
 void expect_stopped(const Harbor& harbor, ReplicaId id);

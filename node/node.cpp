@@ -189,7 +189,8 @@ std::expected<void, StoreError> Node::perform() {
   if (beginning_) return {};  // the engine got no input, and must send nothing
   const Clock::time_point begun = parts_.clocks.steady();
   auto done = parts_.succession.run();
-  if (done) done = parts_.host.admit(replica_.group()).transform_error(StoreError::not_of_the_store);
+  const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
+  if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
   effects_time_ += parts_.clocks.steady() - begun;
   return done;
 }

@@ -56,6 +56,18 @@ class Section {
     if (!value.empty() && !fixed) complain(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
     return fixed.value_or(Fixed{});
   }
+  // An optional list of hexadecimal texts.
+  std::vector<Bytes> blobs(const std::string& key) {
+    const toml::node* node = find(key, false);
+    std::vector<Bytes> all;
+    if (node == nullptr) return all;
+    const toml::array* items = node->as_array();
+    for (std::size_t i = 0; items != nullptr && i < items->size(); ++i) {
+      if (auto bytes = from_hex((*items)[i].value_or(std::string("?")))) all.push_back(std::move(*bytes));
+    }
+    if (items == nullptr || all.size() != items->size()) complain(key, "must be a list of hexadecimal texts");
+    return all;
+  }
   void complain(const std::string& key, const std::string& mend) {
     if (fault_.empty()) fault_ = where_ + "." + key + " " + mend;
   }

@@ -1,13 +1,10 @@
 #include "store/start_mark.hpp"
 
-#include <algorithm>
-
 namespace breakwater {
 
 namespace {
 const Bytes kImportedKey = to_bytes("imported");  // only format 6 wrote this
 const Bytes kJoinedKey = to_bytes("joined");      // the value is empty
-constexpr std::size_t kRecordsPerTransaction = 1000;
 }  // namespace
 
 std::expected<Start, StoreError> start_of(const Store& store) {
@@ -29,14 +26,6 @@ std::expected<void, StoreError> note_joined(Store& store) {
 std::expected<void, StoreError> note_begun(Store& store) {
   const Record gone{Table::meta, kJoinedKey, std::nullopt};
   return store.commit({&gone, 1});
-}
-
-std::expected<void, StoreError> fill_imported(Store& empty, std::span<const Record> records) {
-  for (std::size_t at = 0; at < records.size(); at += kRecordsPerTransaction) {
-    const auto part = records.subspan(at, std::min(kRecordsPerTransaction, records.size() - at));
-    if (auto done = empty.commit(part); !done) return done;
-  }
-  return empty.claim();
 }
 
 }  // namespace breakwater

@@ -15,8 +15,4 @@ std::expected<Start, StoreError> start_of(const Store& store);
 std::expected<void, StoreError> note_joined(Store& store);
 std::expected<void, StoreError> note_begun(Store& store);
 
-// Fills an empty store, in transactions of a bounded size. The identity is written last, so a store that a crash left
-// incomplete is refused at the next opening.
-std::expected<void, StoreError> fill_imported(Store& empty, std::span<const Record> records);
-
 }  // namespace breakwater

@@ -43,9 +43,9 @@ std::uint64_t Pace::await() {
 }
 
 ClientIdentity identity_of(const Harbor& harbor, const std::string& name) {
-  const ClientConfigEntry* entry = harbor.config.client_named(name);
+  const auto* entry = harbor.config.client_named(name);
   if (entry == nullptr) throw UserError("no client '" + name + "' in " + harbor.cluster_file().string());
-  return {entry->id, harbor.config.cluster};
+  return {entry->first, harbor.config.cluster};
 }
 
 Ed25519Signer signer_of(const Harbor& harbor, const std::string& name) {

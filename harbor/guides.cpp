@@ -1,4 +1,4 @@
-#include "harbor/engine_tools.hpp"
+#include "harbor/guides.hpp"
 
 #include <algorithm>
 
@@ -6,8 +6,12 @@ namespace breakwater {
 
 namespace {
 
-constexpr EngineTools kTools[] = {{"pbft", pbft_guide, true}, {"raft", raft_guide, false}};
-static_assert(std::size(kTools) == std::size(kEngineKinds));
+struct GuideRow {
+  std::string_view engine;
+  std::unique_ptr<Guide> (*make)(const Quorums& quorums);
+};
+constexpr GuideRow kGuides[] = {{"pbft", pbft_guide}, {"raft", raft_guide}};
+static_assert(std::size(kGuides) == std::size(kEngineKinds));
 
 // Wraps the engine's guide and overrides only whether requests are signed.
 class SigningAsTold final : public Guide {
@@ -29,13 +33,8 @@ class SigningAsTold final : public Guide {
 
 }  // namespace
 
-const EngineTools& tools_of(const ClusterConfig& config) {
-  return *std::ranges::find(kTools, std::string_view(config.engine), &EngineTools::engine);
-}
-
-std::unique_ptr<Guide> guide_of(const ClusterConfig& config) {
-  auto guide = tools_of(config).guide(config.quorums());
-  const BenchSettings& bench = config.bench;
+std::unique_ptr<Guide> guide_of(const Configuration& configuration, const BenchSettings& bench) {
+  auto guide = std::ranges::find(kGuides, std::string_view(configuration.engine), &GuideRow::engine)->make(configuration.quorums());
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return guide;
   return std::make_unique<SigningAsTold>(std::move(guide), bench.signed_requests);
 }

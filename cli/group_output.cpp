@@ -1,0 +1,126 @@
+#include "cli/group_output.hpp"
+
+#include <iomanip>
+#include <iostream>
+
+#include "harbor/homes.hpp"
+#include "harbor/key_request.hpp"
+#include "node/key_files.hpp"
+#include "replication/printable.hpp"
+
+namespace breakwater::cli {
+
+int unless_not_done(const GlobalOptions& options, const std::function<void()>& work) {
+  try {
+    work();
+    return kDone;
+  } catch (const NotDone& end) {
+    using enum NotDone::Because;
+    const char* const outcome = end.because == refused ? "refused" : end.because == no_quorum ? "unknown" : "approvals_missing";
+    if (options.json) print_json({{"outcome", outcome}, {"reason", printable(end.what())}});
+    std::cout.flush();
+    std::cerr << "breakwater: " << printable(end.what()) << "\n";
+    return end.because == no_quorum ? kUnknown : kRefused;
+  }
+}
+
+std::string operator_name(const Harbor& harbor, const std::string& as) {
+  if (!as.empty()) return as;
+  for (const auto& [id, client] : harbor.config.clients) {
+    const KeyFiles files(harbor.client_dir(client.name));
+    const bool is_here = std::filesystem::exists(files.where()) || !files.spares().empty();
+    if (client.role == ClientRole::operator_role && !client.is_revoked && is_here) return client.name;
+  }
+  throw UserError("no operator's key under " + (harbor.dir / "clients").string() +
+                  "; run this on an operator's machine. A host asks for new keys with 'breakwater group request'");
+}
+
+int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(Console&)>& work) {
+  return unless_not_done(options, [&] {
+    const HarborLock lock(options.harbor());
+    const Harbor harbor = open_harbor(options.harbor());
+    const std::string name = operator_name(harbor, as);
+    Console console(harbor, name, options.timeout_or(60), std::cerr);
+    if (harbor.config.client_named(name)->second.role != ClientRole::operator_role) {
+      throw refused(name + " is no operator; name one with --as");
+    }
+    work(console);
+  });
+}
+
+Json member_json(const Member& member, std::string_view role) {
+  return {{"id", member.id.value},
+          {"host", member.host},
+          {"port", member.replica_port},
+          {"client_port", member.client_port},
+          {"public_key", member.is_vacant() ? Json(nullptr) : Json(to_hex(member.key.view()))},
+          {"role", role}};
+}
+
+Json configuration_json(const Configuration& c) {
+  Json settings = Json::object();
+  for (const Setting& setting : all_settings()) {
+    if (setting.is_for(c.engine)) settings[std::string(setting.name)] = setting.get(c.protocol);
+  }
+  return {{"number", c.number}, {"engine", c.engine},     {"n", c.quorums().n}, {"f", c.quorums().f},
+          {"rules", c.rules},   {"first", c.first.value}, {"survives", survives(c.kind(), c.quorums())}, {"settings", std::move(settings)}};
+}
+
+Json plan_json(const PlannedChange& plan, const Configuration& present) {
+  Json json = configuration_json(plan.next);
+  json["members"] = json["absent"] = Json::array();
+  for (const auto& [id, member] : plan.next.replicas) json["members"].push_back(member_json(member, present.member(id) != nullptr ? "votes" : "learns"));
+  for (const ReplicaId id : plan.absent) json["absent"].push_back(id.value);
+  return json;
+}
+
+Json client_json(ClientId id, const ClientEntry& client) {
+  return {{"name", client.name},          {"id", id.value}, {"role", name_of(client.role)}, {"revoked", client.is_revoked},
+          {"key_version", client.version.value}, {"public_key", to_hex(client.key.view())}};
+}
+
+Json clients_json(const Clients& clients) {
+  Json all = Json::array();
+  for (const auto& [id, client] : clients) all.push_back(client_json(id, client));
+  return all;
+}
+
+std::string summary(const Configuration& c) {
+  return c.engine + ", " + std::to_string(c.replicas.size()) + " replicas, rules " + std::to_string(c.rules) + "; " +
+         survives(c.kind(), c.quorums());
+}
+
+std::string address_text(const Member& member) {
+  return (member.host.contains(':') ? "[" + member.host + "]" : member.host) + ":" + std::to_string(member.replica_port);
+}
+
+void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
+  std::cout << "configuration " << plan.next.number << " will be " << summary(plan.next) << "\n";
+  std::map<ReplicaId, Member> all = plan.next.replicas;
+  all.insert(present.replicas.begin(), present.replicas.end());
+  for (const auto& [id, member] : all) {
+    const Member* const before = present.member(id);
+    std::string what = plan.next.member(id) == nullptr ? "leaves" : before == nullptr ? "comes" : "stays";
+    if (before != nullptr && address_text(*before) != address_text(member)) what = "moves from " + address_text(*before);
+    else if (before != nullptr && plan.next.member(id) != nullptr && member.is_vacant()) what = plan.absent.contains(id) ? "has no keys" : "begins anew";
+    if (with_own_keys.contains(id)) what += ", with the keys of fingerprint " + fingerprint(member.keys());
+    if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
+    if (id == plan.next.first) what += ", and leads";
+    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member) << " " << what << "\n";
+  }
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);
+    if (before != after && setting.is_for(plan.next.engine)) std::cout << "  " << setting.name << " " << before << " -> " << after << "\n";
+  }
+  if (present.kind().signs && !plan.next.kind().signs) std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
+  std::cout << std::flush;
+}
+
+void print_client(const GlobalOptions& options, const Clients::value_type& entry) {
+  const auto& [id, client] = entry;
+  if (options.json) return print_json(client_json(id, client));
+  std::cout << client.name << " (" << name_of(client.role) << ", id " << id.value << ") "
+            << (client.is_revoked ? "is revoked" : "has the keys of fingerprint " + fingerprint(client.keys())) << "\n";
+}
+
+}  // namespace breakwater::cli

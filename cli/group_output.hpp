@@ -1,0 +1,31 @@
+// What the commands `group` and `client` print, and how they end.
+#pragma once
+
+#include "cli/app.hpp"
+#include "cli/output.hpp"
+#include "harbor/console.hpp"
+
+namespace breakwater::cli {
+
+// Runs `work`. If that throws NotDone, it prints the reason and returns the matching exit code.
+int unless_not_done(const GlobalOptions& options, const std::function<void()>& work);
+
+// Returns `as`, or else the name of an operator whose key is on this machine.
+std::string operator_name(const Harbor& harbor, const std::string& as);
+// Like unless_not_done(), with the harbor locked and a console of that operator.
+int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(Console&)>& work);
+
+Json member_json(const Member& member, std::string_view role);
+// Without "name", "from", "to" and "members".
+Json configuration_json(const Configuration& configuration);
+Json plan_json(const PlannedChange& plan, const Configuration& present);
+Json client_json(ClientId id, const ClientEntry& client);
+Json clients_json(const Clients& clients);
+
+// "pbft, 4 replicas, rules 1; 1 of 4 may lie or crash"
+std::string summary(const Configuration& configuration);
+std::string address_text(const Member& member);
+void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
+void print_client(const GlobalOptions& options, const Clients::value_type& client);
+
+}  // namespace breakwater::cli

@@ -1,0 +1,144 @@
+#include "harbor/restore.hpp"
+
+#include "harbor/backup.hpp"
+#include "harbor/console.hpp"
+#include "harbor/group_status.hpp"
+#include "harbor/homes.hpp"
+#include "harbor/hosts.hpp"
+#include "harbor/proof_file.hpp"
+#include "node/former_stores.hpp"
+#include "node/key_files.hpp"
+#include "node/process_table.hpp"
+
+namespace breakwater {
+
+namespace {
+
+void expect_standstill(const Harbor& harbor) {
+  for (const ReplicaId id : harbor.homes()) {
+    if (!running_replica(harbor.dir, id.value)) continue;
+    throw UserError("replica " + std::to_string(id.value) + " runs; stop all replicas first: " + command_for(harbor.dir, "stop"));
+  }
+  const GroupStatus group = ask_group(harbor, std::chrono::seconds(2), false);
+  if (group.voting().size() < harbor.quorums().quorum && !group.later) return;
+  throw refused("replicas of the group still answer, and two groups would sell the same suites; stop them all first");
+}
+
+// The group forgets the requests after the checkpoint. A client must never use their numbers again.
+std::uint64_t next_lowest_request(std::uint64_t before) {
+  constexpr std::uint64_t kAtLeast = 1'000'000;  // more requests than a client can make in a second
+  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+  return std::max(before + kAtLeast, static_cast<std::uint64_t>(now.count()));
+}
+
+// The break as far as it is signed. The next operator takes this file along.
+class Draft {
+ public:
+  Draft(const Harbor& harbor, const Wishes& wishes) : file_(harbor.dir / "restore.pending"), wishes_(wishes.digest()) {}
+  const std::filesystem::path& file() const { return file_; }
+
+  std::optional<Border> read(const audit::CheckpointFile& checkpoint) const {
+    constexpr std::size_t kLongest = 65536;
+    const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
+    Reader in(bytes);
+    const bool is_same = in.fixed<Digest>() == wishes_;
+    const Border border = decode_border(in);
+    const bool fits = is_same && in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root;
+    return fits ? std::optional(border) : std::nullopt;
+  }
+  void write(const Border& border) const {
+    Writer out;
+    encode(out.fixed(wishes_), border);
+    std::filesystem::remove(file_);
+    if (const auto written = write_new_file(file_, out.take()); !written) throw UserError(written.error());
+  }
+
+ private:
+  std::filesystem::path file_;
+  Digest wishes_;
+};
+
+// Keys that were in a directory during the disaster may be known to others, so all are new.
+Border draw_break(const Harbor& harbor, const audit::CheckpointFile& file, const Wishes& wishes) {
+  Configuration next = sketch_of(harbor, wishes).next;
+  next.protocol.lowest_request = next_lowest_request(next.protocol.lowest_request);
+  for (auto& [id, member] : next.replicas) {
+    if (!member.is_vacant()) continue;
+    const std::filesystem::path waiting = harbor.replica_dir(id) / "restoring";
+    std::filesystem::remove_all(waiting);
+    const PublicKeys keys = next_keys_in(harbor, waiting);
+    member.key = keys.key;
+    member.curve_key = keys.curve_key;
+  }
+  return {harbor.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
+}
+
+void tell_of_clients(const Clients& latest, const Clients& restored, std::ostream& advice) {
+  for (const auto& [id, client] : latest) {
+    const auto then = restored.find(id);
+    if (then != restored.end() && then->second == client) continue;
+    const char* const what = then == restored.end() ? "added" : client.is_revoked ? "revoked" : "given new keys";
+    advice << "breakwater: the client " << client.name << " was " << what << " after this checkpoint; do that again\n";
+  }
+}
+
+// The new keys move into the directory last, so a directory that has them is complete.
+void restore_home(const Harbor& harbor, const Member& member, const audit::CheckpointFile& file, std::ostream& advice) {
+  const std::filesystem::path home = harbor.replica_dir(member.id), waiting = home / "restoring";
+  const std::vector<SecretKeys> keys = KeyFiles(waiting).spares();
+  const std::string id = std::to_string(member.id.value);
+  if (keys.size() != 1 || keys.front().public_keys() != member.keys()) {
+    advice << "on " << member.host << ": take the new cluster.toml; unless replica " << id
+           << " has a store from this restore, run 'breakwater store import --replica " << id << " FILE'\n";
+    return;
+  }
+  clear_home(harbor, member.id, place_for_given_up_store(home, file.sequence));
+  fill_store(harbor, member.id, file);
+  for (const auto& entry : std::filesystem::directory_iterator(waiting)) std::filesystem::rename(entry.path(), home / entry.path().filename());
+  std::filesystem::remove(waiting);
+  sync_directory(home);
+  if (!is_local(member.host)) advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
+}
+
+}  // namespace
+
+Border restore_group(Harbor harbor, const std::string& checkpoint_file, const Wishes& wishes, const std::string& as,
+                     std::ostream& advice) {
+  const audit::CheckpointFile file = read_verified_checkpoint(checkpoint_file, harbor);
+  harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
+  const Draft draft(harbor, wishes);
+  std::optional<Border> border = draft.read(file);
+  const bool is_recorded = border && border->name() == harbor.config.chain().latest().name;
+  if (!is_recorded) {
+    expect_standstill(harbor);
+    if (!border || border->next.number <= harbor.config.number) border = draw_break(harbor, file, wishes);
+    const Chain given_up = harbor.config.chain();
+    Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
+    Harbor restored = harbor;
+    restored.config.clients = clients_in(file, harbor);
+    const SecretKeys keys = keys_of_client(restored, as);
+    const auto& [id, client] = *restored.config.client_named(as);
+    if (client.role != ClientRole::operator_role) throw refused("only an operator may restore the group; name one with --as");
+    border->votes[id.value] = SigningKey::from_seed(keys.seed).sign(border->statement(id.value).encode());
+    if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
+    draft.write(*border);
+    if (const auto lack = audit::refusal_of_break(file, chain, harbor.config.clients)) {
+      throw NotDone(NotDone::Because::waits_for_operators, "more operators must sign this restore; the next one takes " +
+                        draft.file().string() + " along, and runs the same command with their own --as");
+    }
+    tell_of_clients(harbor.config.clients, restored.config.clients, advice);
+    std::filesystem::copy_file(harbor.cluster_file(), unused(harbor.cluster_file().string() + ".given-up-at-" + std::to_string(file.sequence.value)));
+    restored.config.move_to(chain);
+    if (const auto saved = save_cluster_config(harbor.cluster_file(), restored.config); !saved) throw UserError(saved.error().message);
+    harbor = std::move(restored);
+  }
+  for (const ReplicaId id : harbor.homes()) {
+    if (const Member* const member = border->next.member(id)) restore_home(harbor, *member, file, advice);
+    else clear_home(harbor, id, place_for_given_up_store(harbor.replica_dir(id), file.sequence));
+    give_up_former_stores(harbor.replica_dir(id), file.sequence);
+  }
+  std::filesystem::remove(draft.file());
+  return *border;
+}
+
+}  // namespace breakwater
