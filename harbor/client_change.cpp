@@ -35,7 +35,7 @@ PublicKeys keys_for(Console& console, const std::string& name, const std::string
 
 // Makes the spare keys current, if they are on this machine and the group takes them.
 void use_new_keys(const Harbor& harbor, const ClientEntry& client) {
-  const bool is_here = std::ranges::contains(KeyFiles(harbor.client_dir(client.name)).spares(), client.keys(), &SecretKeys::public_keys);
+  const bool is_here = KeyFiles(harbor.client_dir(client.name)).has_spare(client.keys());
   if (is_here && !client.is_revoked) keys_of_client(harbor, client.name);
 }
 

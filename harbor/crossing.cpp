@@ -18,7 +18,7 @@ using Clock = Console::Clock;
 
 bool waits_here(const Harbor& harbor, const Member& member) {
   const KeyFiles files(harbor.replica_dir(member.id));
-  return is_local(member.host) && !files.current() && std::ranges::contains(files.spares(), member.keys(), &SecretKeys::public_keys);
+  return is_local(member.host) && !files.current() && files.has_spare(member.keys());
 }
 
 class Crossing {

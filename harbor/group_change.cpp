@@ -195,7 +195,7 @@ void prepare_homes(Console& console, Sketch& sketch) {
   const Harbor& harbor = console.harbor();
   for (const ReplicaId id : sketch.fresh) {
     Member& member = sketch.next.replicas.at(id);
-    const bool has_keys = std::ranges::contains(KeyFiles(harbor.replica_dir(id)).spares(), member.keys(), &SecretKeys::public_keys);
+    const bool has_keys = KeyFiles(harbor.replica_dir(id)).has_spare(member.keys());
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
     const bool was_used = std::ranges::any_of(console.chain().eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; });
     if (const auto place = was_used ? clear_home(harbor, id) : std::nullopt) {

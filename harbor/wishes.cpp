@@ -49,14 +49,15 @@ class Sketcher {
 
  private:
   ReplicaId member(const std::string& option, std::uint64_t id) const {
-    if (id < kMostReplicas && harbor_.config.member(ReplicaId(id)) != nullptr) return ReplicaId(id);
+    const ReplicaId named(static_cast<std::uint32_t>(std::min<std::uint64_t>(id, kMostReplicas)));
+    if (harbor_.config.member(named) != nullptr) return named;
     throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(harbor_.config) + "; name one of them");
   }
   ReplicaId once(const std::string& option, std::uint64_t id) {
     if (!named_.insert(member(option, id)).second) {
       throw UserError(option + " " + std::to_string(id) + ": this command names that replica twice");
     }
-    return ReplicaId(id);
+    return member(option, id);
   }
 
   void take_request(const std::string& file) {

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 
 #include "node/cluster_config.hpp"
@@ -30,6 +31,10 @@ std::vector<SecretKeys> KeyFiles::spares() const {
     if (keys && file == file_of_spare(*keys)) spares.push_back(*keys);
   }
   return spares;
+}
+
+bool KeyFiles::has_spare(const PublicKeys& keys) const {
+  return std::ranges::count(spares(), keys, &SecretKeys::public_keys) > 0;
 }
 
 std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {

@@ -19,6 +19,7 @@ class KeyFiles final : public KeyRing {
   Changed make_current(const SecretKeys& keys) override;
   Changed erase(const SecretKeys& keys) override;
   std::string where() const override { return (home_ / "key").string(); }
+  bool has_spare(const PublicKeys& keys) const;
   // Also if the file is damaged.
   Changed erase_current();
 
