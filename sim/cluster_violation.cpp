@@ -20,7 +20,7 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
       problem = who + "damaged";
       return false;
     }
-    const auto slot = protocol_->read_decided(*value);
+    const auto slot = protocols_.at(history_.of_slot(sequence_of_key(key).value()).name)->read_decided(*value);
     if (!slot) {
       problem = who + slot.error();
       return false;
@@ -28,7 +28,8 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
     const auto& [sequence, digest] = *slot;
     const bool is_next = previous && sequence == previous->next();
     const bool follows_a_state = sequence.value > 0 && taken_over_here.contains(SequenceNumber(sequence.value - 1));
-    if (previous && !is_next && !follows_a_state) problem = who + "a gap in the archive";
+    const bool came_with_state = options_.may_change && taken_over_here.contains(sequence);  // to a learner of Raft
+    if (previous && !is_next && !follows_a_state && !came_with_state) problem = who + "a gap in the archive";
     previous = sequence;
     const auto [it, added] = decided.emplace(sequence, digest);
     if (!added && it->second != digest) problem = who + "agreement violated";
@@ -38,7 +39,7 @@ std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Di
 }
 
 std::string Cluster::violation() const {
-  if (!unnoticed_damage_.empty()) return unnoticed_damage_;
+  if (!mishap_.empty()) return mishap_;
   std::map<SequenceNumber, Digest> decided;
   std::map<Bytes, Bytes> roots;
   for (std::uint32_t id = 0; id < nodes_.size(); ++id) {
@@ -58,7 +59,7 @@ std::string Cluster::violation() const {
     if (nodes_[id].replica != nullptr && nodes_[id].replica->status().role == "quarantined") {
       return "correct replica " + std::to_string(id) + " is quarantined: " + nodes_[id].replica->status().waiting_for;
     }
-    if (nodes_[id].store != nullptr && options_.engine == Engines::pbft) {
+    if (nodes_[id].store != nullptr && (options_.engine == Engines::pbft || options_.may_change)) {
       for (const pbft::Conviction& conviction : convictions(id)) {
         if (!is_byzantine(conviction.accused.value)) return "an innocent replica is convicted: " + conviction.why;
       }
