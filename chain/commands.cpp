@@ -13,8 +13,9 @@ constexpr std::uint8_t kApprove = 0x82, kRollCall = 0x83, kGroupResult = 0x80;
 static_assert(kReconfigureCommand == kRollCall + 1);
 
 constexpr std::array<std::string_view, 14> kReasonNames = {
-    "none",       "malformed",      "not_permitted",    "approvals_missing", "configuration_ended", "cannot_start", "key_taken",
-    "name_taken", "unknown_client", "too_many_clients", "too_few_operators", "superseded",          "stale",        "not_ready"};
+    "none",      "malformed",  "not_permitted",  "approvals_missing", "configuration_ended", "cannot_start",
+    "key_taken", "name_taken", "unknown_client", "too_many_clients",  "too_few_operators",   "superseded",
+    "stale",     "not_ready"};
 static_assert(kReasonNames.size() == static_cast<std::size_t>(GroupReason::not_ready) + 1);
 
 // One bit for each id.

@@ -67,7 +67,8 @@ std::optional<std::string> fault_in(const Configuration& c) {
            std::string(c.kind().sizes) + ")";
   }
   if (c.rules == 0) return "the versions of the rules begin at 1";
-  if (!c.replicas.contains(c.first)) return "replica " + std::to_string(c.first.value) + " is not a member, so it cannot lead";
+  if (!c.replicas.contains(c.first))
+    return "replica " + std::to_string(c.first.value) + " is not a member, so it cannot lead";
   if (auto fault = fault_in_members(c.replicas)) return fault;
   return fault_in(c.protocol, c.engine);
 }
@@ -94,8 +95,8 @@ Configuration decode_configuration(Reader& in) {
   }
   c.first = ReplicaId(in.u32());
   for (std::uint32_t left = in.count(kMostReplicas, kLeastMemberBytes); left > 0; --left) {
-    const Member m{ReplicaId(in.u32()), in.text(kMaxHostBytes), in.u16(), in.u16(), in.fixed<PublicKey>(),
-                   in.fixed<CurvePublicKey>()};
+    const Member m{ReplicaId(in.u32()),   in.text(kMaxHostBytes),    in.u16(), in.u16(),
+                   in.fixed<PublicKey>(), in.fixed<CurvePublicKey>()};
     if (!c.replicas.empty() && m.id <= c.replicas.rbegin()->first) in.fail();
     c.replicas[m.id] = m;
   }

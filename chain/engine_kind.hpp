@@ -28,7 +28,8 @@ struct EngineKind {
 
 inline constexpr EngineKind kEngineKinds[] = {
     {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false, true},
-    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true, false},
+    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true,
+     false},
 };
 inline constexpr std::uint32_t kMostReplicas = Quorums::kIdLimit;
 

@@ -124,7 +124,8 @@ GroupResult GroupState::reconfigure(const Reconfigure& command, AgreedTime now, 
     if (change->absent.contains(id)) continue;
     const auto ready = command.ready.find(id.value);
     const Statement statement = ready_statement(*change, id, command.roll_call, command.root);
-    if (ready == command.ready.end() || !ed25519_holds(member.key, statement.encode(), ready->second)) missing.insert(id);
+    if (ready == command.ready.end() || !ed25519_holds(member.key, statement.encode(), ready->second))
+      missing.insert(id);
   }
   const std::size_t excused = mutant(Mutant::unready_counted) ? change->next.quorums().f : 0;
   if (missing.size() > excused) return {GroupReason::not_ready, 0, std::move(missing)};
@@ -220,8 +221,8 @@ bool GroupState::is_in_effect(const RevokeClient& revoke) const {
 GroupReason GroupState::refusal(const RevokeClient& revoke) const {
   const auto known = client_named(clients_, revoke.name);
   if (known == clients_.end()) return GroupReason::unknown_client;
-  const bool is_needed = known->second.role == ClientRole::operator_role &&
-                         operators() <= era_.configuration.protocol.operators_needed;
+  const bool is_needed =
+      known->second.role == ClientRole::operator_role && operators() <= era_.configuration.protocol.operators_needed;
   return is_needed ? GroupReason::too_few_operators : GroupReason::none;
 }
 

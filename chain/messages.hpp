@@ -35,8 +35,8 @@ struct Follow {
 struct Followed {
   SequenceNumber executed;
   bool leads = false;
-  std::optional<Snapshot> checkpoint = {};  // the sender's last one; with its slot only if that has no certificate
-  SequenceNumber after = {};                // as asked
+  std::optional<Snapshot> checkpoint = {};       // the sender's last one; with its slot only if that has no certificate
+  SequenceNumber after = {};                     // as asked
   std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent if not asked for
 };
 
@@ -52,8 +52,8 @@ struct Readiness {
   Signature signature;  // on ready_statement()
 };
 struct GroupReport {
-  Digest latest;  // the name of the latest configuration that the sender knows
-  bool votes = false;  // in that configuration
+  Digest latest;                   // the name of the latest configuration that the sender knows
+  bool votes = false;              // in that configuration
   std::uint32_t latest_rules = 0;  // the highest version that its program can run
   SequenceNumber executed;
   Affairs affairs;

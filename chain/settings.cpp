@@ -6,9 +6,9 @@ namespace breakwater {
 
 namespace {
 
-#define BREAKWATER_SETTING(name, field, engine, low, high)                              \
-  Setting {                                                                             \
-    name, engine, low, high, [](const ProtocolSettings& p) -> std::uint64_t { return p.field; }, \
+#define BREAKWATER_SETTING(name, field, engine, low, high)                                        \
+  Setting {                                                                                       \
+    name, engine, low, high, [](const ProtocolSettings& p) -> std::uint64_t { return p.field; },  \
         [](ProtocolSettings& p, std::uint64_t v) { p.field = static_cast<decltype(p.field)>(v); } \
   }
 #define BREAKWATER_PLAIN(name, engine, low, high) BREAKWATER_SETTING(#name, name, engine, low, high)

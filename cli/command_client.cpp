@@ -22,8 +22,9 @@ int request_keys(const GlobalOptions& options, const ClientArguments& a) {
   const PublicKeys keys = next_keys_in(harbor, harbor.client_dir(a.name));
   write_request(a.request, harbor, a.name, keys);
   if (options.json) print_json({{"file", a.request}, {"fingerprint", fingerprint(keys)}});
-  else std::cout << a.request << " asks for the client " << a.name << ", with the keys of fingerprint " << fingerprint(keys)
-                 << "\nGive it to an operator, and take their cluster.toml afterwards.\n";
+  else
+    std::cout << a.request << " asks for the client " << a.name << ", with the keys of fingerprint "
+              << fingerprint(keys) << "\nGive it to an operator, and take their cluster.toml afterwards.\n";
   return kDone;
 }
 
@@ -33,7 +34,8 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<ClientArguments>();
   Subcommand client = app.add_subcommand("client", "list, add or revoke clients, or give them new keys");
   client.needs_subcommand();
-  const auto change = [&](const std::string& name, const std::string& help, Clients::value_type (*work)(Console&, const ClientArguments&)) {
+  const auto change = [&](const std::string& name, const std::string& help,
+                          Clients::value_type (*work)(Console&, const ClientArguments&)) {
     Subcommand command = client.add_subcommand(name, help);
     command.add_option("NAME", a->name, "the client").required();
     command.add_option("--as", a->as, "the operator (default: one whose key is here)");
@@ -53,17 +55,21 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = change("add", "admit a new client", [](Console& console, const ClientArguments& given) {
     return add_client(console, given.name, *role_named(given.role), given.request);
   });
-  command.add_option("--role", a->role, "what it may do").required().one_of({"desk", "operator", "reader", "coordinator"});
+  command.add_option("--role", a->role, "what it may do")
+      .required()
+      .one_of({"desk", "operator", "reader", "coordinator"});
   command.add_option("--request", a->request, with_request);
 
-  command = change("rotate", "give a client new keys; its old ones stop counting", [](Console& console, const ClientArguments& given) {
-    return rotate_client(console, given.name, given.request);
-  });
+  command = change(
+      "rotate", "give a client new keys; its old ones stop counting",
+      [](Console& console, const ClientArguments& given) { return rotate_client(console, given.name, given.request); });
   command.add_option("--request", a->request, with_request);
 
-  change("revoke", "shut a client out for good", [](Console& console, const ClientArguments& given) { return revoke_client(console, given.name); });
+  change("revoke", "shut a client out for good",
+         [](Console& console, const ClientArguments& given) { return revoke_client(console, given.name); });
 
-  command = client.add_subcommand("request", "on a client's machine: make keys, and a file that asks an operator to admit them");
+  command = client.add_subcommand("request",
+                                  "on a client's machine: make keys, and a file that asks an operator to admit them");
   command.add_option("NAME", a->name, "the client").required();
   command.add_option("FILE", a->request, "the request; it holds no secret").required();
   command.runs([&options, a] { return request_keys(options, *a); });

@@ -25,7 +25,10 @@ struct GroupArguments {
 void print_changed(const GlobalOptions& options, const Changed& changed) {
   const Configuration& c = changed.era.configuration;
   if (options.json) {
-    Json json = {{"outcome", "begun"}, {"configuration", c.number}, {"from", changed.era.base.value + 1}, {"took_ms", changed.took.count()}};
+    Json json = {{"outcome", "begun"},
+                 {"configuration", c.number},
+                 {"from", changed.era.base.value + 1},
+                 {"took_ms", changed.took.count()}};
     json.update(configuration_json(c));
     json["voting"] = json["may_be_switched_off"] = Json::array();
     for (const ReplicaId id : changed.voting) json["voting"].push_back(id.value);
@@ -35,13 +38,15 @@ void print_changed(const GlobalOptions& options, const Changed& changed) {
   std::cout << "configuration " << c.number << " has begun with slot " << changed.era.base.value + 1;
   if (changed.took.count() > 0) std::cout << ", " << changed.took.count() << " ms after the order";
   std::cout << "; " << changed.voting.size() << " of " << c.replicas.size() << " vote\n";
-  for (const Member& member : changed.left) std::cout << "replica " << member.id.value << " at " << address_text(member) << " may be switched off\n";
+  for (const Member& member : changed.left)
+    std::cout << "replica " << member.id.value << " at " << address_text(member) << " may be switched off\n";
 }
 
 int change(const GlobalOptions& options, const GroupArguments& a) {
   Wishes nothing;
   nothing.absent = a.wishes.absent;
-  if (a.wishes == nothing) throw UserError("say what is to change, such as --add HOST; see 'breakwater group change --help'");
+  if (a.wishes == nothing)
+    throw UserError("say what is to change, such as --add HOST; see 'breakwater group change --help'");
   return as_operator(options, a.as, [&](Console& console) {
     const auto shown = [&](const PlannedChange& plan) {
       const Configuration& present = console.chain().named(plan.ends)->configuration;
@@ -95,9 +100,12 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
     const Harbor harbor = open_harbor(options.harbor());
     const Member made = prepare_request(harbor, ReplicaId(a.id), a.host, a.is_lost);
     write_request(a.file, harbor, made);
-    if (options.json) return print_json({{"file", a.file}, {"fingerprint", fingerprint(made.keys())}, {"member", member_json(made, "learns")}});
-    std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made) << ", with the keys of fingerprint "
-              << fingerprint(made.keys()) << "\nGive it to an operator, for 'breakwater group change --request FILE', and start the replica.\n";
+    if (options.json)
+      return print_json(
+          {{"file", a.file}, {"fingerprint", fingerprint(made.keys())}, {"member", member_json(made, "learns")}});
+    std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made)
+              << ", with the keys of fingerprint " << fingerprint(made.keys())
+              << "\nGive it to an operator, for 'breakwater group change --request FILE', and start the replica.\n";
   });
 }
 
@@ -106,9 +114,13 @@ int restore(const GlobalOptions& options, const GroupArguments& a) {
     const HarborLock lock(options.harbor());
     const Harbor harbor = open_harbor(options.harbor());
     const Border border = restore_group(harbor, a.file, a.wishes, operator_name(harbor, a.as), std::cerr);
-    if (options.json) return print_json({{"outcome", "restored"}, {"configuration", border.next.number}, {"sequence", border.slot.value}});
-    std::cout << "configuration " << border.next.number << " begins from checkpoint " << border.slot.value << ": " << summary(border.next)
-              << "\nWhat was booked after it is lost. Give every client the new cluster.toml, and start the replicas.\n";
+    if (options.json)
+      return print_json(
+          {{"outcome", "restored"}, {"configuration", border.next.number}, {"sequence", border.slot.value}});
+    std::cout
+        << "configuration " << border.next.number << " begins from checkpoint " << border.slot.value << ": "
+        << summary(border.next)
+        << "\nWhat was booked after it is lost. Give every client the new cluster.toml, and start the replicas.\n";
   });
 }
 
@@ -116,7 +128,8 @@ void add_places(Subcommand command, Wishes& w) {
   command.add_option("--add", w.add, "HOST[:PORT] of one more replica").one_value_each_time();
   command.add_option("--remove", w.remove, "the id of a replica that leaves").one_value_each_time();
   command.add_option("--move", w.move, "ID=HOST[:PORT]").one_value_each_time();
-  command.add_option("--request", w.requests, "a host's file from 'group request': adds or replaces that replica").one_value_each_time();
+  command.add_option("--request", w.requests, "a host's file from 'group request': adds or replaces that replica")
+      .one_value_each_time();
 }
 
 }  // namespace
@@ -131,17 +144,24 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
     return command;
   };
   const auto add_absent = [&](Subcommand command) {
-    command.add_option("--absent", a->wishes.absent, "go on without this replica; on another host, it loses its keys").one_value_each_time();
+    command.add_option("--absent", a->wishes.absent, "go on without this replica; on another host, it loses its keys")
+        .one_value_each_time();
   };
-  group.add_subcommand("show", "the chain of configurations, and what is under way").runs([&options] { return show_group(options, false); });
+  group.add_subcommand("show", "the chain of configurations, and what is under way").runs([&options] {
+    return show_group(options, false);
+  });
 
-  Subcommand command = for_operator(group, "change", "begin the next configuration; all options together are one change");
+  Subcommand command =
+      for_operator(group, "change", "begin the next configuration; all options together are one change");
   add_places(command, a->wishes);
   command.add_option("--replace", a->wishes.replace, "the id of a replica whose disk is lost").one_value_each_time();
-  command.add_option("--rotate", a->wishes.rotate, "the id of a replica that gets new keys, and keeps its store").one_value_each_time();
+  command.add_option("--rotate", a->wishes.rotate, "the id of a replica that gets new keys, and keeps its store")
+      .one_value_each_time();
   command.add_option("--engine", a->wishes.engine, "pbft or raft");
-  command.add_option("--set", a->wishes.set, "NAME=VALUE: a setting under [protocol] in cluster.toml").one_value_each_time();
-  command.add_option("--rules", a->wishes.rules, "switch to the latest rules that enough programs know").one_of({"latest"});
+  command.add_option("--set", a->wishes.set, "NAME=VALUE: a setting under [protocol] in cluster.toml")
+      .one_value_each_time();
+  command.add_option("--rules", a->wishes.rules, "switch to the latest rules that enough programs know")
+      .one_of({"latest"});
   add_absent(command);
   command.add_flag("--dry-run", a->dry_run, "only say what the next configuration would be");
   command.runs([&options, a] { return change(options, *a); });
@@ -159,14 +179,17 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
     return as_operator(options, a->as, [&](Console& console) { drop(options, console, affairs_of(console).plan); });
   });
 
-  command = group.add_subcommand("request", "on a host: make keys for a replica, and a file that asks an operator for its place");
+  command = group.add_subcommand("request",
+                                 "on a host: make keys for a replica, and a file that asks an operator for its place");
   command.add_option("FILE", a->file, "the request; it holds no secret").required();
   command.add_option("--id", a->id, "the replica's id").required().range(0, kMostReplicas - 1);
   command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
-  command.add_flag("--lost", a->is_lost, "its store is lost or damaged: stop it, erase its keys, and put the store aside");
+  command.add_flag("--lost", a->is_lost,
+                   "its store is lost or damaged: stop it, erase its keys, and put the store aside");
   command.runs([&options, a] { return request(options, *a); });
 
-  command = for_operator(group, "restore", "after a disaster: give up the present configuration, and begin from a checkpoint");
+  command = for_operator(group, "restore",
+                         "after a disaster: give up the present configuration, and begin from a checkpoint");
   command.add_option("FILE", a->file, "from 'store export'").required();
   add_places(command, a->wishes);
   command.runs([&options, a] { return restore(options, *a); });

@@ -25,7 +25,8 @@ struct GroupView {
   std::map<std::string, std::pair<Proposal, std::vector<std::string>>> proposals() const {
     std::map<std::string, std::pair<Proposal, std::vector<std::string>>> all;
     for (const auto& [by, proposal] : affairs.approvals) {
-      all.try_emplace(short_name(proposal), proposal, std::vector<std::string>()).first->second.second.push_back(clients.at(by).name);
+      all.try_emplace(short_name(proposal), proposal, std::vector<std::string>())
+          .first->second.second.push_back(clients.at(by).name);
     }
     return all;
   }
@@ -34,10 +35,13 @@ struct GroupView {
 Json pending_json(const GroupView& view) {
   const Configuration& present = view.chain.latest().configuration;
   if (!view.affairs.plan && view.affairs.approvals.empty()) return nullptr;
-  Json json = {{"change", view.affairs.plan ? plan_json(*view.affairs.plan, present) : Json(nullptr)}, {"proposals", Json::array()}};
+  Json json = {{"change", view.affairs.plan ? plan_json(*view.affairs.plan, present) : Json(nullptr)},
+               {"proposals", Json::array()}};
   for (const auto& [name, open] : view.proposals()) {
     const auto* const plan = std::get_if<PlannedChange>(&open.first);
-    json["proposals"].push_back({{"id", name}, {"what", describe(open.first)}, {"approved_by", open.second},
+    json["proposals"].push_back({{"id", name},
+                                 {"what", describe(open.first)},
+                                 {"approved_by", open.second},
                                  {"change", plan != nullptr ? plan_json(*plan, present) : Json(nullptr)}});
   }
   return json;
@@ -53,28 +57,37 @@ Json group_json(const GroupView& view) {
     json["to"] = end != nullptr ? Json(end->slot.value) : Json(nullptr);
     json["ended_by_restore"] = end != nullptr && end->is_break;
     json["members"] = Json::array();
-    for (const auto& [id, member] : era.configuration.replicas) json["members"].push_back(member_json(member, view.role_of(member)));
+    for (const auto& [id, member] : era.configuration.replicas)
+      json["members"].push_back(member_json(member, view.role_of(member)));
     configurations.push_back(std::move(json));
   }
-  return {{"configurations", std::move(configurations)}, {"clients", clients_json(view.clients)}, {"pending", pending_json(view)}};
+  return {{"configurations", std::move(configurations)},
+          {"clients", clients_json(view.clients)},
+          {"pending", pending_json(view)}};
 }
 
 void print_group(const GroupView& view) {
   for (const Era& era : view.chain.eras()) {
     const Border* const end = view.chain.end_of(era);
-    const std::string slots = std::to_string(era.base.value + 1) + (end != nullptr ? " to " + std::to_string(end->slot.value) : " on");
-    std::cout << "configuration " << std::left << std::setw(3) << era.configuration.number << to_hex(era.name.view().first(4))
-              << "  slots " << std::setw(16) << slots << " " << summary(era.configuration) << "\n";
-    if (end != nullptr && end->is_break) std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
+    const std::string slots =
+        std::to_string(era.base.value + 1) + (end != nullptr ? " to " + std::to_string(end->slot.value) : " on");
+    std::cout << "configuration " << std::left << std::setw(3) << era.configuration.number
+              << to_hex(era.name.view().first(4)) << "  slots " << std::setw(16) << slots << " "
+              << summary(era.configuration) << "\n";
+    if (end != nullptr && end->is_break)
+      std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
   }
   const Configuration& present = view.chain.latest().configuration;
   for (const auto& [id, member] : present.replicas) {
-    const std::string_view role = member.is_vacant() ? "has no keys; see 'breakwater group change --replace'"
-                                  : view.reports.contains(id) ? view.role_of(member) : "no answer";
-    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member) << " " << role << "\n";
+    const std::string_view role = member.is_vacant()          ? "has no keys; see 'breakwater group change --replace'"
+                                  : view.reports.contains(id) ? view.role_of(member)
+                                                              : "no answer";
+    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
+              << " " << role << "\n";
   }
   const auto revoked = std::ranges::count_if(view.clients, [](const auto& client) { return client.second.is_revoked; });
-  std::cout << std::ssize(view.clients) - revoked << " clients, " << revoked << " revoked; operators_needed is " << present.protocol.operators_needed << "\n";
+  std::cout << std::ssize(view.clients) - revoked << " clients, " << revoked << " revoked; operators_needed is "
+            << present.protocol.operators_needed << "\n";
   if (view.affairs.plan) {
     std::cout << "\nA change is approved, but not made. 'breakwater group approve " << short_name(*view.affairs.plan)
               << "' goes on; 'breakwater group cancel' drops it.\n";
@@ -97,13 +110,14 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   const std::optional<GroupReport> believed = console.believed(console.timeout(), &reports);
   console.save();
   if (!believed) std::cerr << "breakwater: too few replicas answered, so this is only what cluster.toml knows\n";
-  const GroupView view{console.chain(), console.harbor().config.clients, believed ? believed->affairs : Affairs(), reports};
+  const GroupView view{console.chain(), console.harbor().config.clients, believed ? believed->affairs : Affairs(),
+                       reports};
   if (options.json) {
     print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(view));
   } else if (only_clients) {
     for (const auto& [id, client] : view.clients) {
-      std::cout << std::right << std::setw(5) << id.value << "  " << std::left << std::setw(20) << client.name << " " << name_of(client.role)
-                << (client.is_revoked ? ", revoked" : "") << "\n";
+      std::cout << std::right << std::setw(5) << id.value << "  " << std::left << std::setw(20) << client.name << " "
+                << name_of(client.role) << (client.is_revoked ? ", revoked" : "") << "\n";
     }
   } else {
     print_group(view);

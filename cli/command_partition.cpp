@@ -16,7 +16,8 @@ struct PartitionArguments {
 };
 
 UserError wrong_sides(const std::string& text, const Harbor& harbor, const std::string& why) {
-  return UserError("'" + text + "': " + why + "; write the sides as 0/1,2,3, with replicas from " + ids_of(harbor.config));
+  return UserError("'" + text + "': " + why + "; write the sides as 0/1,2,3, with replicas from " +
+                   ids_of(harbor.config));
 }
 
 // Parses "0/1,2,3". There must be at least two sides, and no replica may be named twice.

@@ -38,8 +38,10 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
       Console console(harbor, operator_name(harbor, ""), options.timeout_or(30), std::cerr);
       add_client(console, name, ClientRole::reader, "");
     } catch (const std::runtime_error& failure) {  // NotDone or UserError
-      throw UserError("a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none could be added: " +
-                      std::string(failure.what()));
+      throw UserError(
+          "a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none could be "
+          "added: " +
+          std::string(failure.what()));
     }
     std::cerr << "breakwater: added the reader " << name << " for this learner\n";
   }
@@ -54,7 +56,8 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
 int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
   if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
-  ReplicaOptions replica{options.harbor(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks, options.program};
+  ReplicaOptions replica{options.harbor(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
+                         options.program};
   if (!a.byzantine.empty()) replica.byzantine = a.byzantine;
   if (a.learn) {
     const Harbor harbor = open_harbor(options.harbor());

@@ -78,7 +78,8 @@ std::string spaced(const auto& ids) {
 
 // Describes a replica that did not answer.
 std::string what_is_known(const Harbor& harbor, const Member& replica) {
-  if (replica.is_vacant()) return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
+  if (replica.is_vacant())
+    return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
   switch (process_of(harbor, replica)) {
     case ReplicaProcess::runs:
       return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();
@@ -146,8 +147,9 @@ std::string outlook(const GroupStatus& group, const Quorums& q) {
 
 void print_table(const Harbor& harbor, const GroupStatus& group) {
   const Quorums q = harbor.quorums();
-  std::cout << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  configuration " << harbor.config.number << "  engine " << harbor.config.engine
-            << "  n " << q.n << "  " << survives(harbor.config.kind(), q) << "\n"
+  std::cout << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  configuration "
+            << harbor.config.number << "  engine " << harbor.config.engine << "  n " << q.n << "  "
+            << survives(harbor.config.kind(), q) << "\n"
             << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  "
             << outlook(group, q) << "\n";
   if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {

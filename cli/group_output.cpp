@@ -16,7 +16,9 @@ int unless_not_done(const GlobalOptions& options, const std::function<void()>& w
     return kDone;
   } catch (const NotDone& end) {
     using enum NotDone::Because;
-    const char* const outcome = end.because == refused ? "refused" : end.because == no_quorum ? "unknown" : "approvals_missing";
+    const char* const outcome = end.because == refused     ? "refused"
+                                : end.because == no_quorum ? "unknown"
+                                                           : "approvals_missing";
     if (options.json) print_json({{"outcome", outcome}, {"reason", printable(end.what())}});
     std::cout.flush();
     std::cerr << "breakwater: " << printable(end.what()) << "\n";
@@ -62,21 +64,32 @@ Json configuration_json(const Configuration& c) {
   for (const Setting& setting : all_settings()) {
     if (setting.is_for(c.engine)) settings[std::string(setting.name)] = setting.get(c.protocol);
   }
-  return {{"number", c.number}, {"engine", c.engine},     {"n", c.quorums().n}, {"f", c.quorums().f},
-          {"rules", c.rules},   {"first", c.first.value}, {"survives", survives(c.kind(), c.quorums())}, {"settings", std::move(settings)}};
+  return {{"number", c.number},
+          {"engine", c.engine},
+          {"n", c.quorums().n},
+          {"f", c.quorums().f},
+          {"rules", c.rules},
+          {"first", c.first.value},
+          {"survives", survives(c.kind(), c.quorums())},
+          {"settings", std::move(settings)}};
 }
 
 Json plan_json(const PlannedChange& plan, const Configuration& present) {
   Json json = configuration_json(plan.next);
   json["members"] = json["absent"] = Json::array();
-  for (const auto& [id, member] : plan.next.replicas) json["members"].push_back(member_json(member, present.member(id) != nullptr ? "votes" : "learns"));
+  for (const auto& [id, member] : plan.next.replicas)
+    json["members"].push_back(member_json(member, present.member(id) != nullptr ? "votes" : "learns"));
   for (const ReplicaId id : plan.absent) json["absent"].push_back(id.value);
   return json;
 }
 
 Json client_json(ClientId id, const ClientEntry& client) {
-  return {{"name", client.name},          {"id", id.value}, {"role", name_of(client.role)}, {"revoked", client.is_revoked},
-          {"key_version", client.version.value}, {"public_key", to_hex(client.key.view())}};
+  return {{"name", client.name},
+          {"id", id.value},
+          {"role", name_of(client.role)},
+          {"revoked", client.is_revoked},
+          {"key_version", client.version.value},
+          {"public_key", to_hex(client.key.view())}};
 }
 
 Json clients_json(const Clients& clients) {
@@ -91,7 +104,8 @@ std::string summary(const Configuration& c) {
 }
 
 std::string address_text(const Member& member) {
-  return (member.host.contains(':') ? "[" + member.host + "]" : member.host) + ":" + std::to_string(member.replica_port);
+  return (member.host.contains(':') ? "[" + member.host + "]" : member.host) + ":" +
+         std::to_string(member.replica_port);
 }
 
 void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
@@ -101,18 +115,23 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   for (const auto& [id, member] : all) {
     const Member* const before = present.member(id);
     std::string what = plan.next.member(id) == nullptr ? "leaves" : before == nullptr ? "comes" : "stays";
-    if (before != nullptr && address_text(*before) != address_text(member)) what = "moves from " + address_text(*before);
-    else if (before != nullptr && plan.next.member(id) != nullptr && member.is_vacant()) what = plan.absent.contains(id) ? "has no keys" : "begins anew";
+    if (before != nullptr && address_text(*before) != address_text(member))
+      what = "moves from " + address_text(*before);
+    else if (before != nullptr && plan.next.member(id) != nullptr && member.is_vacant())
+      what = plan.absent.contains(id) ? "has no keys" : "begins anew";
     if (with_own_keys.contains(id)) what += ", with the keys of fingerprint " + fingerprint(member.keys());
     if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
     if (id == plan.next.first) what += ", and leads";
-    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member) << " " << what << "\n";
+    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
+              << " " << what << "\n";
   }
   for (const Setting& setting : all_settings()) {
     const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);
-    if (before != after && setting.is_for(plan.next.engine)) std::cout << "  " << setting.name << " " << before << " -> " << after << "\n";
+    if (before != after && setting.is_for(plan.next.engine))
+      std::cout << "  " << setting.name << " " << before << " -> " << after << "\n";
   }
-  if (present.kind().signs && !plan.next.kind().signs) std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
+  if (present.kind().signs && !plan.next.kind().signs)
+    std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
   std::cout << std::flush;
 }
 

@@ -12,8 +12,7 @@ namespace {
 constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
-ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file)
-    : file_(file) {
+ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file) : file_(file) {
   if (harbor.config.engine != "pbft") {
     throw UserError("no receipt from a group with engine \"" + harbor.config.engine + "\" (" +
                     harbor.cluster_file().string() +
@@ -38,8 +37,8 @@ void ReceiptKeeper::keep(const Outcome& outcome, const Chain& chain) {
     trouble_ = "no receipt: a " + era.configuration.engine + " configuration decided that slot; the outcome stands";
   } else if (outcome.status == ReplyStatus::executed) {
     trouble_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
-               std::to_string(era.configuration.quorums().weak) + " required replicas still had their signature of slot " +
-               std::to_string(outcome.sequence.value) +
+               std::to_string(era.configuration.quorums().weak) +
+               " required replicas still had their signature of slot " + std::to_string(outcome.sequence.value) +
                "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
   } else {
     trouble_ = "no receipt: the group did not execute the request";

@@ -36,7 +36,8 @@ Client::Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTran
       transport_(transport),
       signer_(signer) {}
 
-void Client::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience, std::optional<Signers> signers) {
+void Client::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
+                           std::optional<Signers> signers) {
   if (!signers) signers = {SequenceNumber(0), quorums_.weak};
   receipts_wanted_.erase(signers->base);
   receipts_wanted_.emplace(signers->base, ReceiptsWanted{roster, checker, patience, signers->needed});
@@ -101,7 +102,8 @@ std::optional<RequestNumber> Client::spent() const {
 void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
                     Clock::duration timeout, Done done) {
   Pending pending;
-  pending.request = make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.version), {});
+  pending.request =
+      make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.version), {});
   seal(pending);
   pending.done = std::move(done);
   pending.started = now;

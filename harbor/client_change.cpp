@@ -15,7 +15,8 @@ namespace {
 void catch_up(Console& console) {
   if (console.believed(console.timeout())) return console.save();
   const GroupStatus group = ask_group(console.harbor(), std::chrono::seconds(1), false);
-  const bool is_old = std::ranges::any_of(group.reports, [](const auto& report) { return report.second.configuration == 0; });
+  const bool is_old =
+      std::ranges::any_of(group.reports, [](const auto& report) { return report.second.configuration == 0; });
   if (is_old) throw refused("the replicas run a program that knows no changes; upgrade them first");
   throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
@@ -52,7 +53,8 @@ ClientEntry rotated(ClientEntry client, const PublicKeys& keys) {
 
 void expect_client_name(const std::string& name) {
   if (!is_client_name(name)) {
-    throw UserError("'" + name + "' is no name for a client; use up to " + std::to_string(kMaxClientNameBytes) + " letters, digits, '-' and '_'");
+    throw UserError("'" + name + "' is no name for a client; use up to " + std::to_string(kMaxClientNameBytes) +
+                    " letters, digits, '-' and '_'");
   }
 }
 
@@ -64,9 +66,11 @@ Clients::value_type approve_for_client(Console& console, const Proposal& proposa
   if (const auto* add = std::get_if<AddClient>(&proposal)) {
     name = add->name;
     const auto deadline = Console::Clock::now() + console.timeout();
-    while (harbor.config.client_named(name) == nullptr && Console::Clock::now() < deadline) console.believed(console.timeout());
+    while (harbor.config.client_named(name) == nullptr && Console::Clock::now() < deadline)
+      console.believed(console.timeout());
     if (harbor.config.client_named(name) == nullptr) {
-      throw NotDone(NotDone::Because::no_quorum, name + " was added, but too few replicas tell its id; run 'breakwater client list'");
+      throw NotDone(NotDone::Because::no_quorum,
+                    name + " was added, but too few replicas tell its id; run 'breakwater client list'");
     }
     console.save();
   } else if (const auto* rotate = std::get_if<RotateClient>(&proposal)) {
@@ -113,8 +117,10 @@ bool finish_own_rotation(const Harbor& harbor, const std::string& name, std::ost
   const TemporaryDirectory trial(harbor.dir / ("trial-" + to_hex(random_bytes(4))));
   Harbor assumed{trial.path(), harbor.config};
   std::filesystem::create_directories(assumed.client_dir(name));
-  if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", spares.front()); !written) throw UserError(written.error().message);
-  const ClientEntry client = assumed.config.clients[known->first] = rotated(known->second, spares.front().public_keys());
+  if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", spares.front()); !written)
+    throw UserError(written.error().message);
+  const ClientEntry client = assumed.config.clients[known->first] =
+      rotated(known->second, spares.front().public_keys());
   constexpr std::chrono::seconds kPatience{2};
   if (!Console(assumed, name, kPatience, progress).believed(kPatience)) return false;
   const auto saved = update_cluster_config(harbor.cluster_file(), harbor.config.chain(), {{known->first, client}});

@@ -28,7 +28,10 @@ std::string in_words(GroupReason reason) {
 std::string short_name(const Proposal& proposal) { return to_hex(digest_of(proposal).view().first(8)); }
 
 Console::Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress)
-    : harbor_(std::move(harbor)), client_(harbor_, client, nullptr, HarborClient::kOne), timeout_(timeout), progress_(progress) {
+    : harbor_(std::move(harbor)),
+      client_(harbor_, client, nullptr, HarborClient::kOne),
+      timeout_(timeout),
+      progress_(progress) {
   client_.client().on_report = [this](ReplicaId from, const GroupReport& report) {
     if (on_report) on_report(from, report);
   };
@@ -47,17 +50,20 @@ Console::Ordered Console::order(const GroupCommand& command) {
   const bool has_run = outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
   const std::optional<GroupResult> result = has_run ? decode_group_result(outcome->results[0]) : std::nullopt;
   if (result) return {*result, outcome->sequence};
-  throw NotDone(NotDone::Because::no_quorum, "no quorum answered in time, so the outcome is unknown; see 'breakwater status', "
-                                             "and run the same command again");
+  throw NotDone(NotDone::Because::no_quorum,
+                "no quorum answered in time, so the outcome is unknown; see 'breakwater status', "
+                "and run the same command again");
 }
 
 void Console::approve(const Proposal& proposal) {
   const GroupResult result = order(Approve{proposal}).result;
   if (result.reason == GroupReason::none) return;
-  if (result.reason != GroupReason::approvals_missing) throw refused(describe(proposal) + ": " + in_words(result.reason));
+  if (result.reason != GroupReason::approvals_missing)
+    throw refused(describe(proposal) + ": " + in_words(result.reason));
   throw NotDone(NotDone::Because::waits_for_operators,
                 describe(proposal) + ": " + std::to_string(result.approvals) + " of " +
-                    std::to_string(harbor_.config.protocol.operators_needed) + " operators have approved; the next one runs: " +
+                    std::to_string(harbor_.config.protocol.operators_needed) +
+                    " operators have approved; the next one runs: " +
                     command_for(harbor_.dir, "group approve " + short_name(proposal) + " --as NAME"));
 }
 

@@ -34,7 +34,8 @@ class Crossing {
     for (const auto& [id, server] : servers) newcomers_.insert(id);
     const Harbor& harbor = console.harbor();
     for (const ReplicaId id : newcomers_) {
-      if (waits_here(harbor, *plan_.next.member(id)) && !running_replica(harbor.dir, id.value)) started_[id] = spawn_replica(harbor, id, "");
+      if (waits_here(harbor, *plan_.next.member(id)) && !running_replica(harbor.dir, id.value))
+        started_[id] = spawn_replica(harbor, id, "");
     }
     const CurveKeyPair keys = keys_of_client(harbor, console.name()).channel();
     auto transport = ClientTransport::open({nullptr, keys, std::move(servers), harbor.config.limits, 0});
@@ -47,7 +48,9 @@ class Crossing {
     deadline_ = Clock::now() + console_.timeout();
     for (milliseconds patience{200}; !has_ended(); patience = std::min(2 * patience, milliseconds(2000))) {
       // A member that answers a roll call quickly is near the end of the log, so the pause at the border is short.
-      listen_until(Clock::now() + patience, [&] { return std::ranges::all_of(newcomers_, [&](ReplicaId id) { return reports_.contains(id); }); });
+      listen_until(Clock::now() + patience, [&] {
+        return std::ranges::all_of(newcomers_, [&](ReplicaId id) { return reports_.contains(id); });
+      });
       const SequenceNumber called = console_.order(RollCall{}).slot;
       listen_until(Clock::now() + patience, [&] { return unready(called).empty(); });
       if (has_ended()) break;
@@ -62,7 +65,8 @@ class Crossing {
       if (reason == GroupReason::none) return ordered;
       if (reason == GroupReason::configuration_ended || has_ended()) break;
       if (reason == GroupReason::superseded) give_way();
-      if (reason != GroupReason::stale || Clock::now() >= deadline_) throw refused("the group refused the change: " + std::string(name_of(reason)));
+      if (reason != GroupReason::stale || Clock::now() >= deadline_)
+        throw refused("the group refused the change: " + std::string(name_of(reason)));
     }
     return std::nullopt;
   }
@@ -140,7 +144,8 @@ class Crossing {
         constexpr std::size_t kLongest = 200;
         missing[id] = printable(why.substr(0, kLongest));
       } else {
-        missing[id] = "it is at slot " + std::to_string(report->second.executed.value) + " of " + std::to_string(called.value);
+        missing[id] =
+            "it is at slot " + std::to_string(report->second.executed.value) + " of " + std::to_string(called.value);
       }
     }
     return missing;
@@ -152,7 +157,8 @@ class Crossing {
     if (reason == GroupReason::configuration_ended || has_ended()) return;
     if (reason == GroupReason::superseded) give_way();
     std::string who;
-    for (const auto& [id, why] : missing) who += (who.empty() ? "replica " : ", replica ") + std::to_string(id.value) + " (" + why + ")";
+    for (const auto& [id, why] : missing)
+      who += (who.empty() ? "replica " : ", replica ") + std::to_string(id.value) + " (" + why + ")";
     for (const auto& [id, pid] : started_) {
       if (!breakwater::has_ended(pid)) continue;
       stop_newcomers(console_.harbor(), plan_);
@@ -163,7 +169,9 @@ class Crossing {
       next_word_ = Clock::now() + std::chrono::seconds(3);
     }
     if (excuse(missing) || Clock::now() < deadline_) return;
-    throw refused("not ready: " + who + ". The present configuration goes on; mend that and run the same command again, or run 'breakwater group cancel'");
+    throw refused("not ready: " + who +
+                  ". The present configuration goes on; mend that and run the same command again, or run 'breakwater "
+                  "group cancel'");
   }
 
   // A member that stays may lie, and must not hold up the change. It keeps its place, and comes when it can. But one
@@ -172,11 +180,13 @@ class Crossing {
     PlannedChange without = plan_;
     for (const auto& [id, why] : missing) {
       const Member *const present = console_.harbor().config.member(id), &next = *plan_.next.member(id);
-      const bool keeps_address = present != nullptr && present->host == next.host && present->replica_port == next.replica_port;
+      const bool keeps_address =
+          present != nullptr && present->host == next.host && present->replica_port == next.replica_port;
       if (newcomers_.contains(id) || !keeps_address) return false;
       without.absent.insert(id);
     }
-    const bool has_waited = Clock::now() >= deadline_ - console_.timeout() + std::min<milliseconds>(console_.timeout() / 2, std::chrono::seconds(5));
+    const bool has_waited = Clock::now() >= deadline_ - console_.timeout() +
+                                                std::min<milliseconds>(console_.timeout() / 2, std::chrono::seconds(5));
     if (!has_waited || without.absent.size() > plan_.next.quorums().f) return false;
     plan_ = std::move(without);
     if (plan_.absent.contains(plan_.next.first)) plan_.next.first = needed().front();
@@ -210,8 +220,9 @@ Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Cl
   const Clock::time_point deadline = Clock::now() + console.timeout();
   const auto expect_time = [&] {
     if (Clock::now() < deadline) return;
-    throw NotDone(NotDone::Because::no_quorum, "the change is ordered, but too few members have begun it yet; see 'breakwater status', "
-                                               "and switch nothing off until the same command succeeds");
+    throw NotDone(NotDone::Because::no_quorum,
+                  "the change is ordered, but too few members have begun it yet; see 'breakwater status', "
+                  "and switch nothing off until the same command succeeds");
   };
   for (; console.chain().after(ended).empty(); console.wait(milliseconds(2))) expect_time();
   console.order(RollCall{});
@@ -236,7 +247,8 @@ Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Cl
     changed.left.push_back(member);
     // It ends by itself. A script may want its ports or its store next.
     const Clock::time_point end = Clock::now() + std::chrono::seconds(3);
-    while (next == nullptr && running_replica(console.harbor().dir, id.value) && Clock::now() < end) std::this_thread::sleep_for(milliseconds(20));
+    while (next == nullptr && running_replica(console.harbor().dir, id.value) && Clock::now() < end)
+      std::this_thread::sleep_for(milliseconds(20));
   }
   return changed;
 }

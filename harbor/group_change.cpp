@@ -48,24 +48,33 @@ bool has_happened(const Sketch& sketch, const Chain& chain) {
   const Configuration& began = later.front().next;
   const auto is_as_drawn = [](const auto& drawn, const auto& real) {
     const Member &a = drawn.second, &b = real.second;
-    return a.id == b.id && a.host == b.host && a.replica_port == b.replica_port && (a.is_vacant() || a.keys() == b.keys());
+    return a.id == b.id && a.host == b.host && a.replica_port == b.replica_port &&
+           (a.is_vacant() || a.keys() == b.keys());
   };
   return began.engine == sketch.next.engine && began.protocol == sketch.next.protocol &&
          std::ranges::equal(sketch.next.replicas, began.replicas, is_as_drawn);
 }
 
-std::string replicas(const std::set<ReplicaId>& ids) { return (ids.size() == 1 ? "replica " : "replicas ") + listed(ids); }
+std::string replicas(const std::set<ReplicaId>& ids) {
+  return (ids.size() == 1 ? "replica " : "replicas ") + listed(ids);
+}
 
 // Asks the members for their next keys, and decides who is absent, who leads and which rules run.
 class Planner {
  public:
   Planner(Console& console, const Wishes& wishes, const Sketch& sketch)
-      : console_(console), harbor_(console.harbor()), wishes_(wishes), sketch_(sketch), plan_{sketch.ends, sketch.next, {}} {}
+      : console_(console),
+        harbor_(console.harbor()),
+        wishes_(wishes),
+        sketch_(sketch),
+        plan_{sketch.ends, sketch.next, {}} {}
 
   PlannedChange plan(const GroupStatus& status) {
     reports_ = console_.ask({.with_next_keys = true}, console_.timeout());
-    if (console_.chain().latest().name != sketch_.ends) throw refused("another operator's change came first; see 'breakwater group show'");
+    if (console_.chain().latest().name != sketch_.ends)
+      throw refused("another operator's change came first; see 'breakwater group show'");
     for (const std::uint32_t id : wishes_.absent) plan_.absent.insert(ReplicaId(id));
+    expect_few_moves();
     expect_new_programs(status);
     expect_quorum();
     forget_taken_keys();
@@ -75,8 +84,8 @@ class Planner {
     if (!wishes_.rules.empty()) choose_rules();
     const std::uint32_t f = plan_.next.quorums().f;
     if (plan_.absent.size() > f) {
-      throw refused("the next configuration would lack " + replicas(plan_.absent) + ", and it may lack " + std::to_string(f) +
-                    "; start them, or name them with --replace or --remove. Nothing was changed");
+      throw refused("the next configuration would lack " + replicas(plan_.absent) + ", and it may lack " +
+                    std::to_string(f) + "; start them, or name them with --replace or --remove. Nothing was changed");
     }
     choose_first(status);
     return plan_;
@@ -86,10 +95,24 @@ class Planner {
   // It brings its own keys for the next configuration, over its present connection.
   bool stays(ReplicaId id) const { return !sketch_.fresh.contains(id) && sketch_.next.member(id)->is_vacant(); }
 
+  // Nobody can ask the old process of a moved id for the last slot.
+  void expect_few_moves() const {
+    const auto moves = std::ranges::count_if(plan_.next.replicas, [&](const auto& entry) {
+      const Member* const before = harbor_.config.member(entry.first);
+      return before != nullptr &&
+             (before->host != entry.second.host || before->client_port != entry.second.client_port);
+    });
+    if (moves > harbor_.quorums().f) {
+      throw refused("one change may move " + std::to_string(harbor_.quorums().f) +
+                    " of these replicas; move the others afterwards");
+    }
+  }
+
   void expect_new_programs(const GroupStatus& status) const {
     for (const auto& [id, report] : status.reports) {
       if (report.configuration != 0 || plan_.absent.contains(id) || plan_.next.member(id) == nullptr) continue;
-      throw refused(replicas({id}) + " runs a program that knows no changes; upgrade it first, or name it with --absent");
+      throw refused(replicas({id}) +
+                    " runs a program that knows no changes; upgrade it first, or name it with --absent");
     }
   }
 
@@ -102,8 +125,9 @@ class Planner {
     }
     const Quorums quorums = harbor_.quorums();
     if (quorums.n - missing.size() >= quorums.quorum) return;
-    throw NotDone(NotDone::Because::no_quorum, "a change needs " + std::to_string(quorums.quorum) + " replicas that vote, and it cannot count on " +
-                                                   replicas(missing) + "; see 'breakwater status'. Nothing was changed");
+    throw NotDone(NotDone::Because::no_quorum, "a change needs " + std::to_string(quorums.quorum) +
+                                                   " replicas that vote, and it cannot count on " + replicas(missing) +
+                                                   "; see 'breakwater status'. Nothing was changed");
   }
 
   // A liar may offer keys that somebody else has. The group would refuse the whole plan for that.
@@ -135,8 +159,10 @@ class Planner {
     if (!keys) {
       if (!is_local(present.host) && !present.is_vacant() && !plan_.absent.contains(member.id)) {
         const std::string id = std::to_string(member.id.value);
-        throw refused("replica " + id + " on " + present.host + " gives no keys for the next configuration; start it, or name it "
-                      "with --replace, --remove or --absent " + id + ". Nothing was changed");
+        throw refused("replica " + id + " on " + present.host +
+                      " gives no keys for the next configuration; start it, or name it "
+                      "with --replace, --remove or --absent " +
+                      id + ". Nothing was changed");
       }
       plan_.absent.insert(member.id);
       if (!lives_here(harbor_, present) || present.is_vacant()) return;
@@ -161,7 +187,8 @@ class Planner {
       if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_rules < wanted)) behind.insert(id);
     }
     if (rules <= plan_.next.rules || rules == UINT32_MAX) {
-      throw refused("the group runs rules " + std::to_string(plan_.next.rules) + ", and too few programs know later ones" +
+      throw refused("the group runs rules " + std::to_string(plan_.next.rules) +
+                    ", and too few programs know later ones" +
                     (behind.empty() ? "" : "; upgrade " + replicas(behind) + " first") + ". Nothing was changed");
     }
     plan_.next.rules = rules;
@@ -171,12 +198,14 @@ class Planner {
   // The present leader goes on leading, unless the operator names another.
   void choose_first(const GroupStatus& status) {
     if (wishes_.lead) {
-      if (plan_.absent.contains(plan_.next.first)) throw refused(replicas({plan_.next.first}) + " is absent, so it cannot lead");
+      if (plan_.absent.contains(plan_.next.first))
+        throw refused(replicas({plan_.next.first}) + " is absent, so it cannot lead");
       return;
     }
     const std::set<ReplicaId> liars = status.liars(harbor_.quorums());
     const auto fitness = [&](ReplicaId id) {
-      const bool leads = status.reports.contains(id) && status.reports.at(id).role == harbor_.config.kind().leading_role;
+      const bool leads =
+          status.reports.contains(id) && status.reports.at(id).role == harbor_.config.kind().leading_role;
       return std::tuple(!plan_.absent.contains(id), !liars.contains(id), stays(id), leads);
     };
     plan_.next.first = std::ranges::max(plan_.next.quorums().ids(), {}, fitness);
@@ -197,7 +226,8 @@ void prepare_homes(Console& console, Sketch& sketch) {
     Member& member = sketch.next.replicas.at(id);
     const bool has_keys = KeyFiles(harbor.replica_dir(id)).has_spare(member.keys());
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
-    const bool was_used = std::ranges::any_of(console.chain().eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; });
+    const bool was_used = std::ranges::any_of(console.chain().eras(),
+                                              [&](const Era& era) { return era.configuration.member(id) != nullptr; });
     if (const auto place = was_used ? clear_home(harbor, id) : std::nullopt) {
       console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
     }
@@ -218,7 +248,8 @@ void expect_to_fit_in_a_command(PlannedChange plan) {
 
 void forget_change(const Harbor& harbor) { std::filesystem::remove(harbor.dir / kNote); }
 
-std::optional<Changed> change_group(Console& console, const Wishes& wishes, const std::function<bool(const PlannedChange&)>& shown) {
+std::optional<Changed> change_group(Console& console, const Wishes& wishes,
+                                    const std::function<bool(const PlannedChange&)>& shown) {
   const Harbor& harbor = console.harbor();
   const Note note(harbor, wishes);
   console.ask({}, console.timeout());  // the group may have moved on

@@ -7,15 +7,16 @@
 namespace breakwater {
 
 struct Changed {
-  Era era;                       // that has begun
-  std::set<ReplicaId> voting;    // its members that said so
-  std::vector<Member> left;      // their hosts may be switched off
+  Era era;                         // that has begun
+  std::set<ReplicaId> voting;      // its members that said so
+  std::vector<Member> left;        // their hosts may be switched off
   std::chrono::milliseconds took;  // from the order to the first decision of `era`; 0 if an earlier run gave the order
 };
 
 // `shown` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
 // caller holds the HarborLock. Throws NotDone or UserError; after that, the same wishes go on with the same change.
-std::optional<Changed> change_group(Console& console, const Wishes& wishes, const std::function<bool(const PlannedChange&)>& shown);
+std::optional<Changed> change_group(Console& console, const Wishes& wishes,
+                                    const std::function<bool(const PlannedChange&)>& shown);
 
 // After this, the same wishes mean a new change.
 void forget_change(const Harbor& harbor);

@@ -33,7 +33,8 @@ bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
 
 // Whether the replica votes, according to its own report.
 bool votes(const StatusReport& report) {
-  constexpr std::string_view kWithoutVote[] = {"joining", "silent", "quarantined", "paused", "candidate", "learner", "left"};
+  constexpr std::string_view kWithoutVote[] = {"joining",   "silent",  "quarantined", "paused",
+                                               "candidate", "learner", "left"};
   return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
 }
 
@@ -210,7 +211,8 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
   for (const auto& [id, replica] : harbor.config.replicas) {
     client.transport().send(id, question);
     const ReplicaProcess process = process_of(harbor, replica);
-    if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended && !replica.is_vacant()) group.late.insert(id);
+    if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended && !replica.is_vacant())
+      group.late.insert(id);
   }
   const auto deadline = Client::Clock::now() + timeout;
   while (!group.late.empty() && Client::Clock::now() < deadline && !was_interrupted()) {

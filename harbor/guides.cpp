@@ -34,7 +34,8 @@ class SigningAsTold final : public Guide {
 }  // namespace
 
 std::unique_ptr<Guide> guide_of(const Configuration& configuration, const BenchSettings& bench) {
-  auto guide = std::ranges::find(kGuides, std::string_view(configuration.engine), &GuideRow::engine)->make(configuration.quorums());
+  auto guide = std::ranges::find(kGuides, std::string_view(configuration.engine), &GuideRow::engine)
+                   ->make(configuration.quorums());
   if (!bench.insecure_unsigned_requests && !bench.signed_requests) return guide;
   return std::make_unique<SigningAsTold>(std::move(guide), bench.signed_requests);
 }

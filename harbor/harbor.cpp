@@ -79,8 +79,10 @@ HarborClient::HarborClient(const Harbor& harbor, const std::string& name, const 
       followed_(harbor.config.number) {
   const SecretKeys keys = keys_of_client(harbor, name);
   const auto& [id, entry] = *harbor.config.client_named(name);
-  signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed), Signatory{SignerRole::client, id.value, entry.version});
-  auto transport = ClientTransport::open({io, keys.channel(), servers_of(harbor.config), limits_, harbor.quorums().weak - 1});
+  signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
+                                            Signatory{SignerRole::client, id.value, entry.version});
+  auto transport =
+      ClientTransport::open({io, keys.channel(), servers_of(harbor.config), limits_, harbor.quorums().weak - 1});
   if (!transport) throw UserError(transport.error().message);
   transport_ = std::move(*transport);
   const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
@@ -125,7 +127,8 @@ void HarborClient::learn(const Chain& checked) {
 
 void HarborClient::follow(Client::Clock::time_point now) {
   const Configuration& latest = chain_.latest().configuration;
-  if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1)) throw UserError(error->message);
+  if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
+    throw UserError(error->message);
   followed_ = latest.number;
   inquiry_.reset();
   next_inquiry_ = now + Inquiry::kAfter;

@@ -83,8 +83,8 @@ class HarborClient {
   TransportLimits limits_;
   Chain chain_;
   Roster group_;
-  std::uint32_t followed_;     // the configuration that the connections lead to
-  bool has_news_ = false;      // for cluster.toml
+  std::uint32_t followed_;  // the configuration that the connections lead to
+  bool has_news_ = false;   // for cluster.toml
   std::optional<Inquiry> inquiry_;
   Client::Clock::time_point next_inquiry_ = Client::Clock::now() + Inquiry::kAfter;
   std::optional<Client::Clock::duration> receipt_patience_;

@@ -34,7 +34,8 @@ std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId 
   if (place.empty()) place = place_for_former_store(home);
   std::error_code error;
   std::filesystem::rename(store, place, error);
-  if (error) throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
+  if (error)
+    throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
   sync_directory(home);
   return place;
 }
@@ -42,15 +43,18 @@ std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId 
 Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost) {
   const std::string name = "replica " + std::to_string(id.value);
   const Member* const present = harbor.config.member(id);
-  if (address.empty() && present == nullptr) throw UserError(name + " is no member yet; say where it will listen, with --host");
+  if (address.empty() && present == nullptr)
+    throw UserError(name + " is no member yet; say where it will listen, with --host");
   Member member = address.empty() ? *present : address_of(harbor, id, address, "--host");
   if (is_lost) clear_home(harbor, id);
   KeyFiles files(harbor.replica_dir(id));
   if (const std::optional<SecretKeys> current = files.current()) {
     if (running_replica(harbor.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
-      throw UserError(name + " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
+      throw UserError(name +
+                      " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
     }
-    if (const auto erased = files.erase_current(); !erased) throw UserError(erased.error());  // of an ended configuration
+    if (const auto erased = files.erase_current(); !erased)
+      throw UserError(erased.error());  // of an ended configuration
   }
   const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
   member.key = keys.key;

@@ -116,10 +116,13 @@ std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
   const std::size_t replicas = made.replicas.size();
   expect("--engine", a.engine.empty() || a.engine == made.engine);
   expect("--replicas", a.replicas.value_or(replicas) == replicas);
-  expect("--base-port", a.base_port == 0 || a.base_port == made.chain().eras().front().configuration.replicas.begin()->second.replica_port);
+  expect("--base-port",
+         a.base_port == 0 ||
+             a.base_port == made.chain().eras().front().configuration.replicas.begin()->second.replica_port);
   expect("--hosts", a.hosts.empty() || ((a.hosts.size() == 1 || a.hosts.size() == replicas) &&
                                         std::ranges::all_of(made.replicas, [&](const auto& replica) {
-                                          return replica.second.host == host_of(a, made.quorums().place_of(replica.first));
+                                          return replica.second.host ==
+                                                 host_of(a, made.quorums().place_of(replica.first));
                                         })));
   expect("--desks", !a.desks || founders_among(made.clients).size() == std::size_t{*a.desks} + 1);  // and the operator
   expect("--fault-injection", !a.fault_injection || made.fault_injection);

@@ -10,9 +10,10 @@ namespace breakwater {
 
 namespace {
 
-void write_lines(const std::filesystem::path& file, const Harbor& harbor, const std::string& who, const PublicKeys& keys) {
-  const std::string text = "breakwater-request 1\ncluster " + to_hex(harbor.config.cluster.view()) + "\n" + who + "\nkey " +
-                           to_hex(keys.key.view()) + "\ncurve_key " + to_hex(keys.curve_key.view()) + "\n";
+void write_lines(const std::filesystem::path& file, const Harbor& harbor, const std::string& who,
+                 const PublicKeys& keys) {
+  const std::string text = "breakwater-request 1\ncluster " + to_hex(harbor.config.cluster.view()) + "\n" + who +
+                           "\nkey " + to_hex(keys.key.view()) + "\ncurve_key " + to_hex(keys.curve_key.view()) + "\n";
   if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
 }
 
@@ -55,7 +56,9 @@ class RequestLines {
   }
 
  private:
-  [[noreturn]] void fail() const { throw UserError(file_ + " is not a file that 'breakwater " + maker_ + " request' made"); }
+  [[noreturn]] void fail() const {
+    throw UserError(file_ + " is not a file that 'breakwater " + maker_ + " request' made");
+  }
 
   std::string file_, maker_;
   std::istringstream in_;
@@ -65,18 +68,20 @@ class RequestLines {
 
 void write_request(const std::filesystem::path& file, const Harbor& harbor, const Member& m) {
   write_lines(file, harbor,
-              "replica " + std::to_string(m.id.value) + "\nhost " + m.host + "\nreplica_port " + std::to_string(m.replica_port) +
-                  "\nclient_port " + std::to_string(m.client_port),
+              "replica " + std::to_string(m.id.value) + "\nhost " + m.host + "\nreplica_port " +
+                  std::to_string(m.replica_port) + "\nclient_port " + std::to_string(m.client_port),
               m.keys());
 }
 
-void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client, const PublicKeys& keys) {
+void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client,
+                   const PublicKeys& keys) {
   write_lines(file, harbor, "client " + client, keys);
 }
 
 Member read_member_request(const std::filesystem::path& file, const Harbor& harbor) {
   RequestLines in(file, harbor, "group");
-  Member member{ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
+  Member member{
+      ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
   const PublicKeys keys = in.last_lines();
   member.key = keys.key;
   member.curve_key = keys.curve_key;

@@ -7,7 +7,8 @@ namespace breakwater {
 
 // Lines of the form "NAME VALUE", for people to read. All functions throw UserError.
 void write_request(const std::filesystem::path& file, const Harbor& harbor, const Member& member);
-void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client, const PublicKeys& keys);
+void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client,
+                   const PublicKeys& keys);
 Member read_member_request(const std::filesystem::path& file, const Harbor& harbor);
 PublicKeys read_client_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client);
 

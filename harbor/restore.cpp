@@ -17,7 +17,8 @@ namespace {
 void expect_standstill(const Harbor& harbor) {
   for (const ReplicaId id : harbor.homes()) {
     if (!running_replica(harbor.dir, id.value)) continue;
-    throw UserError("replica " + std::to_string(id.value) + " runs; stop all replicas first: " + command_for(harbor.dir, "stop"));
+    throw UserError("replica " + std::to_string(id.value) +
+                    " runs; stop all replicas first: " + command_for(harbor.dir, "stop"));
   }
   const GroupStatus group = ask_group(harbor, std::chrono::seconds(2), false);
   if (group.voting().size() < harbor.quorums().quorum && !group.later) return;
@@ -27,7 +28,8 @@ void expect_standstill(const Harbor& harbor) {
 // The group forgets the requests after the checkpoint. A client must never use their numbers again.
 std::uint64_t next_lowest_request(std::uint64_t before) {
   constexpr std::uint64_t kAtLeast = 1'000'000;  // more requests than a client can make in a second
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
+  const auto now =
+      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
   return std::max(before + kAtLeast, static_cast<std::uint64_t>(now.count()));
 }
 
@@ -43,7 +45,8 @@ class Draft {
     Reader in(bytes);
     const bool is_same = in.fixed<Digest>() == wishes_;
     const Border border = decode_border(in);
-    const bool fits = is_same && in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root;
+    const bool fits = is_same && in.finished() && border.is_break && border.slot == checkpoint.sequence &&
+                      border.root == checkpoint.root;
     return fits ? std::optional(border) : std::nullopt;
   }
   void write(const Border& border) const {
@@ -94,10 +97,12 @@ void restore_home(const Harbor& harbor, const Member& member, const audit::Check
   }
   clear_home(harbor, member.id, place_for_given_up_store(home, file.sequence));
   fill_store(harbor, member.id, file);
-  for (const auto& entry : std::filesystem::directory_iterator(waiting)) std::filesystem::rename(entry.path(), home / entry.path().filename());
+  for (const auto& entry : std::filesystem::directory_iterator(waiting))
+    std::filesystem::rename(entry.path(), home / entry.path().filename());
   std::filesystem::remove(waiting);
   sync_directory(home);
-  if (!is_local(member.host)) advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
+  if (!is_local(member.host))
+    advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
 }
 
 }  // namespace
@@ -118,18 +123,22 @@ Border restore_group(Harbor harbor, const std::string& checkpoint_file, const Wi
     restored.config.clients = clients_in(file, harbor);
     const SecretKeys keys = keys_of_client(restored, as);
     const auto& [id, client] = *restored.config.client_named(as);
-    if (client.role != ClientRole::operator_role) throw refused("only an operator may restore the group; name one with --as");
+    if (client.role != ClientRole::operator_role)
+      throw refused("only an operator may restore the group; name one with --as");
     border->votes[id.value] = SigningKey::from_seed(keys.seed).sign(border->statement(id.value).encode());
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
     draft.write(*border);
     if (const auto lack = audit::refusal_of_break(file, chain, harbor.config.clients)) {
-      throw NotDone(NotDone::Because::waits_for_operators, "more operators must sign this restore; the next one takes " +
-                        draft.file().string() + " along, and runs the same command with their own --as");
+      throw NotDone(NotDone::Because::waits_for_operators,
+                    "more operators must sign this restore; the next one takes " + draft.file().string() +
+                        " along, and runs the same command with their own --as");
     }
     tell_of_clients(harbor.config.clients, restored.config.clients, advice);
-    std::filesystem::copy_file(harbor.cluster_file(), unused(harbor.cluster_file().string() + ".given-up-at-" + std::to_string(file.sequence.value)));
+    std::filesystem::copy_file(harbor.cluster_file(), unused(harbor.cluster_file().string() + ".given-up-at-" +
+                                                             std::to_string(file.sequence.value)));
     restored.config.move_to(chain);
-    if (const auto saved = save_cluster_config(harbor.cluster_file(), restored.config); !saved) throw UserError(saved.error().message);
+    if (const auto saved = save_cluster_config(harbor.cluster_file(), restored.config); !saved)
+      throw UserError(saved.error().message);
     harbor = std::move(restored);
   }
   for (const ReplicaId id : harbor.homes()) {

@@ -23,9 +23,11 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
 
 class Sketcher {
  public:
-  explicit Sketcher(const Harbor& harbor) : harbor_(harbor), sketch_{harbor.config.chain().latest().name, harbor.config, {}} {
+  explicit Sketcher(const Harbor& harbor)
+      : harbor_(harbor), sketch_{harbor.config.chain().latest().name, harbor.config, {}} {
     ++next_.number;
-    for (auto& [id, member] : next_.replicas) member = {id, member.host, member.replica_port, member.client_port, {}, {}};
+    for (auto& [id, member] : next_.replicas)
+      member = {id, member.host, member.replica_port, member.client_port, {}, {}};
   }
 
   Sketch draw(const Wishes& wishes) {
@@ -38,7 +40,8 @@ class Sketcher {
     if (!wishes.engine.empty()) change_engine(wishes.engine);
     for (const std::string& text : wishes.set) set(text);
     for (const std::uint32_t id : wishes.absent) {
-      if (!next_.replicas.contains(ReplicaId(id))) throw UserError("--absent " + std::to_string(id) + ": it will not be a member");
+      if (!next_.replicas.contains(ReplicaId(id)))
+        throw UserError("--absent " + std::to_string(id) + ": it will not be a member");
     }
     if (wishes.lead) next_.first = member("lead", *wishes.lead);
     else if (!next_.replicas.empty()) next_.first = next_.replicas.begin()->first;
@@ -51,7 +54,8 @@ class Sketcher {
   ReplicaId member(const std::string& option, std::uint64_t id) const {
     const ReplicaId named(static_cast<std::uint32_t>(std::min<std::uint64_t>(id, kMostReplicas)));
     if (harbor_.config.member(named) != nullptr) return named;
-    throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(harbor_.config) + "; name one of them");
+    throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(harbor_.config) +
+                    "; name one of them");
   }
   ReplicaId once(const std::string& option, std::uint64_t id) {
     if (!named_.insert(member(option, id)).second) {
@@ -62,12 +66,14 @@ class Sketcher {
 
   void take_request(const std::string& file) {
     const Member asking = read_member_request(file, harbor_);
-    if (!named_.insert(asking.id).second) throw UserError(file + ": this command names replica " + std::to_string(asking.id.value) + " twice");
+    if (!named_.insert(asking.id).second)
+      throw UserError(file + ": this command names replica " + std::to_string(asking.id.value) + " twice");
     next_.replicas[asking.id] = asking;
   }
 
   void replace(ReplicaId id) {
-    if (!next_.replicas.contains(id)) throw UserError("--replace " + std::to_string(id.value) + ": this command removes that replica");
+    if (!next_.replicas.contains(id))
+      throw UserError("--replace " + std::to_string(id.value) + ": this command removes that replica");
     if (next_.replicas.at(id).is_vacant()) sketch_.fresh.insert(id);  // otherwise its request brought the keys
   }
 
@@ -100,9 +106,11 @@ class Sketcher {
     const Chain chain = harbor_.config.chain();
     std::optional<ReplicaId> used_before;
     for (ReplicaId id; id.value < kMostReplicas; id = id.next()) {
-      const bool is_a_reader = running_replica(harbor_.dir, id.value) && KeyFiles(harbor_.replica_dir(id)).spares().empty();
+      const bool is_a_reader =
+          running_replica(harbor_.dir, id.value) && KeyFiles(harbor_.replica_dir(id)).spares().empty();
       if (next_.replicas.contains(id) || harbor_.config.member(id) != nullptr || is_a_reader) continue;
-      if (std::ranges::none_of(chain.eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; })) return id;
+      if (std::ranges::none_of(chain.eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; }))
+        return id;
       if (!used_before) used_before = id;
     }
     if (!used_before) throw refused("a group has at most " + std::to_string(kMostReplicas) + " replicas");
@@ -128,7 +136,8 @@ class Sketcher {
       throw UserError("--set '" + text + "': write NAME=VALUE; a " + next_.engine + " group has these names:" + names);
     }
     const auto value = whole_number(text.substr(equals + 1));
-    if (!value || *value < setting->low || *value > setting->high) throw UserError("--set " + name + " " + setting->range());
+    if (!value || *value < setting->low || *value > setting->high)
+      throw UserError("--set " + name + " " + setting->range());
     setting->set(next_.protocol, *value);
   }
 
@@ -174,11 +183,12 @@ Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, c
       return other.host == host && (ports.contains(m.replica_port) || ports.contains(m.client_port));
     });
   };
-  const Member& like = harbor.config.member(id) != nullptr ? *harbor.config.member(id) : harbor.config.replicas.begin()->second;
+  const Member& like =
+      harbor.config.member(id) != nullptr ? *harbor.config.member(id) : harbor.config.replicas.begin()->second;
   Member member = at(like.replica_port, like.client_port);
   const bool shares_machine = is_local(host) && std::ranges::any_of(harbor.config.replicas, [](const auto& entry) {
-    return is_local(entry.second.host);
-  });
+                                return is_local(entry.second.host);
+                              });
   for (bool is_first = shares_machine; is_first || is_taken(member); is_first = false) {
     if (!is_local(host)) throw UserError(option + " " + text + ": that host has a replica already; write HOST:PORT");
     const std::vector<std::uint16_t> ports = free_ports(2);

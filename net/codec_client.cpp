@@ -57,7 +57,8 @@ bool read_proof(const wire::client::ReplyProof& in, Reply& reply) {
 
 std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in, std::size_t frame_bytes) {
   const bool is_redirection = in.status() == static_cast<std::uint8_t>(ReplyStatus::redirected);
-  if (in.status() > static_cast<std::uint8_t>(ReplyStatus::key_refused)) return std::unexpected(RejectReason::malformed);
+  if (in.status() > static_cast<std::uint8_t>(ReplyStatus::key_refused))
+    return std::unexpected(RejectReason::malformed);
   if (in.leader().has_value() && !is_redirection) return std::unexpected(RejectReason::malformed);
   if (wire::size_of(in.results()) > kMaxCommandsPerRequest) return std::unexpected(RejectReason::oversized);
   Reply reply{};
@@ -200,10 +201,11 @@ Bytes encode_frame(const StatusReport& report) {
   const auto counters_at = builder.CreateVector(counters);
   const auto state = wire::to_wire(report.state_digest);
   return seal(builder, Kind::StatusReport,
-              wire::client::CreateStatusReport(
-                  builder, report.replica.value, engine, role, report.view.value, report.chosen.value,
-                  report.executed.value, report.stable_checkpoint.value, &state, suspects_at, byzantine, waiting_for,
-                  report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value, unheard_at, report.configuration));
+              wire::client::CreateStatusReport(builder, report.replica.value, engine, role, report.view.value,
+                                               report.chosen.value, report.executed.value,
+                                               report.stable_checkpoint.value, &state, suspects_at, byzantine,
+                                               waiting_for, report.uptime_s, report.rss_bytes, counters_at, cut_off_at,
+                                               report.last_request.value, unheard_at, report.configuration));
 }
 
 std::expected<ClientFrame, RejectReason> decode_client_frame(

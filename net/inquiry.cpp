@@ -22,7 +22,8 @@ Inquiry::Inquiry(const Chain& chain, Asks whom, const TransportLimits& limits, s
     : question_(encode_chain_frame(ChainQuestion{chain.latest().name})) {
   constexpr int kQuestionsQueued = 16;
   const Configuration& latest = chain.latest().configuration;
-  ClientTransportConfig config{std::move(io), guest_keys(chain.group()), servers_of(latest), limits, latest.quorums().weak - 1};
+  ClientTransportConfig config{std::move(io), guest_keys(chain.group()), servers_of(latest), limits,
+                               latest.quorums().weak - 1};
   config.limits.high_water_mark = kQuestionsQueued;
   for (auto& [id, server] : config.servers) {
     if (whom == Asks::anybody) server.key = config.keys.public_key;

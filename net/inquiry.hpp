@@ -1,4 +1,5 @@
-// Asks for the chain as a guest. Each configuration has new keys, so somebody who missed a border can connect to nobody.
+// Asks for the chain as a guest. Each configuration has new keys, so somebody who missed a border can connect to
+// nobody.
 #pragma once
 
 #include "chain/messages.hpp"

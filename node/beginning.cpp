@@ -13,8 +13,7 @@ HistoryProbe probe_of(const Beginning::Parts& parts) {
 
 }  // namespace
 
-Beginning::Beginning(Parts parts, bool has_joined)
-    : parts_(std::move(parts)), probe_(probe_of(parts_)) {
+Beginning::Beginning(Parts parts, bool has_joined) : parts_(std::move(parts)), probe_(probe_of(parts_)) {
   if (has_joined) probe_.joined();
 }
 
@@ -45,8 +44,7 @@ std::expected<bool, StoreError> Beginning::is_noted(std::expected<void, StoreErr
 
 std::optional<std::string> Beginning::why_refused() const {
   if (probe_.verdict() != HistoryProbe::Verdict::has_history) return std::nullopt;
-  return parts_.store.where() + " is empty but the group has history (" +
-         std::to_string(probe_.peers_with_history()) +
+  return parts_.store.where() + " is empty but the group has history (" + std::to_string(probe_.peers_with_history()) +
          " of its replicas report it): a replica that lost its store must not vote again; " +
          parts_.mend_of_a_lost_store;
 }

@@ -31,7 +31,8 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
   ChainMessage::Body answer;
   if (const auto* about_chain = std::get_if<ChainQuestion>(&body)) {
     answer = parts_.succession.answer(*about_chain);
-  } else if (const auto* question = std::get_if<GroupQuestion>(&body); question != nullptr && from.client <= kLastClient) {
+  } else if (const auto* question = std::get_if<GroupQuestion>(&body);
+             question != nullptr && from.client <= kLastClient) {
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
     answer = parts_.succession.answer(GroupQuestion{question->with_clients, question->with_next_keys && is_operator});
   } else {
@@ -44,7 +45,8 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
 // The log shows every desk's bookings, and learners share what is served to peers. So desks may not follow it.
 ChainService::Taken ChainService::take_from_learner(const FromClient& from,
                                                     const std::function<MessagePtr(ReplicaId as)>& message) {
-  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader)) return refuse(RejectReason::not_permitted);
+  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader))
+    return refuse(RejectReason::not_permitted);
   const ReplicaId as = parts_.host.outlet().learner_at(from);
   Replica& replica = parts_.succession.replica();
   const auto admitted = replica.admit(message(as));
@@ -71,7 +73,9 @@ bool ChainService::tick() {
 bool ChainService::inquire(Clock::time_point now) {
   Succession& succession = parts_.succession;
   const std::size_t reached = parts_.host.transport().open_links() + (succession.duty() == Duty::votes ? 1 : 0);
-  if (reached >= parts_.host.latest().quorums().quorum) forget_inquiries();
+  // A liar may have given its end vote to only one member, who has crossed with it.
+  const bool waits_at_border = succession.duty() == Duty::votes && succession.replica().group().end();
+  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_border) forget_inquiries();
   if (!anybody_ && now - reached_quorum_at_ >= Inquiry::kAfter) {
     anybody_.emplace(succession.chain(), Inquiry::Asks::anybody, parts_.cluster.limits);
   }
@@ -79,8 +83,10 @@ bool ChainService::inquire(Clock::time_point now) {
     members_.emplace(succession.chain(), Inquiry::Asks::members, parts_.cluster.limits);
   }
   bool has_learned = false;
-  if (anybody_) anybody_->poll(now, {}, [&](ReplicaId, const ChainAnswer& answer) { has_learned |= succession.take(answer); });
-  if (members_) members_->poll(now, {}, [&](ReplicaId from, const ChainAnswer& answer) { succession.take(answer, from); });
+  if (anybody_)
+    anybody_->poll(now, {}, [&](ReplicaId, const ChainAnswer& answer) { has_learned |= succession.take(answer); });
+  if (members_)
+    members_->poll(now, {}, [&](ReplicaId from, const ChainAnswer& answer) { succession.take(answer, from); });
   return has_learned;
 }
 

@@ -117,7 +117,8 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
     }
   }
   if (r.replica_port == r.client_port) s.complain("client_port", "must differ from replica_port");
-  if (r.id.value != index && config.number == 1) s.complain("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
+  if (r.id.value != index && config.number == 1)
+    s.complain("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
   config.replicas[r.id] = r;
 }
 
@@ -179,7 +180,8 @@ std::string BenchSettings::warning() const {
 
 std::string misfit(const Configuration& configuration, const TransportLimits& limits) {
   if (configuration.engine == "pbft") {
-    const pbft::BodyLimits largest = pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
+    const pbft::BodyLimits largest =
+        pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
     if (largest.new_view <= static_cast<std::uint64_t>(limits.replica_message_bytes)) return "";
     return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
            "replica_message_bytes; lower the first or raise the second";
@@ -234,7 +236,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     return found == nullptr ? none : *found;
   };
   for (const auto& [key, value] : root) {
-    static const std::set<std::string_view> kKnown = {"cluster", "bench", "protocol", "limits", "replica", "client", "chain"};
+    static const std::set<std::string_view> kKnown = {"cluster", "bench",  "protocol", "limits",
+                                                      "replica", "client", "chain"};
     if (!kKnown.contains(key.str())) fault = std::string(key.str()) + " is not a known section; remove it";
   }
   std::uint64_t size = 0;
@@ -245,7 +248,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
     config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));
-    config.first = ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
+    config.first =
+        ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
     if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
   }
@@ -334,7 +338,8 @@ static void write_chain(std::ostream& out, const Chain& chain) {
     encode(link, border);
     links.push_back(link.take());
   }
-  out << "\n# The first configuration, and the signed borders that lead from it to the one above. 'breakwater group show'\n"
+  out << "\n# The first configuration, and the signed borders that lead from it to the one above. 'breakwater group "
+         "show'\n"
          "# reads them.\n[chain]\n";
   write_blobs(out, "links", links);
 }
@@ -364,12 +369,13 @@ std::string to_toml(const ClusterConfig& config) {
   if (p.operators_needed > 1) out << "operators_needed = " << p.operators_needed << "\n";
   if (p.lowest_request > 0) out << "lowest_request = " << p.lowest_request << "  # set by a restore\n";
   if (config.engine == "raft") {
-    out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms = "
+    out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms "
+           "= "
         << p.election_timeout_ms << "\nheartbeat_ms = " << p.heartbeat_ms << "\n";
   } else {
     out << "view_change_timeout_ms = " << p.view_change_timeout_ms
-        << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms << "\nverify_threads = " << p.verify_threads
-        << "  # 0: signatures are checked on the event loop\n";
+        << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms
+        << "\nverify_threads = " << p.verify_threads << "  # 0: signatures are checked on the event loop\n";
   }
   out << "\n[limits]\nhigh_water_mark = " << config.limits.high_water_mark
       << "\nreplica_message_bytes = " << config.limits.replica_message_bytes
@@ -409,7 +415,8 @@ std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::files
     Chain known = config->chain();
     const std::size_t borders = known.borders().size();
     // After a restore, the file and the caller may have different histories, with different clients.
-    const bool is_same = known.follow(chain.borders(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
+    const bool is_same =
+        known.follow(chain.borders(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
     config->move_to(known);
     const bool has_clients = is_same && merge(config->clients, clients);
     if (has_clients || known.borders().size() > borders) {

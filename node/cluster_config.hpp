@@ -7,9 +7,9 @@
 #include <string>
 
 #include "chain/chain.hpp"
+#include "chain/engine_kind.hpp"
 #include "crypto/keys.hpp"
 #include "net/transport.hpp"
-#include "chain/engine_kind.hpp"
 #include "replica/application.hpp"
 
 namespace breakwater {

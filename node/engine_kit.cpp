@@ -31,7 +31,8 @@ const Row& row_of(const Configuration& configuration) {
 }  // namespace
 
 Bytes EngineKit::encode(const Message& message) const {
-  if (const auto* about_chain = dynamic_cast<const ChainMessage*>(&message)) return encode_chain_frame(about_chain->body);
+  if (const auto* about_chain = dynamic_cast<const ChainMessage*>(&message))
+    return encode_chain_frame(about_chain->body);
   const auto* transfer = dynamic_cast<const TransferMessage*>(&message);
   return transfer != nullptr ? encode_frame(*transfer) : encode_own(message);
 }
@@ -50,12 +51,13 @@ std::expected<MessagePtr, RejectReason> EngineKit::decode(ByteView frame, Replic
   return message;
 }
 
-std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
-                                           const Roster& roster) {
+std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self,
+                                           const Seed& seed, const Roster& roster) {
   return row_of(era.configuration).make(cluster, era, self, seed, roster);
 }
 
-std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration, const std::string& text) {
+std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,
+                                                               const std::string& text) {
   return adversary::parse_strategy(text, row_of(configuration).group);
 }
 

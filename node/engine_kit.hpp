@@ -24,7 +24,8 @@ class EngineKit {
   // Returns the check of an archived slot's certificate, for learners. Empty if the engine's slots have none.
   virtual std::function<bool(ByteView record)> slot_checker() const = 0;
 
-  // Frames between replicas. The caller guarantees that `message` is one of this engine's, of state transfer, or about the chain. `from` is the channel's sender.
+  // Frames between replicas. The caller guarantees that `message` is one of this engine's, of state transfer, or about
+  // the chain. `from` is the channel's sender.
   Bytes encode(const Message& message) const;
   std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
 
@@ -50,10 +51,11 @@ class EngineKit {
 };
 
 // Makes the kit for the engine that `era` names. `cluster` and `roster` must outlive the kit.
-std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
-                                           const Roster& roster);
+std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self,
+                                           const Seed& seed, const Roster& roster);
 
 // Parses a strategy that the configuration's engine supports. The error is one line.
-std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration, const std::string& text);
+std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,
+                                                               const std::string& text);
 
 }  // namespace breakwater

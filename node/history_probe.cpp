@@ -22,8 +22,7 @@ void HistoryProbe::heard(const PeerReport& report) {
   // A peer seen fresh while this store was empty still counts as fresh: it may since have begun without this replica.
   const auto known = known_.find(report.peer);
   const bool was_fresh = known != known_.end() && !known->second.has_history;
-  known_.insert_or_assign(report.peer,
-                          Known{!was_fresh && report.has_history, report.has_joined});
+  known_.insert_or_assign(report.peer, Known{!was_fresh && report.has_history, report.has_joined});
 }
 
 bool HistoryProbe::tick() {

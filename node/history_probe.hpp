@@ -12,8 +12,8 @@ namespace breakwater {
 // What a peer's status says of the group.
 struct PeerReport {
   ReplicaId peer;
-  bool has_history;             // any proposal, entry, term or checkpoint beyond zero
-  bool has_joined;              // the peer no longer needs others to vouch for it
+  bool has_history;  // any proposal, entry, term or checkpoint beyond zero
+  bool has_joined;   // the peer no longer needs others to vouch for it
 };
 
 // A replica that lost its store has forgotten its promises, so it must not vote again. But in a new group all stores
@@ -38,9 +38,9 @@ class HistoryProbe {
  public:
   enum class Verdict {
     undecided,
-    may_join,      // enough peers have no history
-    may_begin,     // after joined(): enough others have joined too
-    has_history,   // a weak quorum has history: this replica lost its own, if it did not join before
+    may_join,     // enough peers have no history
+    may_begin,    // after joined(): enough others have joined too
+    has_history,  // a weak quorum has history: this replica lost its own, if it did not join before
   };
 
   // `grace_ticks` is how long to wait for all peers once a quorum, including this replica, has joined. The wait lets a

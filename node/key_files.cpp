@@ -70,8 +70,8 @@ KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const Secret
 
 KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::filesystem::path& successor) const {
   const int fd = ::open(old.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  const bool is_gone = successor.empty() ? ::unlink(old.c_str()) == 0 || errno == ENOENT
-                                         : ::rename(successor.c_str(), old.c_str()) == 0;
+  const bool is_gone =
+      successor.empty() ? ::unlink(old.c_str()) == 0 || errno == ENOENT : ::rename(successor.c_str(), old.c_str()) == 0;
   const bool is_durable = is_gone && sync_directory(home_);
   constexpr std::array<char, 256> kZeros{};
   if (fd >= 0 && is_durable && ::write(fd, kZeros.data(), kZeros.size()) > 0) ::fdatasync(fd);

@@ -48,7 +48,8 @@ Node::Node(NodeParts parts)
   parts_.host.on_leaving = [this] {
     transport().watch(-1);
     pool_.reset();
-    for (const ReplicaId id : quorums_.ids()) intake_.forget(Payer::of(id));  // the id may belong to other keys next
+    // An id may belong to other keys next.
+    for (ReplicaId id; id.value < kMostReplicas; id = id.next()) intake_.forget(Payer::of(id));
   };
   parts_.host.on_equipped = [this] { take_station(); };
   take_station();
@@ -368,9 +369,9 @@ void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t
   was_submitted_ = true;
   const auto* message = std::get_if<MessagePtr>(&input);
   // A proposal takes only a free thread, so that a liar cannot pile up copies that were all admitted.
-  const bool is_for_threads =
-      message == nullptr ? pool_->has_threads()
-                         : (*message)->name() == "pre-prepare" && pool_->pending() < parts_.host.latest().protocol.verify_threads;
+  const bool is_for_threads = message == nullptr ? pool_->has_threads()
+                                                 : (*message)->name() == "pre-prepare" &&
+                                                       pool_->pending() < parts_.host.latest().protocol.verify_threads;
   if (!is_for_threads) return on_checked({payer, pool_->check(payer, std::move(input)), bytes, {}});
   if (const auto reason = pool_->submit(payer, std::move(input), bytes)) replica_.count_rejected(*reason);
 }
@@ -379,8 +380,7 @@ void Node::on_checked(VerificationPool::Done done) {
   // A liar's copy may overtake a correct primary's proposal, so the thread's time is not held against the sender.
   // At most one copy for each thread gets that excuse.
   const auto* message = std::get_if<Authenticated>(&done.result);
-  const bool is_late =
-      pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
+  const bool is_late = pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
   const bool was_useful = step(done.payer, std::move(done.result)) && !is_late;
   const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.payer);
   if (!was_useful) waste(done.payer, cost, done.bytes);

@@ -44,10 +44,10 @@ class Node {
   explicit Node(NodeParts parts);
   ~Node() { parts_.host.on_leaving = parts_.host.on_equipped = nullptr; }
 
-  // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure and returns 2; nothing that depended on the
-  // failed write was sent. Claims an empty store once the group turns out to be fresh. In a group with history, an
-  // empty store is an error and stays empty. A store that turns out to be an old
-  // copy is also an error.
+  // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure
+  // and returns 2; nothing that depended on the failed write was sent. Claims an empty store once the group turns out
+  // to be fresh. In a group with history, an empty store is an error and stays empty. A store that turns out to be an
+  // old copy is also an error.
   std::expected<int, ConfigError> run();
 
  private:
@@ -117,8 +117,8 @@ class Node {
   Clock::time_point charged_to_;    // the time before this is already charged, or is free
   Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
-  bool peer_was_heard_ = false;  // in this round, a peer sent something that may have effects
-  bool was_submitted_ = false;   // the input that is being served passed the cheap checks
+  bool peer_was_heard_ = false;           // in this round, a peer sent something that may have effects
+  bool was_submitted_ = false;            // the input that is being served passed the cheap checks
   std::optional<VerificationPool> pool_;  // empty only while the station changes
 };
 

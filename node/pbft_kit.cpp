@@ -49,8 +49,7 @@ class PbftKit final : public EngineKit {
     if (status == nullptr) return std::nullopt;
     // Votes without a proposal do not count as history, nor does a view change: a single liar can cause both.
     const bool has_proposals = std::ranges::any_of(status->slots, [](const auto& slot) { return slot.has != 0; });
-    const bool has_history =
-        status->decided.value > 0 || status->stable_checkpoint.value > 0 || has_proposals;
+    const bool has_history = status->decided.value > 0 || status->stable_checkpoint.value > 0 || has_proposals;
     return PeerReport{status->sender(), has_history, !status->joining};
   }
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }

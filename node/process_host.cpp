@@ -19,6 +19,7 @@ std::expected<Equipment, std::string> ProcessHost::equip(const Station& station)
   const std::optional<Duty> before = std::exchange(duty_, station.duty);
   if (has_crossed) newcomers_.clear();
   latest_ = latest;
+  leavers_ = station.leavers;
   keys_ = station.keys.channel();
   changes_.reset();
   if (const Era* const own = station.chain.era_with(keys_.public_key)) {
@@ -37,10 +38,13 @@ std::expected<Equipment, std::string> ProcessHost::equip(const Station& station)
   if (const auto strategy = parse_strategy(latest.configuration, options_.byzantine.value_or(""))) {
     strategy_ = *strategy;
     strategy_->tick_ms = latest.configuration.protocol.tick_ms;
-    equipment.decorate = [this](std::unique_ptr<Engine> correct) { return kit_->corrupt(std::move(correct), *strategy_); };
+    equipment.decorate = [this](std::unique_ptr<Engine> correct) {
+      return kit_->corrupt(std::move(correct), *strategy_);
+    };
   }
 
-  const bool begins_restored = before == Duty::learns && station.duty == Duty::votes && station.chain.borders().back().is_break;
+  const bool begins_restored =
+      before == Duty::learns && station.duty == Duty::votes && station.chain.borders().back().is_break;
   if (begins_restored) give_up_former_stores(options_.home, latest.base);
   announce(station, before);
   if (on_equipped) on_equipped();
@@ -84,6 +88,9 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
     if (duty_ == Duty::leaves || peer.is_vacant() || peer.curve_key == keys_.public_key) continue;
     config.peers[id] = {tcp_endpoint(peer.host, learns ? peer.client_port : peer.replica_port), peer.curve_key, learns};
   }
+  for (const Member& leaver : leavers_) {
+    config.peers[leaver.id] = {tcp_endpoint(leaver.host, leaver.client_port), leaver.curve_key, true};
+  }
   config.clients = admitted();
   config.limits = cluster_.limits;
   config.rules = mark_of(store_identity(cluster_, options_.self).rules);
@@ -125,7 +132,8 @@ bool ProcessHost::has_role(ClientId id, ClientRole role) const {
 
 std::string ProcessHost::why_not(const Member& self, const Configuration& next) const {
   if (std::string why = misfit(next, cluster_.limits); !why.empty()) return why;
-  if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests) return "this harbor was made for a measurement";
+  if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests)
+    return "this harbor was made for a measurement";
   const bool stays_on_host = address_ && address_->host == self.host;
   for (const bool of_clients : {false, true}) {
     const std::uint16_t port = of_clients ? self.client_port : self.replica_port;

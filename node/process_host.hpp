@@ -63,6 +63,7 @@ class ProcessHost final : public Host {
   std::map<ReplicaId, Member> newcomers_;
 
   Era latest_;
+  std::vector<Member> leavers_;
   std::optional<Duty> duty_;
   CurveKeyPair keys_;
   std::optional<Member> address_;  // where it listens

@@ -26,13 +26,15 @@ class RaftKit final : public EngineKit {
   std::function<bool(ByteView)> slot_checker() const override { return nullptr; }
 
   MessagePtr question(bool) const override {
-    return std::make_shared<const raft::Status>(config_.self, ViewNumber(0), SequenceNumber(0), SequenceNumber(0), true);
+    return std::make_shared<const raft::Status>(config_.self, ViewNumber(0), SequenceNumber(0), SequenceNumber(0),
+                                                true);
   }
   std::optional<PeerReport> report_of(const Message& message) const override {
     const auto* status = dynamic_cast<const raft::Status*>(&message);
     if (status == nullptr) return std::nullopt;
     // No term begins before all have joined. So a peer that has begun knows an earlier store of ours.
-    const bool has_history = status->has_begun || status->term.value > 0 || status->last_index.value > 0 || status->committed.value > 0;
+    const bool has_history =
+        status->has_begun || status->term.value > 0 || status->last_index.value > 0 || status->committed.value > 0;
     const bool has_joined = true;  // raft/election.cpp waits for those who have not
     return PeerReport{status->sender(), has_history, has_joined};
   }

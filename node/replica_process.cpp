@@ -59,7 +59,8 @@ std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const Clu
     return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.harbor / "cluster.toml").string() +
                        " has replicas " + ids_of(cluster) + "; name one of them"};
   }
-  return ConfigError{(home / "key").string() + ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id)};
+  return ConfigError{(home / "key").string() +
+                     ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id)};
 }
 
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
@@ -111,7 +112,9 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
              (in.home / "pid").string());
   }
   announce(log, in, host, (*succession)->replica());
-  return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks, signals, log}).run();
+  return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks,
+               signals, log})
+      .run();
 }
 
 // Runs from the store on disk, after checking it.

@@ -63,7 +63,9 @@ class Section {
     if (node == nullptr) return all;
     const toml::array* items = node->as_array();
     for (std::size_t i = 0; items != nullptr && i < items->size(); ++i) {
-      if (auto bytes = from_hex((*items)[i].value_or(std::string("?")))) all.push_back(std::move(*bytes));
+      std::string digits = (*items)[i].value_or(std::string("?"));
+      std::erase(digits, '\n');
+      if (auto bytes = from_hex(digits)) all.push_back(std::move(*bytes));
     }
     if (items == nullptr || all.size() != items->size()) complain(key, "must be a list of hexadecimal texts");
     return all;

@@ -228,7 +228,9 @@ class PbftEngine final : public Engine {
   bool is_primary() const { return config_.primary_of(view_) == config_.self; }
   bool active() const { return !view_changing_ && !quarantined_; }
   // A primary does not use the whole window, because a checkpoint may become stable later at its backups.
-  SequenceNumber last_to_propose() const { return std::min(last_, stable_.plus(config_.log_window - config_.checkpoint_interval)); }
+  SequenceNumber last_to_propose() const {
+    return std::min(last_, stable_.plus(config_.log_window - config_.checkpoint_interval));
+  }
   SequenceNumber high_watermark() const { return stable_.plus(config_.log_window); }
   bool is_between_watermarks(SequenceNumber n) const { return n > stable_ && n <= high_watermark(); }
   bool in_window(SequenceNumber n) const;
@@ -277,8 +279,8 @@ class PbftEngine final : public Engine {
   SequenceNumber executed_;
   SequenceNumber may_end_;           // nothing more is delivered until this slot has executed
   SequenceNumber last_{UINT64_MAX};  // of the configuration
-  SequenceNumber archived_from_;    // the first slot that this replica can still serve
-  SequenceNumber oldest_archived_;  // no older slot is on the disk
+  SequenceNumber archived_from_;     // the first slot that this replica can still serve
+  SequenceNumber oldest_archived_;   // no older slot is on the disk
 
   // Checkpoints.
   SequenceNumber stable_;

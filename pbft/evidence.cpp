@@ -142,7 +142,8 @@ bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, co
     std::vector<Carried> carried;
     PrePrepare(header, batch).list_carried(carried, config.signed_by_clients());
     // More than f liars could tell a correct replica other keys than the roster's. Only the founders' keys are certain.
-    std::erase_if(carried, [](const Carried& c) { return c.signed_statement.statement.signer.version != KeyVersion(0); });
+    std::erase_if(carried,
+                  [](const Carried& c) { return c.signed_statement.statement.signer.version != KeyVersion(0); });
     return is_own_proposal(evidence, checker) && !all_hold(carried, checker);
   }
   if (evidence.kind == EvidenceKind::bad_view_change) {

@@ -241,7 +241,8 @@ void PbftEngine::decide(Certificate commits, BatchPtr batch) {
 void PbftEngine::deliver() {
   if (installing_) return;
   const auto is_next = [&](SequenceNumber n) {
-    return follows_in_order(n, delivered_) && n <= executed_.plus(config_.log_window) && executed_ >= may_end_ && n <= last_;
+    return follows_in_order(n, delivered_) && n <= executed_.plus(config_.log_window) && executed_ >= may_end_ &&
+           n <= last_;
   };
   for (auto it = decided_.begin(); it != decided_.end() && is_next(it->first); it = decided_.erase(it)) {
     Decision& decision = it->second;

@@ -95,7 +95,8 @@ void PbftEngine::on_status(const Status& m) {
   if (m.fetching && !peer.fetches_since) peer.fetches_since = ticks_;
   if (m.decided >= stable_) peer.fetches_since.reset();
   const bool is_left_to_fetch = m.fetching && peer.fetches_since && ticks_ - *peer.fetches_since < kFetchAloneTicks;
-  if (!is_left_to_fetch && m.decided >= config_.base && m.decided < executed_ && (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
+  if (!is_left_to_fetch && m.decided >= config_.base && m.decided < executed_ &&
+      (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
     const std::uint64_t last = std::min(executed_.value, m.decided.value + kMaxServedSlots);
     outbox_.ready().serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
   }

@@ -63,9 +63,10 @@ bool is_valid(const ViewChange& view_change, const Config& config) {
   const SequenceNumber low = view_change.sequence();
   const std::optional<Certificate>& stable = view_change.body.stable_checkpoint;
   if (!config.knows(view_change.header.statement.signer) || view_change.view() == ViewNumber(0)) return false;
-  const bool is_proved = low == config.base ? !stable.has_value()
-                                        : stable && stable->statement.sequence == low &&
-                                              (is_stable_certificate(*stable, config) || !low_watermark_needs_proof());
+  const bool is_proved = low == config.base
+                             ? !stable.has_value()
+                             : stable && stable->statement.sequence == low &&
+                                   (is_stable_certificate(*stable, config) || !low_watermark_needs_proof());
   if (!is_proved) return false;
   SequenceNumber previous = low;
   for (const PreparedCertificate& certificate : view_change.body.prepared) {

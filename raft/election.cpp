@@ -97,7 +97,8 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 //    then lost.
 std::size_t RaftEngine::votes_needed() const {
   // A later configuration has new keys, and each of them votes from one store only (replica/key_ring.hpp).
-  const bool begins_the_group = config_.begins_with_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
+  const bool begins_the_group =
+      config_.begins_with_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
   return begins_the_group ? config_.quorums.n : config_.quorums.quorum;
 }
 

@@ -59,7 +59,8 @@ std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
     return "the journal holds entries " + std::to_string(log_.base().value + 1) + " to " +
            std::to_string(log_.last().value) + ", but slot " + std::to_string(delivered_.value) + " was executed";
   }
-  checkpoint_ = std::max(log_.base(), SequenceNumber(delivered_.value - delivered_.value % config_.checkpoint_interval));
+  checkpoint_ =
+      std::max(log_.base(), SequenceNumber(delivered_.value - delivered_.value % config_.checkpoint_interval));
   durable_ = pending_durable_ = log_.last();
   set_election_deadline();
   return std::nullopt;

@@ -57,8 +57,7 @@ void RaftEngine::on_install_snapshot(const InstallSnapshot& m) {
   follow(m.sender());
   if (m.sequence <= commit_) return tell_installed(m.sequence);  // this replica already has all of it
   const std::optional<ArchivedEntry> slot = decode_archived(m.slot);
-  const bool is_sound =
-      slot && slot->sequence == m.sequence && slot->entry.term <= m.term;
+  const bool is_sound = slot && slot->sequence == m.sequence && slot->entry.term <= m.term;
   if (!is_sound) return reject(RejectReason::bad_snapshot, m);
   if (fetching_) return;  // the checkpoint being fetched is good enough while a peer holds it
   fetching_ = Fetching{{m.sequence, m.slot, m.root}, slot->entry.term};

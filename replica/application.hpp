@@ -1,4 +1,5 @@
-// The replicated state of one replica: client sessions, the service, the group's own affairs and agreed time, under one Merkle root.
+// The replicated state of one replica: client sessions, the service, the group's own affairs and agreed time, under one
+// Merkle root.
 #pragma once
 
 #include <map>

@@ -31,7 +31,8 @@ bool Succession::take(ReplicaId from, const EndVote& vote) {
     refusal = RejectReason::unexpected_message;
   } else if (const auto held = end_votes_.find(from); held != end_votes_.end() && held->second.next == vote.next) {
     refusal = RejectReason::duplicate;
-  } else if (!ed25519_holds(member->key, end_statement(seat_.era, from, vote.slot, vote.next).encode(), vote.signature)) {
+  } else if (!ed25519_holds(member->key, end_statement(seat_.era, from, vote.slot, vote.next).encode(),
+                            vote.signature)) {
     refusal = RejectReason::bad_signature;
   }
   if (refusal) {
@@ -49,7 +50,8 @@ void Succession::count_end_votes() {
   const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : era().configuration.quorums().quorum;
   Border border = *ending_;
   for (const auto& [id, vote] : end_votes_) {
-    if (vote.slot == border.slot && vote.next == name && border.votes.size() < needed) border.votes[id.value] = vote.signature;
+    if (vote.slot == border.slot && vote.next == name && border.votes.size() < needed)
+      border.votes[id.value] = vote.signature;
   }
   if (border.votes.size() == needed) BW_ASSERT(heard_.add(border, Chain::Breaks::refused));
 }
@@ -93,7 +95,8 @@ void Succession::say_if_ready(GroupReport& report) {
   if (!report.why_not_ready.empty() || !called) return;
   if (!ready_ || ready_->plan != plan->digest() || ready_->roll_call != called->sequence) {
     const Statement statement = ready_statement(*plan, parts_.self, called->sequence, called->root);
-    ready_ = {plan->digest(), called->sequence, called->root, SigningKey::from_seed(keys->seed).sign(statement.encode())};
+    ready_ = {plan->digest(), called->sequence, called->root,
+              SigningKey::from_seed(keys->seed).sign(statement.encode())};
     offered_.insert(self->key);
   }
   report.ready = ready_;

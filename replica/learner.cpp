@@ -51,7 +51,8 @@ void Learner::step(Verified<MessagePtr> verified) {
   if (!source.has_left) source.executed = m.executed;
   source.heard = ticks_;
   source.leads = m.leads && !source.has_left;
-  if (m.checkpoint && !source.has_left && (source.checkpoints.empty() || source.checkpoints.back().sequence != m.checkpoint->sequence)) {
+  if (m.checkpoint && !source.has_left &&
+      (source.checkpoints.empty() || source.checkpoints.back().sequence != m.checkpoint->sequence)) {
     source.checkpoints.push_back(*m.checkpoint);
     if (source.checkpoints.size() > kCheckpointsPerSource) source.checkpoints.pop_front();
   }

@@ -56,7 +56,7 @@ class Learner final : public Engine {
     SequenceNumber executed;
     std::optional<std::uint64_t> heard;  // the tick; absent if it left a question unanswered
     bool leads = false;
-    bool has_left = false;  // it is outside the latest fault budget, so it is never part of a weak quorum
+    bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
   struct Taken {

@@ -10,7 +10,8 @@ bool charges_askers() { return !mutant(Mutant::askers_not_charged); }
 }  // namespace
 
 bool PeerService::is_question(const Message& message) {
-  return message.name() == "status" || message.name() == "follow" || dynamic_cast<const StateRequest*>(&message) != nullptr;
+  return message.name() == "status" || message.name() == "follow" ||
+         dynamic_cast<const StateRequest*>(&message) != nullptr;
 }
 
 bool PeerService::ask(Verified<MessagePtr> question) {

@@ -22,7 +22,8 @@ class PeerService {
 
   explicit PeerService(std::size_t bytes_per_tick = kServicePerTick) : bytes_per_tick_(bytes_per_tick) {}
 
-  // True for a state request, for a learner's question, and for a status of any engine (which asks for whatever its sender lacks).
+  // True for a state request, for a learner's question, and for a status of any engine (which asks for whatever its
+  // sender lacks).
   static bool is_question(const Message& message);
 
   // Returns false if a question had to be dropped, possibly this one. The peer with the longest queue loses it.

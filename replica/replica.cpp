@@ -137,7 +137,8 @@ bool Replica::request(Verified<RequestPtr> request) {
   if (const KeyVersion key = key_version_of((*request)->body); !group().accepts((*request)->client, key)) {
     count_rejected(RejectReason::not_permitted);
     // A later key may still come into force here.
-    if (group().is_outdated((*request)->client, key) && engine_->status().answers) turn_away(**request, ReplyStatus::key_refused);
+    if (group().is_outdated((*request)->client, key) && engine_->status().answers)
+      turn_away(**request, ReplyStatus::key_refused);
     return false;
   }
   if (const std::optional<RejectReason> refusal = engine_->admit(**request)) {
@@ -389,7 +390,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
   if (!parts_->outlet.reaches(a.request->client, a.request->number, bytes)) return;
   const ReplyStatus status = a.verdict == SessionVerdict::expired         ? ReplyStatus::expired
                              : a.verdict == SessionVerdict::number_reused ? ReplyStatus::number_reused
- : a.verdict == SessionVerdict::key_refused ? ReplyStatus::key_refused
+                             : a.verdict == SessionVerdict::key_refused   ? ReplyStatus::key_refused
                                                                           : ReplyStatus::executed;
   Reply reply = reply_for(*a.request, status, view);
   reply.sequence = a.sequence;

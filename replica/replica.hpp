@@ -193,7 +193,7 @@ class Replica final : private World {
   };
   std::optional<UnsavedCheckpoint> unsaved_checkpoint_;
   std::map<SequenceNumber, SlotProof> proofs_;  // of the last kProofsKept slots
-  bool owes_transaction_ = false;  // those records must not wait for the engine's next transaction
+  bool owes_transaction_ = false;               // those records must not wait for the engine's next transaction
   std::optional<Fetch> at_roll_call_;
   std::optional<ArchiveRoom> archive_room_;
   std::optional<StoreError> failure_;

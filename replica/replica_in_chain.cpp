@@ -48,12 +48,13 @@ std::size_t Replica::serve_learner(ReplicaId learner, const Follow& question) {
   if (question.with_slots) answer.slots.emplace();
   if (question.with_slots && question.after < executed_) {
     std::vector<Bytes>& slots = *answer.slots;
-    const auto read = parts_->store.scan(Table::archive, sequence_key(question.after.next()), [&](ByteView key, ByteView record) {
-      if (sequence_of_key(key) != question.after.plus(slots.size() + 1)) return false;
-      slots.emplace_back(record.begin(), record.end());
-      bytes += record.size();
-      return slots.size() < kMaxSlotsPerAnswer && bytes < kStateChunkBytes;
-    });
+    const auto read =
+        parts_->store.scan(Table::archive, sequence_key(question.after.next()), [&](ByteView key, ByteView record) {
+          if (sequence_of_key(key) != question.after.plus(slots.size() + 1)) return false;
+          slots.emplace_back(record.begin(), record.end());
+          bytes += record.size();
+          return slots.size() < kMaxSlotsPerAnswer && bytes < kStateChunkBytes;
+        });
     if (!read) failure_ = read.error();  // damaged data is never served; run() reports it
   }
   if (failure_) return 0;

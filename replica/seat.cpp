@@ -7,7 +7,8 @@ constexpr std::string_view kSeatKey = "seat", kBorderKey = "border ";  // and th
 }
 
 Record seat_record(const Seat& seat) {
-  return {Table::meta, to_bytes(kSeatKey), Writer().fixed(seat.era).u8(seat.votes ? 1 : 0).u64(seat.votes_from.value).take()};
+  return {Table::meta, to_bytes(kSeatKey),
+          Writer().fixed(seat.era).u8(seat.votes ? 1 : 0).u64(seat.votes_from.value).take()};
 }
 
 std::expected<Seat, StoreError> seat_of(const Store& store) {

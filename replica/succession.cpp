@@ -10,7 +10,9 @@ namespace breakwater {
 
 namespace {
 
-std::unexpected<StoreError> cannot_go_on(std::string line) { return std::unexpected(StoreError::not_of_the_store(std::move(line))); }
+std::unexpected<StoreError> cannot_go_on(std::string line) {
+  return std::unexpected(StoreError::not_of_the_store(std::move(line)));
+}
 std::string name_of(const Era& era) { return "configuration " + std::to_string(era.configuration.number); }
 
 // The caller guarantees a border. After a break, the earlier members are gone.
@@ -19,7 +21,8 @@ std::vector<Member> last_leavers(const Chain& chain) {
   std::vector<Member> leavers;
   for (const auto& [id, member] : chain.named(border.previous)->configuration.replicas) {
     const Member* const successor = border.next.member(id);
-    if (!border.is_break && !member.is_vacant() && (successor == nullptr || successor->is_vacant())) leavers.push_back(member);
+    if (!border.is_break && !member.is_vacant() && (successor == nullptr || successor->is_vacant()))
+      leavers.push_back(member);
   }
   return leavers;
 }
@@ -82,7 +85,9 @@ std::expected<Succession::Move, StoreError> Succession::choose(Seat seat) const 
   const std::string who = "replica " + std::to_string(parts_.self.value);
   const bool has_voted = seat.votes && seat.era == latest.name;
   const Member* const member = latest.configuration.member(parts_.self);
-  const auto is_members = [&](const SecretKeys& keys) { return member != nullptr && keys.public_keys() == member->keys(); };
+  const auto is_members = [&](const SecretKeys& keys) {
+    return member != nullptr && keys.public_keys() == member->keys();
+  };
   const std::optional<SecretKeys> current = parts_.reader ? std::nullopt : parts_.keys.current();
   const Era* const of_current = current ? heard_.era_with(current->public_keys().curve_key) : nullptr;
   const std::vector<SecretKeys> spares = parts_.reader ? std::vector<SecretKeys>{} : parts_.keys.spares();
@@ -221,7 +226,8 @@ std::expected<ReplicaParts, StoreError> Succession::equip(const Move& move) {
   if (duty_ == Duty::leaves) keys_.seed = {};
   learner_factory_.reset();
   is_member_ = chain_.era_with(curve_public_key(keys_.curve)) == &chain_.latest();
-  const std::vector<Member> leavers = is_member_ && &era() != &chain_.latest() ? last_leavers(chain_) : std::vector<Member>{};
+  const std::vector<Member> leavers =
+      is_member_ && &era() != &chain_.latest() ? last_leavers(chain_) : std::vector<Member>{};
   const auto equipment = parts_.host.equip({chain_, era(), duty_, keys_, leavers});
   if (!equipment) return cannot_go_on(equipment.error());
 
@@ -232,27 +238,27 @@ std::expected<ReplicaParts, StoreError> Succession::equip(const Move& move) {
   }
   for (const Member& leaver : leavers) others.push_back(leaver.id);
   if (duty_ != Duty::votes) {
-    learner_factory_ = std::make_unique<LearnerFactory>(
-        Learner::Parts{parts_.self, chain_, seat_, equipment->factory, equipment->proves, others, is_member_, parts_.far_behind},
-        learner_);
+    learner_factory_ =
+        std::make_unique<LearnerFactory>(Learner::Parts{parts_.self, chain_, seat_, equipment->factory,
+                                                        equipment->proves, others, is_member_, parts_.far_behind},
+                                         learner_);
   }
   const ProtocolSettings& protocol = era().configuration.protocol;
-  return ReplicaParts{
-      .self = parts_.self,
-      .store = parts_.store,
-      .machine = parts_.machine,
-      .signer = duty_ == Duty::votes ? equipment->signer : nullptr,
-      .roster = equipment->roster,
-      .outlet = parts_.outlet,
-      .factory = learner_factory_ ? *learner_factory_ : equipment->factory,
-      .rules = {protocol.checkpoint_interval, protocol.service},
-      .decorate = duty_ == Duty::votes ? equipment->decorate : nullptr,
-      .on_replay = parts_.on_replay,
-      .archive_bytes = latest.protocol.archive_mib << 20,
-      .service_per_tick = latest.kind().needs_a_leader ? kServicePerTickOfLeader : kServicePerTick,
-      .era = &era(),
-      .donors = std::move(others),
-      .keys_are_new = offered_.contains(keys_.public_keys().key)};
+  return ReplicaParts{.self = parts_.self,
+                      .store = parts_.store,
+                      .machine = parts_.machine,
+                      .signer = duty_ == Duty::votes ? equipment->signer : nullptr,
+                      .roster = equipment->roster,
+                      .outlet = parts_.outlet,
+                      .factory = learner_factory_ ? *learner_factory_ : equipment->factory,
+                      .rules = {protocol.checkpoint_interval, protocol.service},
+                      .decorate = duty_ == Duty::votes ? equipment->decorate : nullptr,
+                      .on_replay = parts_.on_replay,
+                      .archive_bytes = latest.protocol.archive_mib << 20,
+                      .service_per_tick = latest.kind().needs_a_leader ? kServicePerTickOfLeader : kServicePerTick,
+                      .era = &era(),
+                      .donors = std::move(others),
+                      .keys_are_new = offered_.contains(keys_.public_keys().key)};
 }
 
 bool Succession::take(const ChainAnswer& answer, std::optional<ReplicaId> from) {

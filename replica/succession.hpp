@@ -117,7 +117,9 @@ class Succession {
    public:
     LearnerFactory(Learner::Parts parts, Learner*& made) : parts_(std::move(parts)), made_(made) {}
     std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override;
-    std::optional<Committed> read_archived(ByteView record) const override { return parts_.archive.read_archived(record); }
+    std::optional<Committed> read_archived(ByteView record) const override {
+      return parts_.archive.read_archived(record);
+    }
     MessagePtr slot_message(ByteView) const override { return nullptr; }
 
    private:
@@ -132,7 +134,7 @@ class Succession {
   Seat seat_{};
   Duty duty_ = Duty::learns;
   SecretKeys keys_{};
-  bool is_member_ = false;  // these keys are in the latest configuration
+  bool is_member_ = false;    // these keys are in the latest configuration
   std::optional<Move> move_;  // its records wait for the disk
   std::unique_ptr<LearnerFactory> learner_factory_;
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes

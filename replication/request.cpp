@@ -23,7 +23,8 @@ BodyHead read_head(Reader& in) {
   BodyHead head{marked & ~(kHasNonce | kHasKeyVersion)};
   if ((marked & kHasNonce) != 0) head.nonce = in.u64();
   if ((marked & kHasKeyVersion) != 0) head.key = KeyVersion(in.u32());
-  if (((marked & kHasNonce) != 0 && head.nonce == 0) || ((marked & kHasKeyVersion) != 0 && head.key.value == 0)) in.fail();
+  if (((marked & kHasNonce) != 0 && head.nonce == 0) || ((marked & kHasKeyVersion) != 0 && head.key.value == 0))
+    in.fail();
   return head;
 }
 
@@ -32,7 +33,8 @@ BodyHead read_head(Reader& in) {
 Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, KeyVersion key) {
   const bool has_nonce = nonce != 0 && tells_equal_requests_apart(), has_version = key.value != 0;
   Writer out;
-  out.u32(static_cast<std::uint32_t>(commands.size()) | (has_nonce ? kHasNonce : 0) | (has_version ? kHasKeyVersion : 0));
+  out.u32(static_cast<std::uint32_t>(commands.size()) | (has_nonce ? kHasNonce : 0) |
+          (has_version ? kHasKeyVersion : 0));
   if (has_nonce) out.u64(nonce);
   if (has_version) out.u32(key.value);
   for (const Bytes& command : commands) out.blob(command);

@@ -11,7 +11,8 @@ std::expected<Start, StoreError> start_of(const Store& store) {
   const auto imported = store.get(Table::meta, kImportedKey);
   if (!imported) return std::unexpected(imported.error());
   if (*imported) {
-    return std::unexpected(StoreError{store.where() + " was imported by an older program; put it aside, and import again"});
+    return std::unexpected(
+        StoreError{store.where() + " was imported by an older program; put it aside, and import again"});
   }
   const auto joined = store.get(Table::meta, kJoinedKey);
   if (!joined) return std::unexpected(joined.error());

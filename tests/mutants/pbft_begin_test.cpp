@@ -66,7 +66,9 @@ class NewGroup {
  private:
   struct Member final : Outlet {
     Member(NewGroup& g, std::uint32_t i)
-        : group(g), id(i), kit(make_engine_kit(g.cluster_, g.cluster_.chain().latest(), ReplicaId(i), Seed{{1}}, *g.roster_)) {}
+        : group(g),
+          id(i),
+          kit(make_engine_kit(g.cluster_, g.cluster_.chain().latest(), ReplicaId(i), Seed{{1}}, *g.roster_)) {}
     void send(std::optional<ReplicaId>, const MessagePtr& message) override {
       for (std::uint32_t to = 0; to < kMembers; ++to) {
         if (to != id) group.links_.push_back({id, to, message});
