@@ -16,7 +16,7 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "harbor/init_harbor.hpp"
+#include "node/ports.hpp"
 
 namespace breakwater::testing {
 
@@ -33,6 +33,8 @@ std::optional<pid_t> as_pid(const std::string& text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), pid);
   return error == std::errc{} && end == text.data() + text.size() && pid > 0 ? std::optional(pid) : std::nullopt;
 }
+
+bool is_free(int port) { return can_listen("0.0.0.0", static_cast<std::uint16_t>(port)); }
 
 std::string last_lines(const std::string& text, std::size_t count) {
   std::size_t at = text.size();
@@ -51,7 +53,7 @@ ReservedPorts::ReservedPorts() {
     std::ranges::copy("breakwater-test-ports-" + std::to_string(first_), name.sun_path + 1);
     lock_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const bool is_locked = ::bind(lock_, reinterpret_cast<sockaddr*>(&name), sizeof name) == 0;
-    if (is_locked && std::ranges::all_of(std::views::iota(first_, first_ + kPorts), is_free_port)) return;
+    if (is_locked && std::ranges::all_of(std::views::iota(first_, first_ + kPorts), is_free)) return;
     ::close(lock_);
   }
   throw std::runtime_error("no block of free ports is left");
