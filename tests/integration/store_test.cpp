@@ -10,7 +10,6 @@
 #include "harbor/harbor.hpp"
 #include "harbor/partition.hpp"
 #include "node/cluster_config.hpp"
-#include "node/former_stores.hpp"
 #include "replication/engine.hpp"
 #include "store/lmdb_check.hpp"
 #include "store/lmdb_pages.hpp"
@@ -37,14 +36,7 @@ void work_and_stop(const HarborRig& rig, int seed, int commands = 300) {
 
 // Every replica starts again from the checkpoint, as docs/operations.md describes.
 void restore(const HarborRig& rig, const std::string& file) {
-  const std::uint64_t sequence = rig.ask({"store", "verify", file})["sequence"];
-  for (int id = 0; id < rig.replicas(); ++id) {
-    const fs::path home = rig.replica_dir(id);
-    if (fs::exists(home / "store"))
-      fs::rename(home / "store", breakwater::place_for_given_up_store(home, breakwater::SequenceNumber(sequence)));
-    const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id)});
-    BOOST_TEST(imported.exit_code == 0, imported);
-  }
+  BOOST_TEST(rig.ask({"group", "restore", file})["outcome"] == "restored");
 }
 
 Finished check(const HarborRig& rig, int id) {
@@ -181,6 +173,7 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
   const std::uint64_t earlier = transaction % 2;
   write_at(data_file(rig, 1), transaction % 2 * 4096 + 16 + 24 + 96 + 8, breakwater::Writer().u64(earlier).bytes());
   std::ofstream(data_file(rig, 1).parent_path().string() + ".doubtful").close();
+  fs::remove(rig.replica_dir(1) / "key");  // with a member's key, the import would not even look at the store
   const Finished refused = rig.run({"store", "import", exported, "--replica", "1"});
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "is damaged")), refused);
   BOOST_TEST(mentions(refused.err, "put it aside"), refused);
@@ -214,6 +207,7 @@ BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_harbors_owner_may_c
   BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "Permission denied")), refused);
   BOOST_TEST(fs::is_empty(foreign));
   fs::remove_all(rig.replica_dir(0) / "store");  // the checkpoint's file still belongs to the caller alone
+  fs::remove(rig.replica_dir(0) / "key");
   BOOST_TEST(rig.run({"store", "import", file.string(), "--replica", "0"}).exit_code == 0);
 }
 
@@ -299,7 +293,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   const std::uint64_t sequence = exported["sequence"];
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 2);  // never overwritten
   BOOST_TEST(rig.ask({"store", "verify", file})["root"] == exported["root"]);
-  BOOST_TEST(rig.run({"store", "import", file, "--replica", "0"}).exit_code == 2);  // there is a store
+  BOOST_TEST(rig.run({"store", "import", file, "--replica", "0"}).exit_code == 2);  // it is a member
 
   // Another harbor refuses the file. This harbor refuses it too if it is damaged.
   const HarborRig stranger;
@@ -307,6 +301,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(foreign.exit_code == 2);
   BOOST_TEST(mentions(foreign.err, "it belongs to cluster"), foreign.err);
   BOOST_TEST(!fs::exists(data_file(stranger, 0)));
+  BOOST_TEST(mentions(stranger.run({"group", "restore", file}).err, "it belongs to cluster"));
   const std::string damaged = rig.beside("damaged.bwc").string();
   fs::copy_file(file, damaged);
   flip(damaged, 200);
@@ -314,9 +309,11 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
 
   write_file(rig.replica_dir(3) / "store" / "refused", "");  // the old one was an old copy, as the others found out
   for (int id = 0; id < HarborRig::kReplicas; ++id) {
-    if (id == 3) fs::remove(data_file(rig, id));  // a mount point cannot be put aside
+    if (id == 3) fs::remove(data_file(rig, id));
     else fs::remove_all(rig.replica_dir(id) / "store");
-    BOOST_TEST(rig.run({"store", "import", file, "--replica", std::to_string(id)}).exit_code == 0);
+  }
+  restore(rig, file);
+  for (int id = 0; id < HarborRig::kReplicas; ++id) {
     for (const char* name : {"", "data.mdb", "lock.mdb"}) {
       BOOST_TEST(owner_of(rig.replica_dir(id) / "store" / name) == owner);
     }
@@ -380,11 +377,8 @@ BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
   work_and_stop(rig, 70);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "0"}).exit_code == 0);
-  for (const int id : {2, 0, 1}) {
-    fs::remove_all(rig.replica_dir(id) / "store");
-    const Finished imported = rig.run({"store", "import", file, "--replica", std::to_string(id)});
-    BOOST_TEST(imported.exit_code == 0, imported);
-  }
+  for (const int id : {2, 0, 1}) fs::remove_all(rig.replica_dir(id) / "store");
+  restore(rig, file);
   rig.start();
   BOOST_TEST(rig.status()["voting"] == 3);
   BOOST_TEST(
@@ -399,10 +393,16 @@ BOOST_AUTO_TEST_CASE(an_import_is_no_way_back_for_who_lost_its_store) {
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);
   work_and_stop(rig, 68, 200);  // the group goes on
   fs::remove_all(rig.replica_dir(1) / "store");
-  BOOST_TEST(rig.run({"store", "import", file, "--replica", "1"}).exit_code == 0);
-  static_cast<void>(rig.run({"start", "--detach"}));
-  BOOST_TEST(
-      wait_until([&] { return mentions(read_file(rig.replica_dir(1) / "log"), "but the group has more history"); }));
+  const Finished refused = rig.run({"store", "import", file, "--replica", "1"});
+  BOOST_TEST((refused.exit_code == 2 && mentions(refused.err, "group change --replace 1")), refused);
+  BOOST_TEST(!fs::exists(data_file(rig, 1)));
+
+  // It does not help to hide the key from the import.
+  fs::rename(rig.replica_dir(1) / "key", rig.beside("key"));
+  rig.ask({"store", "import", file, "--replica", "1"});
+  fs::rename(rig.beside("key"), rig.replica_dir(1) / "key");
+  const Finished started = rig.run({"replica", "--id", "1"});
+  BOOST_TEST((started.exit_code == 2 && mentions(started.err, "must not vote again")), started);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
