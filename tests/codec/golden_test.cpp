@@ -9,6 +9,7 @@
 #include <set>
 
 #include "tests/codec/samples.hpp"
+#include "tests/support/chain_samples.hpp"
 
 namespace breakwater::golden_test {
 
@@ -27,6 +28,7 @@ std::vector<Golden> all_frames() {
   for (const auto& sample : replica_samples()) out.push_back({sample.name, encode_frame(*sample.message)});
   for (const auto& sample : samples::raft_samples()) out.push_back({sample.name, encode_frame(*sample.message)});
   for (const auto& sample : samples::transfer_samples()) out.push_back({sample.name, encode_frame(*sample.message)});
+  for (const auto& sample : samples::chain_samples()) out.push_back({sample.name, encode_chain_frame(sample.body)});
   for (const auto& sample : client_samples()) out.push_back({sample.name, sample.frame});
   return out;
 }

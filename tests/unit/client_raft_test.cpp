@@ -221,6 +221,35 @@ BOOST_AUTO_TEST_CASE(without_any_answer_the_outcome_is_unknown) {
   BOOST_TEST(!desk.outcomes[0].status.has_value());
 }
 
+BOOST_AUTO_TEST_CASE(a_request_sent_under_raft_is_signed_under_pbft) {
+  RaftDesk desk;
+  desk.submit();
+  desk.transport.sent.clear();
+  desk.client.follow(pbft_guide(Quorums::byzantine(4)), desk.now);
+  const auto frame = decode_client_frame(desk.transport.sent.back().second);
+  const Request& request = *std::get<RequestPtr>(frame.value());
+  BOOST_TEST((request.digest == Desk::make_digest()));
+  BOOST_TEST((request.signature == desk.signer.sign(request_statement(testing::kCluster, request))));
+  BOOST_TEST(desk.sent() == "0? 1? 2? 3? 0 1 2 3 ");
+  desk.hear_executed(2, 0);
+  BOOST_TEST(!desk.concluded());  // one answer was enough only under Raft
+  desk.hear_executed(3, 0);
+  BOOST_TEST(desk.concluded());
+}
+
+// Each configuration may have its own liar.
+BOOST_AUTO_TEST_CASE(replies_of_two_configurations_are_never_counted_together) {
+  Desk desk;
+  desk.submit();
+  desk.hear(Desk::reply(0));
+  desk.client.follow(pbft_guide(Quorums::byzantine(4)), desk.now);
+  desk.hear(Desk::reply(1));
+  BOOST_TEST(!desk.concluded());
+  desk.hear(Desk::reply(2));
+  BOOST_REQUIRE(desk.concluded());
+  BOOST_TEST((desk.outcomes[0].replicas == std::vector{ReplicaId(1), ReplicaId(2)}));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -57,9 +57,9 @@ ClusterConfig sample(std::uint32_t replicas = 4) {
                                      filled<CurvePublicKey>(0x50 + static_cast<int>(i))};
   }
   for (std::uint32_t i = 0; i < 2; ++i) {
-    config.clients[ClientId(i)] = {
-        ClientId(i), i == 0 ? "operator" : "desk-1", i == 0 ? ClientRole::operator_role : ClientRole::desk,
-        filled<PublicKey>(0x30 + static_cast<int>(i)), filled<CurvePublicKey>(0x40 + static_cast<int>(i))};
+    config.clients[ClientId(i)] = {filled<PublicKey>(0x30 + static_cast<int>(i)),
+                                   i == 0 ? ClientRole::operator_role : ClientRole::desk,
+                                   i == 0 ? "operator" : "desk-1", filled<CurvePublicKey>(0x40 + static_cast<int>(i))};
   }
   return config;
 }
@@ -134,12 +134,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
     BOOST_TEST((read.id == id && read.host == r.host && read.key == r.key && read.replica_port == r.replica_port &&
                 read.client_port == r.client_port && read.curve_key == r.curve_key));
   }
-  BOOST_REQUIRE(parsed->clients.size() == 2u);
-  for (const auto& [id, c] : written.clients) {
-    const ClientConfigEntry& read = parsed->clients.at(id);
-    BOOST_TEST((read.id == id && read.name == c.name && read.role == c.role && read.key == c.key &&
-                read.curve_key == c.curve_key));
-  }
+  BOOST_TEST((parsed->clients == written.clients));
   BOOST_TEST(to_toml(*parsed) == to_toml(written));
 }
 
@@ -204,7 +199,7 @@ BOOST_AUTO_TEST_CASE(the_roster_has_all_keys_and_roles) {
   BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
   BOOST_TEST((roster.client(ClientId(1))->role == ClientRole::desk));
   BOOST_TEST((roster.client(ClientId(1))->key == filled<PublicKey>(0x31)));
-  BOOST_TEST(sample().client_named("desk-1")->id.value == 1u);
+  BOOST_TEST(sample().client_named("desk-1")->first.value == 1u);
   BOOST_TEST((sample().client_named("desk-2") == nullptr));
 }
 

@@ -31,9 +31,9 @@ struct Bench {
   explicit Bench(const std::string& engine, const BenchSettings& settings = {})
       : cluster(with(cluster_of(engine), settings)),
         roster(cluster.roster()),
-        kit(make_engine_kit(cluster, ReplicaId(1), Seed{{1}}, roster)) {}
-  bool has_history(const Message& message, const GivenHistory& given = {}) const {
-    const std::optional<PeerReport> report = kit->report_of(message, given);
+        kit(make_engine_kit(cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster)) {}
+  bool has_history(const Message& message) const {
+    const std::optional<PeerReport> report = kit->report_of(message);
     BOOST_REQUIRE(report.has_value());
     BOOST_TEST((report->peer == message.sender()));
     return report->has_history;
@@ -53,14 +53,14 @@ BOOST_AUTO_TEST_SUITE(engine_kit)
 
 BOOST_DATA_TEST_CASE(a_padded_frame_is_refused, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
-  Bytes frame = bench.kit->encode(*bench.kit->question({}));
+  Bytes frame = bench.kit->encode(*bench.kit->question(false));
   frame.resize(100'000);
   BOOST_TEST((bench.kit->decode(frame) == std::unexpected(RejectReason::oversized)));
 }
 
 BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
-  const MessagePtr question = bench.kit->question({});
+  const MessagePtr question = bench.kit->question(false);
   BOOST_TEST((question->sender() == ReplicaId(1)));
   const auto received = bench.kit->decode(bench.kit->encode(*question));
   BOOST_REQUIRE(received.has_value());
@@ -70,46 +70,26 @@ BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test
 BOOST_AUTO_TEST_CASE(who_asks_says_whether_it_has_joined) {
   const Bench bench("pbft");
   for (const bool has_joined : {false, true}) {
-    const auto received = bench.kit->decode(bench.kit->encode(*bench.kit->question({{}, has_joined})));
-    BOOST_TEST(bench.kit->report_of(**received, {})->has_joined == has_joined);
+    const auto received = bench.kit->decode(bench.kit->encode(*bench.kit->question(has_joined)));
+    BOOST_TEST(bench.kit->report_of(**received)->has_joined == has_joined);
   }
 }
 
-// After an import, only slots beyond the file count as history. A replica without the file sees the import as history.
-BOOST_DATA_TEST_CASE(imported_history_is_no_news_to_its_equals, boost::unit_test::data::make(kEngines), engine) {
-  const Bench bench(engine);
-  const GivenHistory given{SequenceNumber(64), ViewNumber(engine == std::string("raft") ? 3 : 0)};
-  const GivenHistory more{SequenceNumber(128), given.term};
-  const MessagePtr question = bench.kit->question({given, false});
-  BOOST_TEST(!bench.has_history(*question, given));
-  BOOST_TEST(bench.has_history(*question));
-  BOOST_TEST(bench.has_history(*bench.kit->question({more, false}), given));
-  BOOST_TEST(!bench.has_history(*bench.kit->question({}), given));
-}
-
-BOOST_AUTO_TEST_CASE(a_raft_member_notices_that_its_file_is_ahead_of_the_working_group) {
+// No term begins before all have joined, so the asking member has lost a store.
+BOOST_AUTO_TEST_CASE(a_raft_member_that_has_begun_shows_history) {
   const Bench bench("raft");
-  const GivenHistory given{SequenceNumber(16), ViewNumber(3)};
-  BOOST_TEST(bench.kit->report_of(raft_status(3, 10, 10), given)->begins_earlier);
-  BOOST_TEST(!bench.kit->report_of(raft_status(3, 16, 16), given)->begins_earlier);
-  BOOST_TEST(!bench.kit->report_of(*bench.kit->question({}), given)->begins_earlier);  // that peer is refused instead
-}
-
-// The file may be from another history, and the member has forgotten its vote.
-BOOST_AUTO_TEST_CASE(no_import_enters_a_raft_group_that_has_begun) {
-  const Bench bench("raft");
-  raft::Status status = raft_status(3, 16, 16);
+  raft::Status status = raft_status(0, 0, 0);
   for (const bool has_begun : {false, true}) {
     status.has_begun = has_begun;
     const auto received = bench.kit->decode(bench.kit->encode(status));
-    BOOST_TEST(bench.has_history(**received, {SequenceNumber(16), ViewNumber(3)}) == has_begun);
+    BOOST_TEST(bench.has_history(**received) == has_begun);
   }
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   const Bench pbft("pbft"), raft("raft");
-  BOOST_TEST((raft.kit->decode(pbft.kit->encode(*pbft.kit->question({}))).error() == RejectReason::malformed));
-  BOOST_TEST((pbft.kit->decode(raft.kit->encode(*raft.kit->question({}))).error() == RejectReason::malformed));
+  BOOST_TEST((raft.kit->decode(pbft.kit->encode(*pbft.kit->question(false))).error() == RejectReason::malformed));
+  BOOST_TEST((pbft.kit->decode(raft.kit->encode(*raft.kit->question(false))).error() == RejectReason::malformed));
 }
 
 // A single liar can cause the other signs of activity, and a new group must wait for hosts that come late.
@@ -140,7 +120,7 @@ BOOST_AUTO_TEST_CASE(any_trace_of_rafts_work_is_history) {
 BOOST_AUTO_TEST_CASE(other_messages_tell_nothing) {
   const Bench bench("raft");
   const raft::RequestVoteResult vote(ReplicaId(2), ViewNumber(3), false, true, AgreedTime(0));
-  BOOST_TEST(!bench.kit->report_of(vote, {}).has_value());
+  BOOST_TEST(!bench.kit->report_of(vote).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(raft_signs_nothing) {
@@ -176,7 +156,7 @@ BOOST_AUTO_TEST_CASE(an_unsigned_replica_makes_no_signature) {
 
 BOOST_AUTO_TEST_CASE(the_channel_alone_says_who_sends_in_raft) {
   const Bench bench("raft");
-  const MessagePtr question = bench.kit->question({});
+  const MessagePtr question = bench.kit->question(false);
   BOOST_TEST(bench.kit->authenticator().authenticate(question, ReplicaId(1)).good.has_value());
   BOOST_TEST(
       (bench.kit->authenticator().authenticate(question, ReplicaId(2)).dropped == RejectReason::sender_mismatch));

@@ -98,27 +98,6 @@ BOOST_AUTO_TEST_CASE(who_joined_waits_a_little_for_the_last) {
   BOOST_TEST((some.verdict() == Verdict::may_begin));
 }
 
-// An operator gave this replica a different file than the rest. One peer is not enough: that peer may be the wrong one.
-BOOST_AUTO_TEST_CASE(who_was_imported_at_a_later_slot_than_the_others_does_not_join) {
-  HistoryProbe probe = probe_of(4);
-  probe.heard({ReplicaId(1), false, false, true});
-  for (std::uint32_t peer : {2u, 3u}) probe.heard(fresh(peer));
-  BOOST_TEST((probe.verdict() == Verdict::may_join));
-  probe.heard({ReplicaId(2), false, true, true});
-  BOOST_TEST((probe.verdict() == Verdict::begins_later));
-  probe.joined();
-  BOOST_TEST((probe.verdict() != Verdict::begins_later));
-}
-
-BOOST_AUTO_TEST_CASE(a_peer_that_began_earlier_and_has_passed_the_file_is_not_fresh) {
-  HistoryProbe probe = probe_of(4);
-  for (std::uint32_t peer : {1u, 2u}) {
-    probe.heard({ReplicaId(peer), false, true, true});
-    probe.heard(with_history(peer));
-  }
-  BOOST_TEST((probe.verdict() == Verdict::has_history));
-}
-
 BOOST_AUTO_TEST_CASE(a_peer_counts_once_and_by_its_latest_word) {
   HistoryProbe probe = probe_of(4);
   for (int i = 0; i < 5; ++i) probe.heard(with_history(1));

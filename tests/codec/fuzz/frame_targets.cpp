@@ -5,6 +5,7 @@
 #include "net/frame_pack.hpp"
 #include "replication/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
+#include "tests/support/chain_samples.hpp"
 
 namespace breakwater::fuzz {
 
@@ -28,6 +29,17 @@ bool replica_frame(ByteView bytes) {
 bool raft_frame(ByteView bytes) { return round_trip<decode_raft_frame>(bytes) != nullptr; }
 
 bool transfer_frame(ByteView bytes) { return round_trip<decode_transfer_frame>(bytes) != nullptr; }
+
+bool chain_frame(ByteView bytes) {
+  const auto body = decode_chain_frame(bytes);
+  if (!body) return false;
+  const auto again = decode_chain_frame(encode_chain_frame(*body));
+  BW_ASSERT(again.has_value() && encode(*again) == encode(*body));
+  if (const auto* answer = std::get_if<ChainAnswer>(&*body)) {
+    static_cast<void>(samples::first_chain().follow(answer->borders));
+  }
+  return true;
+}
 
 bool client_frame(ByteView bytes) {
   const auto frame = decode_client_frame(bytes);

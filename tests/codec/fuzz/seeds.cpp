@@ -13,6 +13,7 @@
 #include "store/store.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/codec/samples.hpp"
+#include "tests/support/chain_samples.hpp"
 #include "tests/support/sample_commands.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -69,6 +70,9 @@ void add_messages(std::vector<Seed>& out) {
   }
   for (const auto& sample : samples::transfer_samples()) {
     out.push_back({"transfer_frame", sample.name, encode_frame(*sample.message)});
+  }
+  for (const auto& sample : samples::chain_samples()) {
+    out.push_back({"chain_frame", sample.name, encode_chain_frame(sample.body)});
   }
   for (const auto& sample : samples::client_samples()) {
     out.push_back({sample.to_replica ? "client_frame" : "answer_frame", sample.name, sample.frame});
@@ -155,14 +159,17 @@ void add_texts(std::vector<Seed>& out) {
     replica.curve_key.bytes.fill(static_cast<std::uint8_t>(id + 11));
     config.replicas.emplace(replica.id, replica);
   }
-  ClientConfigEntry client{ClientId(0), "operator", ClientRole::operator_role, {}, {}};
+  ClientEntry client{{}, ClientRole::operator_role, "operator"};
   client.key.bytes.fill(21);
   client.curve_key.bytes.fill(22);
-  config.clients.emplace(client.id, client);
+  config.clients.emplace(ClientId(0), client);
   out.push_back({"cluster_toml", "group_of_four", to_bytes(to_toml(config))});
   config.engine = "raft";
   config.replicas.erase(ReplicaId(3));
   out.push_back({"cluster_toml", "raft_group_of_three", to_bytes(to_toml(config))});
+  config.move_to(samples::chain());
+  config.clients = samples::clients();
+  out.push_back({"cluster_toml", "changed_group", to_bytes(to_toml(config))});
   out.push_back({"trace_csv", "three_events",
                  to_bytes("date,action,voyage,class,booking\n2026-01-02,reserve,V,A,101\n2026-01-03,confirm,V,A,101\n"
                           "2026-01-04,cancel,V,A,101\n")});

@@ -10,6 +10,7 @@ constexpr Target kTargets[] = {
     {"replica_frame", replica_frame},
     {"raft_frame", raft_frame},
     {"transfer_frame", transfer_frame},
+    {"chain_frame", chain_frame},
     {"client_frame", client_frame},
     {"answer_frame", answer_frame},
     {"frame_pack", frame_pack},
