@@ -42,6 +42,14 @@ set_tests_properties(integration integration_liars PROPERTIES TIMEOUT 1200)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)
 
+# Changes of running groups, through the command line alone.
+add_executable(next_program group/next_program.cpp)
+breakwater_link_all(next_program)
+add_test(NAME group COMMAND Python3::Interpreter -B -m unittest discover -v -p *_test.py
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/group)
+set_tests_properties(group PROPERTIES TIMEOUT 900 ENVIRONMENT
+  "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_NEXT_PROGRAM=$<TARGET_FILE:next_program>")
+
 # What is fuzzed. Three files come as sources, not with their libraries: a fuzzing build stays small.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)
 add_library(bw_fuzz STATIC ${fuzz_targets} codec/fuzz/seeds.cpp codec/samples.cpp codec/raft_samples.cpp

@@ -1,0 +1,123 @@
+"""Changes the members, the engine and the settings of a running group."""
+import shutil
+
+from rig import HarborTest, wait_until
+
+
+class Changes(HarborTest):
+    def test_from_three_that_may_crash_to_seven_that_may_lie_and_back(self):
+        self.start("--engine", "raft")
+        self.start_load()
+        self.assertEqual(self.change("--engine", "pbft", "--add", "127.0.0.1")["voting"], [0, 1, 2, 3])
+        self.assertEqual(self.change(*["--add", "127.0.0.1"] * 3)["f"], 2)
+        self.run_words("book", "--receipt", self.home / "receipt", "reserve", "--voyage", "V", "--class", "C", "--booking", 1)
+        self.kill(1)
+        self.kill(5)
+        shutil.rmtree(self.dir / "replica-5")
+        self.assertNotIn(1, self.change("--replace", 5)["voting"])
+        self.books_on()
+        self.run_words("start", "--detach")  # the absent member follows with the keys that were left for it
+        self.wait_for_votes(1)
+        left = self.change("--engine", "raft", "--remove", 0, "--remove", 6)["may_be_switched_off"]
+        self.assertEqual([member["id"] for member in left], [0, 6])
+        wait_until(lambda: not list(self.dir.glob("replica-[06]/key*")), "those who left have erased their keys")
+        self.assertEqual([c["engine"] for c in self.ask("group", "show")["configurations"]], ["raft", "pbft", "pbft", "pbft", "raft"])
+        self.expect_sound()
+        self.run_words("receipt", "verify", self.home / "receipt", "--roster", self.dir / "cluster.toml")
+
+    def keys_ports_settings_and_the_lead(self, engine):
+        self.start("--engine", engine)
+        old = self.home / "old"
+        shutil.copytree(self.dir, old, ignore=shutil.ignore_patterns("replica-*"))
+        self.start_load()
+        key = (self.dir / "replica-1" / "key").read_text()
+        self.change("--rotate", 1)
+        self.assertNotEqual((self.dir / "replica-1" / "key").read_text(), key)
+        self.change("--move", "2=127.0.0.2", "--set", "checkpoint_interval=8", "--set", "log_window=32")
+        self.ask("group", "lead", 2)
+        self.assertIn(self.replicas()[2]["role"], ("primary", "leader"))
+        self.kill(0)
+        shutil.rmtree(self.dir / "replica-0" / "store")
+        self.run_words("replica", "--id", 0, expect=2)
+        self.ask("rejoin", "--id", 0)
+        self.kill(2)  # from here on, the group needs the new member
+        self.books_on()
+        self.reserve(1, harbor=old)  # a client that slept through all of it
+        self.assertIn("configuration = 5", (old / "cluster.toml").read_text())
+        self.expect_sound()
+
+    def test_keys_ports_settings_and_the_lead_of_pbft(self):
+        self.keys_ports_settings_and_the_lead("pbft")
+
+    def test_keys_ports_settings_and_the_lead_of_raft(self):
+        self.keys_ports_settings_and_the_lead("raft")
+
+    def test_what_cannot_start_is_refused(self):
+        self.start()
+        self.assertIn("at least 4", self.change("--remove", 3, expect=1)["reason"])
+        self.run_words("group", "change", "--remove", 9, expect=2)
+        self.run_words("group", "change", "--set", "tick_ms=0", expect=2)
+        self.change("--add", "127.0.0.1", "--as", "desk-1", expect=1)
+        self.change("--add", "127.0.0.1", "--dry-run")
+        self.assertFalse((self.dir / "replica-4").exists())
+        self.assertIn("replica 4", self.change("--add", "far.invalid:7000", "--timeout", 4, expect=1)["reason"])
+        self.assertIsNotNone(self.ask("group", "show")["pending"])
+        self.ask("group", "cancel")
+        self.kill(3)
+        self.assertIn("replicas 2, 3", self.change("--replace", 2, expect=3)["reason"])
+        self.reserve(1)
+        shown = self.ask("group", "show")
+        self.assertEqual((len(shown["configurations"]), shown["pending"]), (1, None))
+
+    def test_an_interrupted_change_goes_on_and_happens_once(self):
+        self.start()
+        self.start_load()
+        moments = [lambda n: (self.dir / "change.pending").exists(),
+                   lambda n: (self.dir / f"replica-{n}" / "pid").exists(),
+                   lambda n: (self.dir / f"replica-{n}" / "key").exists()]
+        for number, has_come in enumerate(moments, 4):
+            command = self.begin("group", "change", "--add", "127.0.0.1")
+            while command.poll() is None and not has_come(number):
+                pass
+            command.kill()
+            command.wait()
+            if (self.dir / "change.pending").exists():
+                self.change("--add", "127.0.0.1")
+            self.assertEqual(self.ask("status")["n"], number + 1)
+        self.expect_sound()
+
+    def test_of_two_operators_one_wins_and_the_other_is_told(self):
+        self.start()
+        self.ask("client", "add", "second", "--role", "operator")
+        other = self.home / "other"
+        shutil.copytree(self.dir, other, ignore=shutil.ignore_patterns("replica-*"))
+        first = self.begin("group", "change", "--add", "far.invalid:7000")
+        wait_until(lambda: self.ask("group", "show")["pending"], "the first plan is approved")
+        self.change("--set", "pipeline=4", "--as", "second", harbor=other)
+        self.assertIn("another operator", first.communicate()[1])
+        self.assertEqual((first.returncode, self.ask("status")["n"]), (1, 4))
+
+    def test_a_host_asks_and_never_sees_the_operators_key(self):
+        self.start()
+        host = self.home / "host"
+        host.mkdir()
+        shutil.copy(self.dir / "cluster.toml", host)
+        self.run_words("group", "request", self.home / "request", "--id", 7, "--host", "127.0.0.1", harbor=host)
+        self.begin("replica", "--id", 7, harbor=host, output=(self.home / "log").open("w"))
+        self.assertIn(7, self.change("--request", self.home / "request")["voting"])
+        self.assertFalse((self.dir / "replica-7").exists() or (host / "clients").exists())
+
+    def test_a_learner_follows_from_nothing_across_a_border(self):
+        self.start()
+        self.start_load()
+        self.begin("replica", "--learn", output=(self.home / "log").open("w"))
+        wait_until(lambda: "as a learner" in (self.home / "log").read_text(), "the learner runs")
+        self.change("--engine", "raft")
+        self.books_on()
+        self.stop_load()
+        last = str(max(self.sold))
+        wait_until(lambda: last in self.run_words("log", "--replica", 100, "--json", expect=None)[0].replace(",", " ").replace(":", " ").replace("}", " ").split(),
+                   "the learner has the last booking")
+        self.assertEqual(self.ask("status")["n"], 4)
+        self.load = None
+        self.expect_sound()

@@ -1,0 +1,113 @@
+"""A harbor of real processes, with bookings that go on while a test changes it."""
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+
+PROGRAM = os.environ["BREAKWATER_PROGRAM"]
+
+
+def wait_until(condition, what):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, "still waiting until " + what
+        time.sleep(0.05)
+
+
+class HarborTest(unittest.TestCase):
+    def setUp(self):
+        self.home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-group-"))
+        self.dir = self.home / "h"
+        self.children, self.sold, self.troubles, self.load = [], {}, [], None
+        self.addCleanup(self.end)
+
+    def end(self):
+        self.stop_load()
+        for child in self.children:
+            child.kill()
+            child.communicate()
+        subprocess.run([PROGRAM, "stop", "--dir", self.dir], capture_output=True)
+        shutil.rmtree(self.home)
+
+    def begin(self, *words, program=PROGRAM, harbor=None, output=subprocess.PIPE):
+        child = subprocess.Popen([program, *map(str, words), "--dir", harbor or self.dir], stdout=output, stderr=output, text=True)
+        self.children.append(child)
+        return child
+
+    def run_words(self, *words, expect=0, **where):
+        child = self.begin(*words, **where)
+        out, err = child.communicate(timeout=300)
+        if expect is not None and child.returncode != expect:
+            logs = [f"{log}:\n" + "".join(log.read_text().splitlines(True)[-5:]) for log in sorted(self.dir.glob("*/log"))]
+            self.fail(f"{words}: exit {child.returncode}\n{out}{err}" + "".join(logs))
+        return out, err
+
+    def ask(self, *words, **more):
+        return json.loads(self.run_words(*words, "--json", **more)[0])
+
+    def change(self, *words, **more):
+        return self.ask("group", "change", *words, **more)
+
+    def start(self, *init, start=()):
+        self.run_words("init", "--desks", 4, *init)
+        self.run_words("start", "--detach", *start)
+        self.run_words("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", 5000)
+
+    def reserve(self, booking, *words, **more):
+        return self.ask("book", *words, "reserve", "--voyage", "V", "--class", "C", "--booking", booking, **more)
+
+    def kill(self, number):
+        pid = int((self.dir / f"replica-{number}" / "pid").read_text())
+        os.kill(pid, signal.SIGKILL)
+        stat = pathlib.Path(f"/proc/{pid}/stat")
+        wait_until(lambda: not stat.exists() or " Z " in stat.read_text(), "the replica is gone")
+
+    def replicas(self):
+        return {replica["id"]: replica for replica in self.ask("status", expect=None)["replicas"]}
+
+    def wait_for_votes(self, *numbers):
+        wait_until(lambda: all(self.replicas()[number]["votes"] for number in numbers), f"{numbers} vote")
+
+    def start_load(self):
+        """Each booking is a process of its own, so clients start in every phase of a change."""
+        self.is_stopping = False
+
+        def book():
+            booking = 1000 + len(self.sold)
+            while not self.is_stopping:
+                booking += 1
+                done = subprocess.run([PROGRAM, "book", "--dir", self.dir, "--json", "--timeout", "120", "--as", "desk-2", "reserve",
+                                       "--voyage", "V", "--class", "C", "--booking", str(booking)], capture_output=True, text=True)
+                if done.returncode != 0:
+                    return self.troubles.append(done)
+                self.sold[booking] = json.loads(done.stdout)["result"]["suite"]
+
+        self.load = threading.Thread(target=book)
+        self.load.start()
+        self.books_on()
+
+    def books_on(self):
+        before = len(self.sold)
+        wait_until(lambda: self.troubles or len(self.sold) > before + 2, "bookings go on")
+        self.assertEqual(self.troubles, [])
+
+    def stop_load(self):
+        self.is_stopping = True
+        if self.load:
+            self.load.join()
+
+    def expect_sound(self, **where):
+        """A booking that was lost would free its suite, and the next booking would get that one."""
+        if self.load:
+            self.books_on()
+        self.stop_load()
+        self.assertEqual(self.troubles, [])
+        self.assertEqual(len(set(self.sold.values())), len(self.sold))
+        self.run_words("stop")
+        self.assertEqual(self.ask("audit", **where)["verdict"], "safe")
