@@ -111,9 +111,8 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
 
 int restore(const GlobalOptions& options, const GroupArguments& a) {
   return unless_not_done(options, [&] {
-    const HarborLock lock(options.harbor());
-    const Harbor harbor = open_harbor(options.harbor());
-    const Border border = restore_group(harbor, a.file, a.wishes, operator_name(harbor, a.as), std::cerr);
+    const std::string as = operator_name(open_harbor(options.harbor()), a.as);
+    const Border border = restore_group(options.harbor(), a.file, a.wishes, as, std::cerr);
     if (options.json)
       return print_json(
           {{"outcome", "restored"}, {"configuration", border.next.number}, {"sequence", border.slot.value}});

@@ -31,21 +31,6 @@ void expect_secure(const ClusterConfig& config) {
   if (const std::string warning = config.bench.warning(); !warning.empty()) throw UserError("this group is " + warning);
 }
 
-Bytes read_checkpoint_bytes(const std::string& path) {
-  auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
-  if (!bytes) throw UserError(path + ": " + bytes.error());
-  return std::move(*bytes);
-}
-
-// Throws UserError if this group cannot trust the file.
-CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const Harbor& harbor) {
-  expect_secure(harbor.config);
-  auto file = audit::decode_checkpoint_file(bytes);
-  if (!file) throw UserError(path + ": " + file.error());
-  if (const auto refusal = audit::refusal_of(*file, harbor.config.chain())) throw UserError(path + ": " + *refusal);
-  return std::move(*file);
-}
-
 std::unique_ptr<StoreFile> open_for_export(const Harbor& harbor, ReplicaId id, bool runs) {
   const std::filesystem::path directory = harbor.replica_dir(id) / "store";
   if (runs) {
@@ -70,6 +55,20 @@ void expect_no_member_key(const Harbor& harbor, ReplicaId id, const Configuratio
 }
 
 }  // namespace
+
+Bytes read_checkpoint_bytes(const std::string& path) {
+  auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
+  if (!bytes) throw UserError(path + ": " + bytes.error());
+  return std::move(*bytes);
+}
+
+CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const Harbor& harbor) {
+  expect_secure(harbor.config);
+  auto file = audit::decode_checkpoint_file(bytes);
+  if (!file) throw UserError(path + ": " + file.error());
+  if (const auto refusal = audit::refusal_of(*file, harbor.config.chain())) throw UserError(path + ": " + *refusal);
+  return std::move(*file);
+}
 
 CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor) {
   return verified_checkpoint(path, read_checkpoint_bytes(path), harbor);

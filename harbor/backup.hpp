@@ -9,7 +9,10 @@
 
 namespace breakwater {
 
+Bytes read_checkpoint_bytes(const std::string& path);
 // The harbor's chain may be older or newer than the file.
+audit::CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const Harbor& harbor);
+// Both steps at once.
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
 
 // These two take a file that is verified. Returns the clients in its state, with those that were revoked.

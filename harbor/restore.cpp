@@ -1,5 +1,7 @@
 #include "harbor/restore.hpp"
 
+#include <utility>
+
 #include "harbor/backup.hpp"
 #include "harbor/console.hpp"
 #include "harbor/group_status.hpp"
@@ -107,9 +109,12 @@ void restore_home(const Harbor& harbor, const Member& member, const audit::Check
 
 }  // namespace
 
-Border restore_group(Harbor harbor, const std::string& checkpoint_file, const Wishes& wishes, const std::string& as,
-                     std::ostream& advice) {
-  const audit::CheckpointFile file = read_verified_checkpoint(checkpoint_file, harbor);
+Border restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file, const Wishes& wishes,
+                     const std::string& as, std::ostream& advice) {
+  Bytes bytes = read_checkpoint_bytes(checkpoint_file);  // perhaps only root may read it
+  const HarborLock lock(dir);
+  Harbor harbor = open_harbor(dir);
+  const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
   harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
   const Draft draft(harbor, wishes);
   std::optional<Border> border = draft.read(file);

@@ -9,8 +9,8 @@ namespace breakwater {
 
 // Adds the signature of the operator `as`. With enough signatures, it gives up the present configuration: it changes
 // cluster.toml, and fills the stores of the members that sent no request. Throws NotDone or UserError; after that, the
-// same command goes on. The caller holds the HarborLock.
-Border restore_group(Harbor harbor, const std::string& checkpoint_file, const Wishes& wishes, const std::string& as,
-                     std::ostream& advice);
+// same command goes on. It takes the HarborLock.
+Border restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file, const Wishes& wishes,
+                     const std::string& as, std::ostream& advice);
 
 }  // namespace breakwater

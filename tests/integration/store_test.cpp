@@ -209,6 +209,8 @@ BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_harbors_owner_may_c
   fs::remove_all(rig.replica_dir(0) / "store");  // the checkpoint's file still belongs to the caller alone
   fs::remove(rig.replica_dir(0) / "key");
   BOOST_TEST(rig.run({"store", "import", file.string(), "--replica", "0"}).exit_code == 0);
+  fs::remove(rig.replica_dir(1));
+  restore(rig, file.string());
 }
 
 // Replaces the archive's last page with its first one, so that a reader who follows the pages never ends.
