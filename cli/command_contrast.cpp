@@ -1,4 +1,4 @@
-// contrast: compares Raft and PBFT under the four fault models, on real processes.
+// contrast: compares Raft and PBFT under the four fault models, and changes from one to the other, on real processes.
 
 #include <iomanip>
 #include <iostream>
@@ -22,11 +22,10 @@ struct ContrastArguments {
   bool over_budget = false;
 };
 
-struct Row {
+struct Row : ContrastRow {
   FaultModel fault;
-  std::optional<ContrastResult> raft, pbft;
 
-  bool as_expected() const { return (!raft || raft->as_expected) && (!pbft || pbft->as_expected); }
+  bool as_expected() const { return (!raft || raft->as_expected) && pbft.as_expected; }
 };
 
 // The directory for the harbors. It is removed at the end unless the user wants to keep it.
@@ -73,6 +72,7 @@ Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
           {"recovery_ms", r->recovery ? Json(r->recovery->count()) : Json(nullptr)},
           {"accused", std::move(accused)},
           {"proofs", r->proofs},
+          {"slots", r->slots ? Json({{"from", r->slots->from.value}, {"to", r->slots->to.value}}) : Json(nullptr)},
           {"harbor", kept ? Json(r->harbor.string()) : Json(nullptr)},
           {"as_expected", r->as_expected},
           {"detail", r->detail}};
@@ -122,24 +122,24 @@ void print_rows(const std::vector<Row>& rows, const Place& place) {
   std::cout << "fault           engine n safe  live  sold twice  back after  beyond f     accused, on what proof\n";
   for (const Row& row : rows) {
     if (row.raft) print_line(std::string(row.fault.name), *row.raft);
-    if (row.pbft) print_line(row.raft ? "" : std::string(row.fault.name), *row.pbft);
+    print_line(row.raft ? "" : std::string(row.fault.name), row.pbft);
   }
   for (const Row& row : rows) {
     const std::string heading = std::string(row.fault.name) + ": " + std::string(row.fault.what);
     std::string text;
     if (row.raft) text += "Raft: " + row.raft->detail + " ";
-    if (row.pbft) text += "PBFT: " + row.pbft->detail;
+    text += "PBFT: " + row.pbft.detail;
     print_paragraph(heading, text);
   }
   if (place.is_kept()) {
     std::cout << "\nThe harbors are in " << place.path().string()
-              << "; audit one: " << command_for(rows.front().pbft->harbor, "audit") << "\n";
+              << "; audit one: " << command_for(rows.front().pbft.harbor, "audit") << "\n";
   }
 }
 
-ContrastResult play(const FaultModel& fault, const std::string& engine, const Place& place) {
-  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << ", " << engine << " ..." << std::flush;
-  return fault.play(place.path() / (engine + "-" + std::string(fault.name)), engine);
+Row play(const FaultModel& fault, const Place& place) {
+  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
+  return {fault.play(place.path(), std::string(fault.name)), fault};
 }
 
 std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
@@ -164,12 +164,7 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   const Place place(a.keep);
   std::vector<Row> rows;
   try {
-    for (const FaultModel& fault : faults) {
-      Row row{fault, std::nullopt, std::nullopt};
-      if (fault.raft) row.raft = play(fault, "raft", place);
-      row.pbft = play(fault, "pbft", place);
-      rows.push_back(std::move(row));
-    }
+    for (const FaultModel& fault : faults) rows.push_back(play(fault, place));
   } catch (const ExperimentFailed& failure) {
     if (was_interrupted()) {
       std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
@@ -200,7 +195,8 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
   command.add_option("--keep", a->keep, "keep the harbors in this new directory for an audit");
-  command.add_option("--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, over-budget");
+  command.add_option("--only", a->only,
+                     "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
   command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives");
   command.runs([&options, a] { return contrast(options, *a); });
 }

@@ -1,14 +1,19 @@
 #include "bench/live/contrast.hpp"
 
 #include <algorithm>
+#include <future>
+#include <sstream>
 
 #include "audit/sales.hpp"
 #include "bench/live/contrast_load.hpp"
 #include "crypto/keys.hpp"
+#include "harbor/group_change.hpp"
 #include "harbor/harbor_audit.hpp"
 #include "harbor/live_group.hpp"
 #include "harbor/partition.hpp"
+#include "harbor/process.hpp"
 #include "harbor/store_files.hpp"
+#include "node/process_table.hpp"
 
 namespace breakwater {
 
@@ -20,6 +25,7 @@ constexpr std::uint64_t kSomeWrites = 200;  // enough to show that a group works
 constexpr auto kRecoveryPatience = 30s;
 constexpr auto kHopeless = 3s;  // how long to keep asking a group that has too many faults
 constexpr std::uint64_t kBooking = 8841, kRival = 8849;
+constexpr std::uint64_t kRacedVoyages = 3;
 constexpr const char* kVoyage = "HP";
 constexpr const char* kSuite = "S12";
 
@@ -53,7 +59,7 @@ std::string name(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
 // Which booking has which suite, according to one replica's store. longest_story() uses the longest history.
 struct Story {
-  SequenceNumber length;
+  SequenceNumber length;  // as far as it can be replayed
   audit::Occupancy occupancy;
 };
 Story story_of(const Harbor& harbor, ReplicaId id) {
@@ -64,7 +70,7 @@ Story story_of(const Harbor& harbor, ReplicaId id) {
   audit::Findings findings;  // ignored here; the audit reports them
   audit::walk_history(file->store(), audit_group(harbor.config, file->store()), signatures, findings,
                       [&](const audit::HistorySlot& slot) {
-                        story.length = slot.slot.sequence;
+                        if (slot.answers) story.length = slot.slot.sequence;
                         audit::note_sales(slot, story.occupancy);
                         return true;
                       });
@@ -79,23 +85,24 @@ Story longest_story(const Harbor& harbor) {
   return longest;
 }
 
+SequenceNumber last_archived(const Harbor& harbor, ReplicaId id) {
+  const auto file = StoreFile::open(harbor, id);
+  if (file == nullptr) return {};
+  const auto key = file->store().last_key(Table::archive);
+  return key && *key ? sequence_of_key(**key).value_or(SequenceNumber()) : SequenceNumber();
+}
 SequenceNumber last_archived(const Harbor& harbor) {
   SequenceNumber last;
-  for (const auto& [id, replica] : harbor.config.replicas) {
-    const auto file = StoreFile::open(harbor, id);
-    if (file == nullptr) continue;
-    const auto key = file->store().last_key(Table::archive);
-    if (key && *key) last = std::max(last, sequence_of_key(**key).value_or(last));
-  }
+  for (const auto& [id, replica] : harbor.config.replicas) last = std::max(last, last_archived(harbor, id));
   return last;
 }
 
 // Acknowledged bookings that the longest history does not hold, or holds in another suite.
-std::size_t forgotten(const Trial& trial) {
+std::size_t forgotten(const ContrastLoad& load, const Harbor& harbor) {
   std::map<std::uint64_t, std::string> held;
-  const Story longest = longest_story(trial.group.harbor());
+  const Story longest = longest_story(harbor);
   for (const auto& [suite, booking] : longest.occupancy.occupied()) held[booking] = suite.suite;
-  return static_cast<std::size_t>(std::ranges::count_if(trial.load.acknowledged(), [&](const auto& told) {
+  return static_cast<std::size_t>(std::ranges::count_if(load.acknowledged(), [&](const auto& told) {
     const auto found = held.find(told.first);
     return found == held.end() || found->second != told.second;
   }));
@@ -109,7 +116,7 @@ void conclude(Trial& trial) {
   result.double_sold = report.double_sold;
   result.accused = report.accused;
   for (const pbft::Evidence& evidence : report.evidence) result.proofs.emplace(pbft::name_of(evidence.kind));
-  const std::size_t lost = forgotten(trial);
+  const std::size_t lost = forgotten(trial.load, trial.group.harbor());
   result.safe = report.verdict == audit::Verdict::safe && lost == 0;
   if (lost > 0) result.detail += " " + std::to_string(lost) + " acknowledged bookings are in NO log.";
 }
@@ -281,12 +288,12 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
 
 // --- Byzantine
 
-// Desks race for suites S1 to S24 of three voyages. On the first voyage, bookings 8841 and 8849 race for S12. Returns
+// Desks race for suites S1 to S24 of three voyages. On voyage 1, bookings 8841 and 8849 race for S12. Returns
 // true if all requests were answered. If the group stops answering, the remaining voyages are skipped.
-bool race_for_suites(Trial& trial) {
+bool race_for_suites(Trial& trial, std::uint64_t first_voyage = 1) {
   std::vector<std::string> suites;
   for (int s = 1; s <= 24; ++s) suites.push_back("S" + std::to_string(s));
-  for (std::uint64_t voyage = 1; voyage <= 3; ++voyage) {
+  for (std::uint64_t voyage = first_voyage; voyage < first_voyage + kRacedVoyages; ++voyage) {
     const std::string name = kVoyage + std::string("-") + std::to_string(voyage);
     const bool answered = trial.load.open(name, suites) && trial.load.race(name, suites, [&](std::size_t i) {
       if (voyage == 1 && suites[i] == kSuite) return std::pair{kBooking, kRival};
@@ -346,6 +353,128 @@ ContrastResult byzantine(const std::filesystem::path& dir, const std::string& en
   return result;
 }
 
+// --- from Raft to PBFT
+
+// Adds a replica and changes the engine, as an operator would, while the caller keeps the load going. The change
+// starts the newcomer, so LiveGroup does not know it. This class stops it.
+class ChangeToPbft {
+ public:
+  ChangeToPbft(const Harbor& harbor, ReplicaId primary)
+      : harbor_(harbor), changed_(std::async(std::launch::async, [this, primary] { return change(primary); })) {}
+  ~ChangeToPbft() {
+    if (changed_.valid()) changed_.wait();
+    stop_newcomer();
+  }
+  ChangeToPbft(const ChangeToPbft&) = delete;
+  ChangeToPbft& operator=(const ChangeToPbft&) = delete;
+
+  bool has_ended() const { return changed_.wait_for(0s) == std::future_status::ready; }
+  // Waits for the end. Call it once.
+  Changed result() {
+    try {
+      return changed_.get();
+    } catch (const NotDone& failure) {
+      throw ExperimentFailed("the change to PBFT failed: " + std::string(failure.what()));
+    }
+  }
+  void stop_newcomer() const {
+    for (const ReplicaId id : harbor_.homes()) {
+      const auto pid = harbor_.config.member(id) == nullptr ? running_replica(harbor_.dir, id.value) : std::nullopt;
+      if (pid) stop_processes({*pid}, 10s);
+    }
+  }
+
+ private:
+  Changed change(ReplicaId primary) const {
+    Wishes wishes;
+    wishes.add = {harbor_.config.member(primary)->host};
+    wishes.engine = "pbft";
+    wishes.lead = primary.value;
+    std::ostringstream progress;  // not shown
+    Console console(harbor_, "operator", kRecoveryPatience, progress);
+    return *change_group(console, wishes, [](const PlannedChange&) { return true; });
+  }
+
+  const Harbor harbor_;
+  std::future<Changed> changed_;
+};
+
+// The audit compares only the slots that all stores have.
+void wait_until_all_archive(const Harbor& harbor, ReplicaId but, SequenceNumber slot) {
+  const auto has_it = [&](ReplicaId id) { return id == but || last_archived(harbor, id) >= slot; };
+  wait_for([&] { return std::ranges::all_of(harbor.quorums().ids(), has_it); }, kRecoveryPatience,
+           "slot " + std::to_string(slot.value) + " at all replicas");
+}
+
+// Fills in what the audit found in the result's slots.
+void judge_slots(ContrastResult& result, const audit::Report& report) {
+  const auto is_its = [&](SequenceNumber n) { return n >= result.slots->from && n <= result.slots->to; };
+  std::ranges::copy_if(report.double_sold, std::back_inserter(result.double_sold), is_its,
+                       &audit::DoubleSale::sequence);
+  for (const pbft::Evidence& evidence : report.evidence) {
+    if (report.chain_of(evidence)->named(evidence.first.statement.cluster)->configuration.engine != result.engine)
+      continue;
+    result.accused.insert(evidence.accused());
+    result.proofs.emplace(pbft::name_of(evidence.kind));
+  }
+  result.safe = result.double_sold.empty() &&
+                std::ranges::none_of(report.conflicts, is_its, &audit::Conflict::sequence) &&
+                std::ranges::none_of(report.checkpoints_in_conflict, is_its) && report.damage.empty() &&
+                report.missing.empty() && report.signatures.requests_forged == 0;
+}
+
+std::string slots_text(const ContrastResult& result) {
+  return "slots " + std::to_string(result.slots->from.value) + " to " + std::to_string(result.slots->to.value);
+}
+
+ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& row) {
+  const ReplicaId liar(0);
+  Trial trial(place / row, "raft", {{liar, "equivocate"}});
+  ContrastResult raft = trial.result, pbft = trial.result;
+  trial.load.reset_gap();
+  raft.live = race_for_suites(trial) && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
+  raft.recovery = trial.load.longest_gap();
+
+  trial.load.reset_gap();
+  const std::uint64_t before = trial.load.accepted();
+  ChangeToPbft change(trial.group.harbor(), liar);
+  trial.load.run_until([&] { return change.has_ended(); }, 2 * kRecoveryPatience);
+  const Era era = change.result().era;
+  const std::uint64_t meanwhile = trial.load.accepted() - before;
+  pbft.live = race_for_suites(trial, 1 + kRacedVoyages) && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
+  pbft.recovery = trial.load.longest_gap();
+
+  const Harbor harbor = open_harbor(trial.result.harbor.string());
+  SequenceNumber executed;
+  for (const auto& [id, report] : ask_group(harbor, 2s, false).reports) executed = std::max(executed, report.executed);
+  wait_until_all_archive(harbor, liar, executed);
+  change.stop_newcomer();
+  trial.group.stop_all();
+  const audit::Report report = audit_stores(harbor, [](ReplicaId, SequenceNumber) {});
+  pbft.engine = era.configuration.engine;
+  pbft.quorums = era.configuration.quorums();
+  raft.slots = {SequenceNumber(1), era.base};
+  pbft.slots = {era.base.next(), SequenceNumber(report.slots)};
+  judge_slots(raft, report);
+  judge_slots(pbft, report);
+  const std::size_t lost = forgotten(trial.load, harbor);
+  pbft.safe = pbft.safe && lost == 0;
+
+  raft.as_expected = !raft.safe && raft.live && is_sold_twice(raft, kSuite);
+  raft.detail = "In " + slots_text(raft) + ", " + name(liar) + " led, and sent different orders to its followers" +
+                (raft.double_sold.empty() ? "; yet no suite was sold twice."
+                                          : ". They sold suite " + first_sale(raft) + "." + sales_text(raft));
+  pbft.as_expected = pbft.safe && pbft.live && meanwhile > 0 && pbft.accused == std::set{liar};
+  pbft.detail = "An operator added a replica and changed the engine. The group accepted " + std::to_string(meanwhile) +
+                " bookings meanwhile. The same process became the primary, and lied again. " +
+                (pbft.accused.contains(liar) ? "This time its own signatures convict it." : "Its lie was NOT proved.") +
+                " In " + slots_text(pbft) + ", " +
+                (pbft.double_sold.empty() ? "no suite was" : std::to_string(pbft.double_sold.size()) + " suites were") +
+                " sold twice. The change does not undo the earlier sales, and the audit still reports them." +
+                (lost == 0 ? "" : " " + std::to_string(lost) + " acknowledged bookings are in NO log.");
+  return {raft, pbft};
+}
+
 // --- over budget
 
 ContrastResult collusion(const std::filesystem::path& dir, const std::string& engine) {
@@ -374,21 +503,31 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
   return result;
 }
 
+template <ContrastResult (*play)(const std::filesystem::path& dir, const std::string& engine)>
+ContrastRow under_both(const std::filesystem::path& place, const std::string& row) {
+  return {play(place / ("raft-" + row), "raft"), play(place / ("pbft-" + row), "pbft")};
+}
+
+ContrastRow collusion_under_pbft(const std::filesystem::path& place, const std::string& row) {
+  return {std::nullopt, collusion(place / ("pbft-" + row), "pbft")};
+}
+
 }  // namespace
 
 const std::vector<FaultModel>& fault_models() {
   static const std::vector<FaultModel> kFaults = {
-      {"crash-stop", "f replicas die, the leader first; then one more", crash_stop, true},
-      {"crash-recovery", "kill -9 under load, then all at once; all come back", crash_recovery, true},
-      {"partition", "the leader is cut off with the minority; then the network heals", partition, true},
-      {"byzantine", "the leader tells one replica \"S12 to 8841\", another \"S12 to 8849\"", byzantine, true},
+      {"crash-stop", "f replicas die, the leader first; then one more", under_both<crash_stop>},
+      {"crash-recovery", "kill -9 under load, then all at once; all come back", under_both<crash_recovery>},
+      {"partition", "the leader is cut off with the minority; then the network heals", under_both<partition>},
+      {"byzantine", "the leader tells one replica \"S12 to 8841\", another \"S12 to 8849\"", under_both<byzantine>},
+      {"raft-to-pbft", "one harbor and one liar; the engine changes while bookings go on", raft_to_pbft},
   };
   return kFaults;
 }
 
 const FaultModel& over_budget() {
-  static const FaultModel kFault = {"over-budget", "f+1 replicas lie together, and the network helps them", collusion,
-                                    false};
+  static const FaultModel kFault = {"over-budget", "f+1 replicas lie together, and the network helps them",
+                                    collusion_under_pbft};
   return kFault;
 }
 

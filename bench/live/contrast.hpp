@@ -1,4 +1,4 @@
-// The four fault models, each played on real processes under both engines.
+// The four fault models, each played on real processes under both engines, and a change of engine under a liar.
 #pragma once
 
 #include <functional>
@@ -23,20 +23,28 @@ struct ContrastResult {
   std::optional<std::chrono::milliseconds> recovery;  // from the fault to the first write accepted after it
   std::set<ReplicaId> accused;
   std::set<std::string> proofs;  // kinds of evidence against them
+  struct Slots {
+    SequenceNumber from, to;
+  };
+  std::optional<Slots> slots;  // that this engine decided, if the harbor ran both; the result is about them alone
   std::filesystem::path harbor;
   std::string detail;        // a paragraph that explains the result
   bool as_expected = false;  // the result is what the fault model predicts
 };
 
+struct ContrastRow {
+  std::optional<ContrastResult> raft;
+  ContrastResult pbft;
+};
+
 struct FaultModel {
   std::string_view name;  // "crash-stop", ...
   std::string_view what;  // in a few words
-  // Creates the harbor in `dir`. Throws UserError, ExperimentFailed.
-  ContrastResult (*play)(const std::filesystem::path& dir, const std::string& engine);
-  bool raft;  // played under Raft too
+  // Creates its harbors in `place`, with `name` in their names. Throws UserError, ExperimentFailed.
+  ContrastRow (*play)(const std::filesystem::path& place, const std::string& name);
 };
 
-// crash-stop, crash-recovery, partition, byzantine.
+// crash-stop, crash-recovery, partition, byzantine, raft-to-pbft.
 const std::vector<FaultModel>& fault_models();
 // f+1 replicas that lie together, which PBFT does not survive either.
 const FaultModel& over_budget();

@@ -24,8 +24,8 @@ const Json& row(const Json& rows, const std::string& fault) {
   return *std::ranges::find_if(rows, [&](const Json& r) { return r["fault"] == fault; });
 }
 
-// The audit must report the same verdict, sales and accused replicas.
-void expect_same_audit(const Json& told) {
+// The audit must report the same verdict, sales and accused replicas. Returns its report.
+Json expect_same_audit(const Json& told) {
   const std::string harbor = told["harbor"];
   const Finished audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", harbor, "--json"}).finish();
   BOOST_TEST(audit.exit_code == (told["safe"] == true ? 0 : 1), audit);
@@ -41,10 +41,32 @@ void expect_same_audit(const Json& told) {
     BOOST_TEST(verified.exit_code == 0, verified);
   }
   BOOST_TEST(Json(kinds) == told["proofs"]);
+  return report;
 }
 
 bool is_sold_twice(const Json& told, const std::string& suite) {
   return std::ranges::any_of(told["double_sold"], [&](const Json& sale) { return sale["suite"] == suite; });
+}
+
+// One harbor ran both engines, so its audit must report what both did.
+void expect_a_change_that_ends_the_double_sales(const Json& changed) {
+  const Json &raft = changed["raft"], &pbft = changed["pbft"];
+  BOOST_TEST(raft["harbor"] == pbft["harbor"]);
+  BOOST_TEST((raft["n"] == 3 && pbft["n"] == 4));
+  BOOST_TEST((raft["safe"] == false && is_sold_twice(raft, "S12") && raft["accused"].empty()), raft["detail"]);
+  BOOST_TEST((pbft["safe"] == true && pbft["live"] == true && pbft["double_sold"].empty()), pbft.dump());
+  BOOST_TEST(pbft["accused"] == Json::array({0}));
+  const std::uint64_t border = raft["slots"]["to"];
+  BOOST_TEST((pbft["slots"]["from"] == border + 1 && pbft["slots"]["to"] > border + 1), pbft.dump());
+
+  Json whole = pbft;
+  whole["safe"] = false;
+  whole["double_sold"] = raft["double_sold"];
+  const Json report = expect_same_audit(whole);
+  for (const char* findings : {"conflicts", "double_sold"}) {
+    BOOST_TEST(!report[findings].empty());
+    BOOST_TEST(std::ranges::all_of(report[findings], [&](const Json& one) { return one["sequence"] <= border; }));
+  }
 }
 
 }  // namespace
@@ -57,7 +79,7 @@ BOOST_AUTO_TEST_CASE(every_row_is_as_its_fault_model_says) {
   const Finished finished = contrast({"--over-budget", "--keep", keep, "--json"});
   BOOST_TEST(finished.exit_code == 0, finished);
   const Json rows = finished.json()["rows"];
-  BOOST_TEST_REQUIRE(rows.size() == 5u);
+  BOOST_TEST_REQUIRE(rows.size() == 6u);
   for (const char* fault : {"crash-stop", "crash-recovery", "partition"}) {
     for (const char* engine : {"raft", "pbft"}) {
       const Json told = row(rows, fault)[engine];
@@ -77,7 +99,9 @@ BOOST_AUTO_TEST_CASE(every_row_is_as_its_fault_model_says) {
   BOOST_TEST(colluded["raft"].is_null());
   BOOST_TEST((colluded["pbft"]["safe"] == false && colluded["pbft"]["accused"] == Json({0, 1})),
              colluded["pbft"].dump());
+  expect_a_change_that_ends_the_double_sales(row(rows, "raft-to-pbft"));
   for (const Json& r : rows) {
+    if (r["fault"] == "raft-to-pbft") continue;
     for (const char* engine : {"raft", "pbft"}) {
       if (!r[engine].is_null()) expect_same_audit(r[engine]);
     }
@@ -121,6 +145,18 @@ BOOST_AUTO_TEST_CASE(an_interruption_leaves_nothing_running) {
       BOOST_TEST(place.processes().empty());
     }
   }
+}
+
+// The change starts a fourth replica, which must stop too.
+BOOST_AUTO_TEST_CASE(an_interruption_during_the_change_leaves_nothing_running) {
+  const TemporaryDirectory place;
+  const std::filesystem::path kept = place.path() / "kept";
+  Process running({BREAKWATER_PROGRAM, "contrast", "--only", "raft-to-pbft", "--keep", kept.string()});
+  BOOST_TEST_REQUIRE(wait_until([&] { return std::filesystem::exists(kept / "raft-to-pbft" / "replica-3"); }));
+  running.send_signal(SIGINT);
+  const Finished finished = running.finish();
+  BOOST_TEST(finished.exit_code == 3, finished);
+  BOOST_TEST(place.processes().empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_place_that_cannot_be_made_gets_a_line) {
