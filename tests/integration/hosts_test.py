@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""One replica per host: delays, losses and partitions between hosts change nothing that a client is told.
+"""One replica per host, over links that delay and lose packets.
 
-    hosts_test.py PROGRAM [--engine pbft|raft] [--network netem|switch] [--keep]
+    hosts_test.py PROGRAM [--engine pbft|raft]                 partitions change nothing that a client is told
+    hosts_test.py PROGRAM --recipes [NAME...] [--package DEB]  the recipes of docs/operations.md (host_recipes.py)
 
 Each host is a network namespace with the files that an operator would copy there: cluster.toml and the directory of its
-replica. The clients are on a separate host. If the machine does not allow the test, prints the reason on stdout and
-exits with code 77.
+replica. The clients are on other hosts. With --package, each host boots systemd and installs that package. If the
+machine does not allow the test, prints the reason on stdout and exits with code 77.
 """
 import argparse
-import json
 import pathlib
 import shutil
 import signal
@@ -18,57 +18,23 @@ import tempfile
 import time
 
 import host_network
+from host_machines import PATIENCE_S, Machines, Place, say, wait_until
+from host_recipes import RECIPES, run_recipes
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SKIPPED = 77
-PATIENCE_S = 120
 DESKS = "desks"  # the clients' host
 PORT = 7400
 TRACE_SEED, TRACE_LENGTH = 41, 40
 LOAD = 240
 
 
-def say(text):
-    print(f"hosts: {text}", flush=True)
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + PATIENCE_S
-    while time.monotonic() < deadline:
-        if found := condition():
-            return found
-        time.sleep(0.2)
-    raise AssertionError(f"in {PATIENCE_S} s not: {what}")
-
-
-class Place:
-    """Where commands run: a harbor's directory, and the words that go before each command."""
-
-    def __init__(self, program, directory, before=lambda words: words):
-        self.program, self.dir, self.before = program, directory, before
-
-    def begin(self, *words, **more):
-        return subprocess.Popen(self.before([self.program, *words, "--dir", self.dir]), stdin=subprocess.DEVNULL,
-                                text=True, **more)
-
-    def run(self, *words, expect=(0,)):
-        process = self.begin(*words, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        try:
-            out, err = process.communicate(timeout=2 * PATIENCE_S)
-        finally:
-            process.kill()
-        assert process.returncode in expect, f"{' '.join(words)}: exit code {process.returncode}\n{out}\n{err}"
-        return out
-
-    def ask(self, *words, expect=(0,)):
-        return json.loads(self.run(*words, "--json", expect=expect))
-
-    def answered(self, trace, *more):
-        """Every command of the trace gets an answer, whatever it is."""
-        summary = self.ask("replay", str(trace), "--timeout", str(PATIENCE_S), *more)
-        refused = sum(summary["refused"].values())
-        assert summary["unknown"] == 0 and summary["accepted"] + refused == summary["commands"] > 0, summary
-        return summary
+def answered(place, trace, *more):
+    """Every command of the trace gets an answer, whatever it is."""
+    summary = place.ask("replay", trace, "--timeout", PATIENCE_S, *more)
+    refused = sum(summary["refused"].values())
+    assert summary["unknown"] == 0 and summary["accepted"] + refused == summary["commands"] > 0, summary
+    return summary
 
 
 class Group:
@@ -140,7 +106,7 @@ class Group:
         lines = [f"2030-01-01,reserve,Load-{seed},A,{seed * 1000 + i}" for i in range(LOAD)]
         trace.write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
         begun = time.monotonic()
-        summary = self.client.answered(trace, "--desks", "8", "--outstanding", "4", "--capacity", f"A={LOAD}")
+        summary = answered(self.client, trace, "--desks", "8", "--outstanding", "4", "--capacity", f"A={LOAD}")
         assert summary["accepted"] == LOAD, summary
         self.seeds.append(seed)
         return time.monotonic() - begun
@@ -194,7 +160,7 @@ def as_on_loopback(group, program, engine):
         told = []
         for place in (near, group.client):
             begun = time.monotonic()
-            summary = place.answered(trace, "--desks", "1", "--capacity", "default=4")
+            summary = answered(place, trace, "--desks", "1", "--capacity", "default=4")
             seconds = time.monotonic() - begun
             shown = {v: place.ask("book", "show", "--voyage", v)["result"] for v in voyages}
             told.append((summary["accepted"], summary["refused"], shown))
@@ -231,22 +197,6 @@ def without_a_quorum(group):
     assert answer["outcome"] == "unknown", answer
     say("  a command of the operator: unknown after 5 s, as it should be")
     return away
-
-
-def lost_disk(group, number):
-    """The replica asks the other hosts, and refuses to start. Then it gets its store back, for the audit."""
-    host = list(group.hosts)[number]
-    place = group.places[host]
-    group.kill(host)
-    store, aside = place.dir / f"replica-{number}" / "store", place.dir / "lost"
-    store.rename(aside)
-    refused = place.begin("replica", "--id", str(number), stderr=subprocess.PIPE)
-    assert "breakwater rejoin" in refused.communicate(timeout=PATIENCE_S)[1] and refused.returncode == 2
-    say(f"  replica {number} refuses to start")
-    shutil.rmtree(store, ignore_errors=True)
-    aside.rename(store)
-    group.launch(number)
-    wait_until(group.is_level, "the replica is level with the others")
 
 
 def judge(group, program):
@@ -294,9 +244,6 @@ def story(group, program, engine):
     group.heal(*without_a_quorum(group))
     say(f"  and {LOAD} more bookings, all accepted in {group.load(3):.1f} s")
     wait_until(group.is_level, "all replicas come to one state")
-    if engine == "pbft":
-        say(f"replica {backup} loses its disk:")
-        lost_disk(group, backup)
     group.stop()
     judge(group, program)
 
@@ -306,6 +253,9 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--engine", choices=["pbft", "raft"], default="pbft")
     parser.add_argument("--network", choices=["netem", "switch"], help="by default netem, where the kernel has it")
+    parser.add_argument("--recipes", nargs="*", metavar="NAME", help=f"by default all: {' '.join(RECIPES)}")
+    parser.add_argument("--package", type=pathlib.Path, help="from scripts/package; needs systemd-nspawn")
+    parser.add_argument("--verbose", action="store_true", help="print the recipes' commands and their output")
     parser.add_argument("--keep", action="store_true", help="keep the files")
     options = parser.parse_args()
     program = str(pathlib.Path(options.program).resolve())
@@ -315,8 +265,14 @@ def main():
         host_network.enter_own_namespaces()
         network = host_network.Network(options.network)
         home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-hosts-"))
-        group = Group(program, home, network, options.engine)
-        story(group, program, options.engine)
+        if options.recipes is None:
+            group = Group(program, home, network, options.engine)
+            story(group, program, options.engine)
+        else:
+            group = Machines(program, options.package, home, network)
+            say(f"recipes ({options.engine}) on {'booted hosts' if options.package else 'network namespaces'}; "
+                f"{host_network.CONDITIONS}")
+            run_recipes(group, options.engine, options.recipes or RECIPES, options.verbose)
         say("passed")
         return 0
     except host_network.Unavailable as reason:

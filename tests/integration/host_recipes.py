@@ -1,0 +1,361 @@
+"""The recipes of docs/operations.md, one after the other on one group, while a desk books.
+
+The operator, the desk and each replica have a machine of their own. Only the files that a recipe names travel.
+"""
+import re
+import shutil
+import subprocess
+import threading
+import time
+
+from host_machines import PATIENCE_S, Place, say, wait_until
+
+CLUSTER = "cluster.toml"
+SUITES = 2000
+LEARNER = 60
+
+
+class Desk(threading.Thread):
+    """Books until it is told to stop. Every booking must be accepted."""
+
+    def __init__(self, machine, first):
+        super().__init__(daemon=True)
+        self.machine, self.next, self.booked, self.failure, self.enough = machine, first, set(), None, threading.Event()
+        self.start()
+
+    def run(self):
+        try:
+            while not self.enough.wait(0.5):
+                self.machine.run("book", "reserve", "--voyage", "V", "--class", "A", "--booking", self.next,
+                                 "--timeout", PATIENCE_S)
+                self.booked.add(self.next)
+                self.next += 1
+        except AssertionError as failure:
+            self.failure = failure
+
+    def books_again(self):
+        before = len(self.booked)
+        wait_until(lambda: self.failure or len(self.booked) > before, "the desk books")
+        assert not self.failure, f"the desk: {self.failure}"
+
+    def finish(self):
+        self.enough.set()
+        self.join()
+        assert not self.failure, f"the desk: {self.failure}"
+
+
+class Site:
+    """The group and its machines. `hosts` has the members, by id."""
+
+    def __init__(self, machines, engine, verbose):
+        self.machines, self.engine, self.verbose = machines, engine, verbose
+        self.office, self.counter = machines.new("office"), machines.new("desk")
+        self.hosts = {number: machines.new("host") for number in range({"pbft": 4, "raft": 3}[engine])}
+        self.unused_id = len(self.hosts)
+        made = Place(self.office.program, self.office.dir / "new", self.office.before)
+        made.run("init", "--engine", engine, "--base-port", 7400, "--desks", 2,
+                 "--hosts", ",".join(host.address for host in self.hosts.values()))
+        for path in list((self.office.files / "new").iterdir()):
+            path.rename(self.office.files / path.name)
+        for number, host in self.hosts.items():
+            host.take(self.office, CLUSTER)
+            host.take(self.office, f"replica-{number}", move=True)
+        self.counter.take(self.office, CLUSTER)
+        self.counter.take(self.office, "clients/desk-1", move=True)
+        for number, host in self.hosts.items():
+            host.start(number)
+        self.all_vote()
+        self.do(self.office, "book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", SUITES)
+        self.desk = Desk(self.counter, 1)
+
+    def do(self, machine, *words, expect=(0,)):
+        said = machine.run(*words, expect=expect) + machine.err
+        if self.verbose:
+            print(f"{machine.name}$ breakwater {' '.join(map(str, words))}\n{said}", end="", flush=True)
+        return said
+
+    def change(self, *words, expect=(0,)):
+        return self.do(self.office, "group", "change", *words, expect=expect)
+
+    def status(self):
+        return self.office.ask("status", expect=(0, 3))
+
+    def all_vote(self):
+        def report():
+            status = self.status()
+            voting = {r["id"] for r in status["replicas"] if r["votes"]}
+            return status["quorum_healthy"] and voting == set(self.hosts) and status
+        return wait_until(report, f"replicas {sorted(self.hosts)} vote")
+
+    def request(self, host, number, *words):
+        """The host makes keys. Returns the options that hand its request to the operator's command."""
+        name = f"replica-{number}.request"
+        self.do(host, "group", "request", host.dir / name, "--id", number, *words)
+        return ["--request", self.office.take(host, name, move=True)]
+
+    def newcomer(self, number=None, start=True):
+        """A new host asks for a replica's place, by default for a new one."""
+        if number is None:
+            number, self.unused_id = self.unused_id, self.unused_id + 1
+        host = self.hosts[number] = self.machines.new("host")
+        host.take(self.office, CLUSTER)
+        request = self.request(host, number, "--host", f"{host.address}:7400")
+        if start:
+            host.start(number)
+        return number, request
+
+    def new_client(self, machine, name, role):
+        machine.take(self.office, CLUSTER)
+        self.client_keys(machine, name, "add", "--role", role)
+
+    def client_keys(self, machine, name, verb, *words):
+        file = f"{name}.request"
+        self.do(machine, "client", "request", name, machine.dir / file)
+        self.do(self.office, "client", verb, name, *words, "--request", self.office.take(machine, file, move=True))
+        machine.take(self.office, CLUSTER)
+
+    def snapshot(self, name):
+        """Exports from a running replica, and takes the file to the operator."""
+        number, host = next(iter(self.hosts.items()))
+        self.do(host, "store", "export", "--replica", number, host.dir / name)
+        return self.office.ask("store", "verify", self.office.take(host, name, move=True))
+
+    def bookings(self):
+        suites = self.counter.ask("book", "show", "--voyage", "V")["result"]["suites"]
+        return {suite["booking"] for suite in suites if suite["state"] != "free"}
+
+    def audit(self):
+        """Stops all replicas, and judges copies of their stores on the operator's machine."""
+        auditor = self.machines.new("audit")
+        auditor.take(self.office, CLUSTER)
+        for host in self.hosts.values():
+            host.stop()
+        for number, host in self.hosts.items():
+            copy = f"copy/replica-{number}"
+            shutil.copytree(host.files / f"replica-{number}", host.files / copy, ignore=shutil.ignore_patterns("key*"))
+            auditor.take(host, copy, move=True)
+            (auditor.files / copy).rename(auditor.files / f"replica-{number}")
+        verdict = self.do(auditor, "audit")
+        assert verdict.startswith("safe"), verdict
+
+
+def has_ended(host, code):
+    wait_until(lambda: host.exit_code() is not None, f"the replica on {host.name} ends")
+    assert host.exit_code() == code, f"the replica on {host.name} ended with {host.exit_code()}"
+
+
+def has_left(host):
+    has_ended(host, 0)
+    assert not list(host.files.glob("replica-*/key*")), f"{host.name} has kept a key"
+
+
+def lost_disk(site):
+    host = site.hosts[2]
+    host.stop()
+    shutil.rmtree(host.files / "replica-2/store")
+    host.start(2)
+    has_ended(host, 2)
+    assert "must not vote again" in host.log()
+    request = site.request(host, 2, "--lost")
+    host.start(2)
+    site.change(*request)
+
+
+def keys_from_the_operator(site):
+    """The whole disk is gone, and the operator makes the keys."""
+    host = site.hosts[1]
+    host.stop()
+    shutil.rmtree(host.files / "replica-1")
+    assert "not ready" in site.change("--replace", 1, "--timeout", 5, expect=(1,))
+    host.take(site.office, CLUSTER)
+    host.take(site.office, "replica-1", move=True)
+    host.start(1)
+    site.change("--replace", 1)
+
+
+def new_keys(site):
+    files = [host.files / name for number, host in site.hosts.items() for name in (CLUSTER, f"replica-{number}/key")]
+    before = [file.read_bytes() for file in files]
+    site.change("--rotate", 1)
+    wait_until(lambda: all(file.read_bytes() != old for file, old in zip(files, before)), "all rewrite their files")
+
+
+def another_port(site):
+    site.change("--move", f"1={site.hosts[1].address}:7500")
+
+
+def another_host(site):
+    old = site.hosts[0]
+    assert f"at {old.address}:7400 may be switched off" in site.change(*site.newcomer(0)[1])
+    has_left(old)
+
+
+def one_more_and_one_less(site):
+    number, request = site.newcomer()
+    site.change(*request, "--dry-run")
+    site.change(*request)
+    site.all_vote()
+    site.change("--remove", number)
+    has_left(site.hosts.pop(number))
+
+
+def settings(site):
+    site.change("--set", "checkpoint_interval=8", "--set", "log_window=32")
+    assert site.office.ask("group", "show")["configurations"][-1]["settings"]["log_window"] == 32
+
+
+def lead(site):
+    def leaders():
+        return [r["id"] for r in site.all_vote()["replicas"] if r["role"] in ("primary", "leader")]
+    number = max(set(site.hosts) - set(leaders()))
+    site.do(site.office, "group", "lead", number)
+    assert leaders() == [number]
+
+
+def to_seven(site):
+    before = len(site.hosts)
+    site.change(*[word for _ in range(7 - before) for word in site.newcomer()[1]])
+    assert site.all_vote()["f"] == {"pbft": 2, "raft": 3}[site.engine]
+    leaving = sorted(site.hosts)[4:]
+    site.change(*[word for number in leaving for word in ("--remove", number)])
+    for number in leaving:
+        has_left(site.hosts.pop(number))
+
+
+def engine(site):
+    for name in ({"pbft": "raft", "raft": "pbft"}[site.engine], site.engine):
+        site.change("--engine", name, *(site.newcomer()[1] if len(site.hosts) < 4 else []))
+        assert site.all_vote()["engine"] == name
+        site.desk.books_again()
+
+
+def clients(site):
+    night = site.machines.new("desk")
+    show = ("book", "--as", "night-desk", "show", "--booking", 1)
+    site.new_client(night, "night-desk", "desk")
+    site.do(night, *show)
+    site.client_keys(night, "night-desk", "rotate")
+    site.do(night, *show)
+    site.do(site.office, "client", "revoke", "night-desk")
+    site.do(night, *show, "--timeout", 3, expect=(1, 2, 3))
+    site.do(site.office, "client", "rotate", "operator")
+    assert re.search(r"night-desk +desk, revoked", site.do(site.office, "client", "list"))
+
+
+def several_operators(site):
+    second = site.machines.new("office")
+
+    def with_both(*words, expect=(0,)):
+        proposal = re.search(r"group approve (\w+)", site.do(site.office, *words, expect=(1,))).group(1)
+        assert proposal in site.do(second, "group", "show")
+        site.do(second, "group", "approve", proposal, *["--timeout", 5] * (0 not in expect), expect=expect)
+
+    site.new_client(second, "bob", "operator")
+    site.change("--set", "operators_needed=2")
+    with_both("group", "change", "--rotate", 1)
+    number, request = site.newcomer(start=False)
+    with_both("group", "change", *request, expect=(1,))
+    with_both("group", "cancel")
+    assert second.ask("group", "show")["pending"] is None
+    del site.hosts[number]
+    with_both("group", "change", "--set", "operators_needed=1")
+
+
+def learner(site):
+    host = site.machines.new("learn")
+    site.new_client(host, "watcher", "reader")
+    for from_snapshot in (False, True):
+        if from_snapshot:
+            shutil.rmtree(host.files / f"replica-{LEARNER}")
+            site.snapshot("learner.bwc")
+            site.do(host, "store", "import", "--replica", LEARNER, host.take(site.office, "learner.bwc"))
+        host.start(LEARNER, learn=True)
+        site.change("--rotate", 1)
+        slot = max(r["executed"] for r in site.all_vote()["replicas"])
+        wait_until(lambda: '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot + 1, "--json",
+                                                     expect=(0, 1, 2)), "the learner follows")
+        host.stop()
+
+
+def upgrade(site):
+    """The same package is installed again, so there are no later rules to switch to."""
+    for number, host in site.hosts.items():
+        host.install()
+        host.stop()
+        host.start(number)
+        site.all_vote()
+    assert "too few programs know later ones" in site.change("--rules", "latest", expect=(1,))
+
+
+def interrupted_change(site):
+    number, request = site.newcomer(start=False)
+    command = site.office.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    assert any("waiting for" in line for line in command.stderr)
+    site.office.interrupt(command)
+    assert "approved, but not made" in site.do(site.office, "group", "show")
+    site.hosts[number].start(number)
+    site.change(*request)
+    site.all_vote()
+    site.change("--remove", number)
+    has_left(site.hosts.pop(number))
+
+
+def absent_member(site):
+    host = site.hosts[2]
+    host.stop()
+    assert "--absent 2" in site.change("--rotate", 1, expect=(1,))
+    site.change("--rotate", 1, "--absent", 2)
+    site.desk.books_again()
+    host.take(site.office, CLUSTER)
+    request = site.request(host, 2)
+    host.start(2)
+    site.change(*request)
+
+
+def restore(site):
+    """All but one host lose their disks. Bookings before the snapshot stay, and later ones are lost."""
+    kept, slot = set(site.desk.booked), max(r["executed"] for r in site.all_vote()["replicas"])
+    site.change("--rotate", 1)  # the last slot of a configuration has a checkpoint
+    site.all_vote()
+    assert site.snapshot("backup.bwc")["sequence"] >= slot
+    site.desk.books_again()
+    site.desk.finish()
+    for host in site.hosts.values():
+        host.stop()
+    for number in sorted(site.hosts)[1:]:
+        shutil.rmtree(site.hosts[number].files / f"replica-{number}")
+    requests = [word for number, host in site.hosts.items() for word in site.request(host, number, "--lost")]
+    site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *requests)
+    for number, host in site.hosts.items():
+        host.take(site.office, CLUSTER)
+        site.do(host, "store", "import", "--replica", number, host.take(site.office, "backup.bwc"))
+        host.start(number)
+    site.counter.take(site.office, CLUSTER)
+    site.all_vote()
+    assert kept <= site.bookings()
+    site.desk = Desk(site.counter, site.desk.next)
+    site.desk.booked |= kept
+
+
+RECIPES = {recipe.__name__: recipe for recipe in (
+    lost_disk, keys_from_the_operator, new_keys, another_port, another_host, one_more_and_one_less, settings, lead,
+    to_seven, engine, clients, several_operators, learner, upgrade, interrupted_change, absent_member, restore)}
+
+
+def run_recipes(machines, engine_name, names, verbose):
+    site = Site(machines, engine_name, verbose)
+    try:
+        for name in names:
+            begun = time.monotonic()
+            RECIPES[name](site)
+            status = site.all_vote()
+            site.desk.books_again()
+            assert all(host.exit_code() is None for host in site.hosts.values())
+            say(f"  {name}: configuration {status['configuration']}, {status['n']} vote; {time.monotonic() - begun:.0f} s")
+        site.desk.finish()
+    finally:
+        site.desk.enough.set()
+    assert site.desk.booked <= site.bookings(), "acknowledged bookings are lost"
+    assert not any((host.files / "clients").exists() for host in site.hosts.values()), "a host has a client's key"
+    site.audit()
+    say(f"  all {len(site.desk.booked)} acknowledged bookings are there; the audit says safe")
