@@ -221,7 +221,7 @@ BOOST_AUTO_TEST_CASE(lists_of_a_reply_are_bounded) {
   reply.path.assign(33, Digest{});
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "oversized");
   reply = samples::signed_reply();
-  reply.status = static_cast<ReplyStatus>(5);
+  reply.status = static_cast<ReplyStatus>(6);
   BOOST_TEST(outcome(decode_answer_frame(encode_frame(reply))) == "malformed");
 }
 

@@ -10,6 +10,7 @@ namespace breakwater::effect_orders_test {
 namespace {
 
 using namespace testing;
+using testing::Member;  // not a configuration's
 
 BOOST_AUTO_TEST_SUITE(effect_orders)
 

@@ -27,6 +27,7 @@ std::string judged(const SessionTable& table, std::uint64_t number, const Digest
     case SessionVerdict::duplicate: return "duplicate";
     case SessionVerdict::number_reused: return "number_reused";
     case SessionVerdict::expired: return "expired";
+    case SessionVerdict::key_refused: return "key_refused";
   }
   return "?";
 }

@@ -167,6 +167,7 @@ void add_texts(std::vector<Seed>& out) {
   config.engine = "raft";
   config.replicas.erase(ReplicaId(3));
   out.push_back({"cluster_toml", "raft_group_of_three", to_bytes(to_toml(config))});
+  config.cluster = samples::chain().group();
   config.move_to(samples::chain());
   config.clients = samples::clients();
   out.push_back({"cluster_toml", "changed_group", to_bytes(to_toml(config))});
