@@ -9,6 +9,7 @@
 #include "node/former_stores.hpp"
 #include "node/key_files.hpp"
 #include "node/process_table.hpp"
+#include "store/salvage.hpp"
 
 namespace breakwater {
 
@@ -30,13 +31,17 @@ std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId 
   }
   if (const auto erased = keys.erase_current(); !erased) throw UserError(erased.error());
   const std::filesystem::path store = home / "store";
-  if (!std::filesystem::exists(store) || std::filesystem::is_empty(store)) return std::nullopt;
+  if (!std::filesystem::exists(store) || std::filesystem::is_empty(store)) {
+    end_doubt(store);
+    return std::nullopt;
+  }
   if (place.empty()) place = place_for_former_store(home);
   std::error_code error;
   std::filesystem::rename(store, place, error);
   if (error)
     throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
   sync_directory(home);
+  end_doubt(store);
   return place;
 }
 
