@@ -52,6 +52,7 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
       const Configuration& present = console.chain().named(plan.ends)->configuration;
       std::set<ReplicaId> asking;
       for (const std::string& file : a.wishes.requests) asking.insert(read_member_request(file, console.harbor()).id);
+      for (const std::uint32_t id : a.wishes.replace) asking.emplace(id);
       if (!options.json) print_plan(plan, present, asking);
       else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present)}});
       return !a.dry_run;
@@ -86,7 +87,7 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
     if (std::holds_alternative<DropPlan>(*proposal)) return drop(options, console, affairs.plan);
     const auto* const plan = std::get_if<PlannedChange>(&*proposal);
     if (plan == nullptr) return print_client(options, approve_for_client(console, *proposal));
-    if (!options.json) print_plan(*plan, console.harbor().config);
+    if (!options.json) print_checked_plan(console, *plan);
     console.approve(*plan);
     print_changed(options, carry_out(console, *plan));
     forget_change(console.harbor());
@@ -193,7 +194,8 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   add_places(command, a->wishes);
   command.runs([&options, a] { return restore(options, *a); });
 
-  command = for_operator(app, "rejoin", "another name for 'group change --replace'");
+  command = app.add_subcommand("rejoin", "another name for 'group change --replace'");
+  command.add_option("--as", a->as, "the operator (default: one whose key is here)");
   command.add_option("--id", a->id, "the replica whose store is lost").required();
   add_absent(command);
   command.runs([&options, a] {

@@ -151,6 +151,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
     }
   }
   const audit::Group group(latest_chain(harbor, places), harbor.config.clients);
+  expect_known_rules(*group.chain());
   const std::set<ReplicaId> members = group.members();
   for (Place& place : places) place.is_former |= !members.contains(place.replica);
   settle_whose_rules_hold(harbor, places);

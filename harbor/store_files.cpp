@@ -2,6 +2,7 @@
 
 #include "harbor/ownership.hpp"
 #include "node/engine_config.hpp"
+#include "node/program.hpp"
 
 namespace breakwater {
 
@@ -30,9 +31,17 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   return file;
 }
 
+void expect_known_rules(const Chain& chain) {
+  const Configuration& latest = chain.latest().configuration;
+  if (latest.rules <= this_program().latest_rules) return;
+  throw UserError("configuration " + std::to_string(latest.number) + " runs rules " + std::to_string(latest.rules) +
+                  ", so this program would misjudge its slots; install the newer program");
+}
+
 audit::Group audit_group(const ClusterConfig& config, const Store& store) {
   Chain chain = config.chain();
   audit::follow_borders_in(store, chain);
+  expect_known_rules(chain);
   return {std::move(chain), config.clients};
 }
 

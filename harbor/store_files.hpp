@@ -35,6 +35,9 @@ class StoreFile {
   std::optional<Store> store_;
 };
 
+// Throws UserError if this program cannot execute the slots of the latest configuration.
+void expect_known_rules(const Chain& chain);
+
 // Says how to read and judge `store`. The store may know later configurations than `config`.
 audit::Group audit_group(const ClusterConfig& config, const Store& store);
 

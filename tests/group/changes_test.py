@@ -103,20 +103,20 @@ class Changes(HarborTest):
         host.mkdir()
         shutil.copy(self.dir / "cluster.toml", host)
         self.run_words("group", "request", self.home / "request", "--id", 7, "--host", "127.0.0.1", harbor=host)
-        self.begin("replica", "--id", 7, harbor=host, output=(self.home / "log").open("w"))
+        self.begin_replica("--id", 7, harbor=host)
         self.assertIn(7, self.change("--request", self.home / "request")["voting"])
         self.assertFalse((self.dir / "replica-7").exists() or (host / "clients").exists())
 
     def test_a_learner_follows_from_nothing_across_a_border(self):
         self.start()
         self.start_load()
-        self.begin("replica", "--learn", output=(self.home / "log").open("w"))
+        self.begin_replica("--learn")
         wait_until(lambda: "as a learner" in (self.home / "log").read_text(), "the learner runs")
         self.change("--engine", "raft")
         self.books_on()
         self.stop_load()
-        last = str(max(self.sold))
-        wait_until(lambda: last in self.run_words("log", "--replica", 100, "--json", expect=None)[0].replace(",", " ").replace(":", " ").replace("}", " ").split(),
+        last = f'"booking":{max(self.sold)}'
+        wait_until(lambda: last in self.run_words("log", "--replica", 100, "--json", expect=None)[0],
                    "the learner has the last booking")
         self.assertEqual(self.ask("status")["n"], 4)
         self.load = None

@@ -63,14 +63,15 @@ def unpack(file, harbor):
         (harbor / name).chmod(0o600)
     for name, tables in kept["stores"].items():
         (harbor / name).mkdir()
-        env, txn = begin(harbor / name, 0)
-        for title, rows in tables.items():
-            number = table(txn, title.encode(), CREATE)
-            for key, value in rows.items():
-                key, value = bytes.fromhex(key), bytes.fromhex(value)
-                call("put", txn, number, ctypes.byref(Value(len(key), key)), ctypes.byref(Value(len(value), value)), 0)
-        call("txn_commit", txn)
-        LMDB.mdb_env_close(env)
+        for _ in range(2):  # a replica checks the last two transactions
+            env, txn = begin(harbor / name, 0)
+            for title, rows in tables.items():
+                number = table(txn, title.encode(), CREATE)
+                for key, value in rows.items():
+                    key, value = bytes.fromhex(key), bytes.fromhex(value)
+                    call("put", txn, number, ctypes.byref(Value(len(key), key)), ctypes.byref(Value(len(value), value)), 0)
+            call("txn_commit", txn)
+            LMDB.mdb_env_close(env)
 
 
 if __name__ == "__main__":

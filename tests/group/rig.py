@@ -40,6 +40,10 @@ class HarborTest(unittest.TestCase):
         self.children.append(child)
         return child
 
+    def begin_replica(self, *words, **where):
+        with (self.home / "log").open("w") as log:
+            self.begin("replica", *words, output=log, **where)
+
     def run_words(self, *words, expect=0, **where):
         child = self.begin(*words, **where)
         out, err = child.communicate(timeout=300)

@@ -35,7 +35,7 @@ class Upgrade(HarborTest):
         self.wait_for_votes(3)
         self.kill(1)
         self.books_on()
-        self.assertNotEqual(self.ask("audit", expect=None)["verdict"], "violated")
+        self.assertIn("install the newer program", self.run_words("audit", expect=2)[1])
 
     def from_format_6(self, engine):
         kept_harbor.unpack(pathlib.Path(__file__).with_name(f"format-6-{engine}.json"), self.dir)
