@@ -105,10 +105,11 @@ std::optional<std::string> put_in_place(const std::filesystem::path& path, ByteV
 Restart::Restart(const std::filesystem::path& harbor, ReplicaId id, std::filesystem::path scratch)
     : cluster_(load_cluster_config(harbor / "cluster.toml").value()),
       id_(id),
-      roster_(cluster_.roster()),
+      era_(cluster_.chain().latest()),
+      roster_(era_.roster(cluster_.roster())),
       scratch_(std::move(scratch)) {
   const SecretKeys keys = load_secret_keys(harbor / ("replica-" + std::to_string(id.value)) / "key").value();
-  kit_ = make_engine_kit(cluster_, id, keys.seed, roster_);
+  kit_ = make_engine_kit(cluster_, era_, id, keys.seed, roster_);
 }
 
 bool Restart::Outcome::like(const Outcome& sound) const {

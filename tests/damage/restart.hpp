@@ -35,6 +35,7 @@ class Restart {
 
   ClusterConfig cluster_;
   ReplicaId id_;
+  Era era_;
   Roster roster_;
   std::unique_ptr<EngineKit> kit_;
   std::filesystem::path scratch_;

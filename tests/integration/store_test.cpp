@@ -365,13 +365,15 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   rig.start();
   const Finished audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 1, audit);
-  BOOST_TEST((audit.json()["accused"].size() == 2u && audit.json()["accused_under_replaced_keys"].empty()), audit);
+  // The restore has ended the configuration in which the two lied.
+  const Json liars = {{{"replica", 0}, {"configuration", 1}}, {{"replica", 1}, {"configuration", 1}}};
+  BOOST_TEST((audit.json()["accused"].empty() && audit.json()["accused_under_replaced_keys"] == liars), audit);
   rig.stop();
 
   // Restore again from the same checkpoint. Now two histories were given up, and they do not contradict each other.
   restore(rig, file);
   rig.start();
-  BOOST_TEST(rig.run({"audit", "--json"}).json()["accused"].size() == 2u);
+  BOOST_TEST(rig.run({"audit", "--json"}).json()["accused_under_replaced_keys"] == liars);
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
