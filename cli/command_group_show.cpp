@@ -11,7 +11,7 @@ namespace breakwater::cli {
 namespace {
 
 struct GroupView {
-  const Chain& chain;
+  Chain chain;
   const Clients& clients;
   Affairs affairs;
   GroupReports reports;
@@ -66,7 +66,7 @@ Json group_json(const GroupView& view) {
           {"pending", pending_json(view)}};
 }
 
-void print_group(const GroupView& view) {
+void print_group(Console& console, const GroupView& view) {
   for (const Era& era : view.chain.eras()) {
     const Border* const end = view.chain.end_of(era);
     const std::string slots =
@@ -91,13 +91,13 @@ void print_group(const GroupView& view) {
   if (view.affairs.plan) {
     std::cout << "\nA change is approved, but not made. 'breakwater group approve " << short_name(*view.affairs.plan)
               << "' goes on; 'breakwater group cancel' drops it.\n";
-    print_plan(*view.affairs.plan, present);
+    print_checked_plan(console, *view.affairs.plan);
   }
   for (const auto& [name, open] : view.proposals()) {
     std::cout << "\nProposal " << name << ": " << describe(open.first) << "; approved by";
     for (const std::string& by : open.second) std::cout << " " << by;
     std::cout << "\n";
-    if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_plan(*plan, present);
+    if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_checked_plan(console, *plan);
   }
 }
 
@@ -120,7 +120,7 @@ int show_group(const GlobalOptions& options, bool only_clients) {
                 << name_of(client.role) << (client.is_revoked ? ", revoked" : "") << "\n";
     }
   } else {
-    print_group(view);
+    print_group(console, view);
   }
   return believed || is_stopped(harbor) ? kDone : kUnknown;
 }

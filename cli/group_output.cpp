@@ -119,7 +119,10 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
       what = "moves from " + address_text(*before);
     else if (before != nullptr && plan.next.member(id) != nullptr && member.is_vacant())
       what = plan.absent.contains(id) ? "has no keys" : "begins anew";
-    if (with_own_keys.contains(id)) what += ", with the keys of fingerprint " + fingerprint(member.keys());
+    if (with_own_keys.contains(id) && !member.is_vacant()) {
+      if (what == "stays" && !plan.absent.contains(id)) what = "is replaced";
+      what += ", with the keys of fingerprint " + fingerprint(member.keys());
+    }
     if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
     if (id == plan.next.first) what += ", and leads";
     std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
@@ -133,6 +136,18 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   if (present.kind().signs && !plan.next.kind().signs)
     std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
   std::cout << std::flush;
+}
+
+void print_checked_plan(Console& console, const PlannedChange& plan) {
+  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
+  const Harbor& harbor = console.harbor();
+  const bool is_told = harbor.config.client_named(console.name())->second.role == ClientRole::operator_role;
+  std::set<ReplicaId> unconfirmed;
+  for (const auto& [id, member] : plan.next.replicas) {
+    if (is_told && (!reports.contains(id) || reports.at(id).next_keys != member.keys())) unconfirmed.insert(id);
+  }
+  print_plan(plan, harbor.config, unconfirmed);
+  if (!is_told) std::cout << "  only an operator can see whether the members that stay get their own keys\n";
 }
 
 void print_client(const GlobalOptions& options, const Clients::value_type& entry) {

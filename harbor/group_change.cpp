@@ -70,10 +70,10 @@ class Planner {
         plan_{sketch.ends, sketch.next, {}} {}
 
   PlannedChange plan(const GroupStatus& status) {
-    reports_ = console_.ask({.with_next_keys = true}, console_.timeout());
+    for (const std::uint32_t id : wishes_.absent) plan_.absent.insert(ReplicaId(id));
+    ask_members();
     if (console_.chain().latest().name != sketch_.ends)
       throw refused("another operator's change came first; see 'breakwater group show'");
-    for (const std::uint32_t id : wishes_.absent) plan_.absent.insert(ReplicaId(id));
     expect_few_moves();
     expect_new_programs(status);
     expect_quorum();
@@ -94,6 +94,21 @@ class Planner {
  private:
   // It brings its own keys for the next configuration, over its present connection.
   bool stays(ReplicaId id) const { return !sketch_.fresh.contains(id) && sketch_.next.member(id)->is_vacant(); }
+
+  // One silent member on another host stops the change. Two lost packets delay a new connection by three seconds, so a
+  // member gets longer than that.
+  void ask_members() {
+    const auto deadline =
+        Console::Clock::now() + std::min<std::chrono::milliseconds>(console_.timeout(), std::chrono::seconds(8));
+    const auto is_awaited = [&](const auto& entry) {
+      const auto& [id, member] = entry;
+      return plan_.next.member(id) != nullptr && stays(id) && !plan_.absent.contains(id) && !reports_.contains(id) &&
+             !member.is_vacant() && !is_local(member.host);
+    };
+    do {
+      reports_ = console_.ask({.with_next_keys = true}, console_.timeout());
+    } while (std::ranges::any_of(harbor_.config.replicas, is_awaited) && Console::Clock::now() < deadline);
+  }
 
   // Nobody can ask the old process of a moved id for the last slot.
   void expect_few_moves() const {
@@ -269,7 +284,7 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
     note.write(*sketch);
     for (const ReplicaId id : sketch->fresh) {
       const Member& member = plan.next.replicas[id] = sketch->next.replicas.at(id);
-      if (is_local(member.host)) continue;
+      if (is_local(member.host) || !std::filesystem::exists(harbor.replica_dir(id))) continue;
       console.progress() << "move " << harbor.replica_dir(id).string() << " to " << member.host
                          << ", copy cluster.toml beside it, and start replica " << id.value << " there" << std::endl;
     }

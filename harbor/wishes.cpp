@@ -8,6 +8,7 @@
 #include "harbor/hosts.hpp"
 #include "harbor/init_harbor.hpp"
 #include "harbor/key_request.hpp"
+#include "harbor/proof_file.hpp"
 #include "node/key_files.hpp"
 #include "node/process_table.hpp"
 
@@ -151,10 +152,15 @@ class Sketcher {
 
 Digest Wishes::digest() const {
   Writer out;
-  for (const auto* texts : {&add, &move, &set, &requests}) {
+  for (const auto* texts : {&add, &move, &set}) {
     out.u64(texts->size());
     for (const std::string& text : *texts) out.text(text);
   }
+  // By content: a host's next request may come under the same name, and another operator may keep it under another.
+  constexpr std::size_t kLongestRequest = 1024;
+  out.u64(requests.size());
+  for (const std::string& file : requests)
+    out.fixed(hash("request", read_proof_file(file, kLongestRequest).value_or(Bytes())));
   for (const auto* ids : {&remove, &replace, &rotate}) {
     out.u64(ids->size());
     for (const std::uint32_t id : *ids) out.u32(id);

@@ -74,7 +74,7 @@ class Machine(Place):
 class Plain(Machine):
     def __init__(self, program, files, network, address):
         super().__init__(program, files, lambda words: network.on(files.name, words), files, address)
-        self.process, self.output = None, files.with_suffix(".log")
+        self.process, self.output, self.present_program = None, files.with_suffix(".log"), program
 
     def start(self, number, learn=False):
         self.id = number
@@ -95,8 +95,8 @@ class Plain(Machine):
         command.kill()
         command.wait()
 
-    def install(self):
-        pass
+    def install(self, older=None):
+        self.program = older or self.present_program
 
     def end(self):
         if self.process is not None:
@@ -109,13 +109,14 @@ class Booted(Machine):
     LEARNER = f"[Service]\nExecStart=\nExecStart=/usr/bin/breakwater replica --dir {HARBOR} --id %i --learn\n"
 
     def __init__(self, package, files, cgroup, address):
-        super().__init__("breakwater", self.HARBOR, lambda words: self.inside("runuser", "-u", "breakwater", "--", *words),
-                         files, address)
+        super().__init__("breakwater", self.HARBOR,
+                         lambda words: self.inside("runuser", "-u", "breakwater", "--", *words), files, address)
         name = files.name
-        upper, work, self.root = parts = [pathlib.Path("/run/machines", name, part) for part in ("upper", "work", "root")]
+        upper, work, self.root = parts = [pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")]
         for directory in [*parts, cgroup / name]:
             directory.mkdir(parents=True)
-        host_network.run("mount", "-t", "overlay", "none", "-o", f"lowerdir=/,upperdir={upper},workdir={work}", self.root)
+        layers = f"lowerdir=/,upperdir={upper},workdir={work}"
+        host_network.run("mount", "-t", "overlay", "none", "-o", layers, self.root)
         (self.root / "etc/machine-id").write_text("")
         shutil.copy(package, self.root / "breakwater.deb")
         self.process = subprocess.Popen(host_network.bound_to_this_process(
@@ -126,8 +127,8 @@ class Booted(Machine):
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         init = cgroup / name / "payload/init.scope/cgroup.procs"
         self.pid = wait_until(lambda: init.exists() and init.read_text().split(), f"{name} boots")[0]
-        wait_until(lambda: self.as_root("systemctl", "is-system-running", check=False).strip() in ("running", "degraded"),
-                   f"{name} has booted")
+        booted = ("running\n", "degraded\n")
+        wait_until(lambda: self.as_root("systemctl", "is-system-running", check=False) in booted, f"{name} has booted")
         self.install()
 
     def inside(self, *words):
@@ -170,8 +171,11 @@ class Booted(Machine):
         os.kill(pid, 9)
         command.wait()
 
-    def install(self):
-        self.as_root("dpkg", "--install", "/breakwater.deb")
+    def install(self, older=None):
+        if older is None:
+            self.as_root("dpkg", "--install", "/breakwater.deb")
+        else:
+            shutil.copy(older, self.root / "usr/bin/breakwater")
 
     def end(self):
         with contextlib.suppress(ProcessLookupError):

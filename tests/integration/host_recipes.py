@@ -47,11 +47,13 @@ class Desk(threading.Thread):
 class Site:
     """The group and its machines. `hosts` has the members, by id."""
 
-    def __init__(self, machines, engine, verbose):
+    def __init__(self, machines, engine, older, verbose):
         self.machines, self.engine, self.verbose = machines, engine, verbose
         self.office, self.counter = machines.new("office"), machines.new("desk")
         self.hosts = {number: machines.new("host") for number in range({"pbft": 4, "raft": 3}[engine])}
-        self.unused_id = len(self.hosts)
+        self.unused_id, self.second_office = len(self.hosts), None
+        for machine in machines.all if older else []:
+            machine.install(older)
         made = Place(self.office.program, self.office.dir / "new", self.office.before)
         made.run("init", "--engine", engine, "--base-port", 7400, "--desks", 2,
                  "--hosts", ",".join(host.address for host in self.hosts.values()))
@@ -108,6 +110,14 @@ class Site:
         machine.take(self.office, CLUSTER)
         self.client_keys(machine, name, "add", "--role", role)
 
+    def second_operator(self):
+        """From now on, two operators must agree."""
+        if self.second_office is None:
+            self.second_office = self.machines.new("office")
+            self.new_client(self.second_office, "bob", "operator")
+        self.change("--set", "operators_needed=2")
+        return self.second_office
+
     def client_keys(self, machine, name, verb, *words):
         file = f"{name}.request"
         self.do(machine, "client", "request", name, machine.dir / file)
@@ -158,7 +168,7 @@ def lost_disk(site):
     assert "must not vote again" in host.log()
     request = site.request(host, 2, "--lost")
     host.start(2)
-    site.change(*request)
+    assert "is replaced" in site.change(*request)
 
 
 def keys_from_the_operator(site):
@@ -243,16 +253,18 @@ def clients(site):
 
 
 def several_operators(site):
-    second = site.machines.new("office")
+    second = site.second_operator()
 
-    def with_both(*words, expect=(0,)):
+    def with_both(*words, expect=(0,), replaces=False):
         proposal = re.search(r"group approve (\w+)", site.do(site.office, *words, expect=(1,))).group(1)
-        assert proposal in site.do(second, "group", "show")
+        shown = site.do(second, "group", "show")
+        assert proposal in shown and ("is replaced" in shown) == replaces, shown
         site.do(second, "group", "approve", proposal, *["--timeout", 5] * (0 not in expect), expect=expect)
 
-    site.new_client(second, "bob", "operator")
-    site.change("--set", "operators_needed=2")
     with_both("group", "change", "--rotate", 1)
+    request = site.request(site.hosts[1], 1, "--lost")
+    site.hosts[1].start(1)
+    with_both("group", "change", *request, replaces=True)
     number, request = site.newcomer(start=False)
     with_both("group", "change", *request, expect=(1,))
     with_both("group", "cancel")
@@ -278,13 +290,17 @@ def learner(site):
 
 
 def upgrade(site):
-    """The same package is installed again, so there are no later rules to switch to."""
+    """The switch at the end is refused, unless the program has later rules than the older one."""
     for number, host in site.hosts.items():
         host.install()
         host.stop()
         host.start(number)
         site.all_vote()
-    assert "too few programs know later ones" in site.change("--rules", "latest", expect=(1,))
+        site.desk.books_again()
+    site.office.install()
+    site.counter.install()
+    said = site.change("--rules", "latest", expect=(0, 1))
+    assert "has begun" in said or "too few programs know later ones" in said, said
 
 
 def interrupted_change(site):
@@ -293,7 +309,10 @@ def interrupted_change(site):
     assert any("waiting for" in line for line in command.stderr)
     site.office.interrupt(command)
     assert "approved, but not made" in site.do(site.office, "group", "show")
-    site.hosts[number].start(number)
+    host = site.hosts[number]
+    request = site.request(host, number, "--host", f"{host.address}:7400", "--lost")  # other keys, under the same name
+    assert "not ready" in site.change(*request, "--timeout", 5, expect=(1,))
+    host.start(number)
     site.change(*request)
     site.all_vote()
     site.change("--remove", number)
@@ -313,19 +332,24 @@ def absent_member(site):
 
 
 def restore(site):
-    """All but one host lose their disks. Bookings before the snapshot stay, and later ones are lost."""
+    """All but one host lose their disks. Two operators sign. Bookings before the snapshot stay."""
     kept, slot = set(site.desk.booked), max(r["executed"] for r in site.all_vote()["replicas"])
-    site.change("--rotate", 1)  # the last slot of a configuration has a checkpoint
+    second = site.second_operator()  # a change, so its last slot has a checkpoint
     site.all_vote()
     assert site.snapshot("backup.bwc")["sequence"] >= slot
     site.desk.books_again()
     site.desk.finish()
-    for host in site.hosts.values():
-        host.stop()
+    site.audit()
     for number in sorted(site.hosts)[1:]:
         shutil.rmtree(site.hosts[number].files / f"replica-{number}")
     requests = [word for number, host in site.hosts.items() for word in site.request(host, number, "--lost")]
-    site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *requests)
+    assert "more operators" in site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *requests,
+                                       expect=(1,))
+    second.take(site.office, CLUSTER)
+    second.take(site.office, "restore.pending", move=True)
+    requests = [word if word == "--request" else second.take(site.office, word.name) for word in requests]
+    site.do(second, "group", "restore", second.take(site.office, "backup.bwc"), *requests)
+    site.office.take(second, CLUSTER)
     for number, host in site.hosts.items():
         host.take(site.office, CLUSTER)
         site.do(host, "store", "import", "--replica", number, host.take(site.office, "backup.bwc"))
@@ -342,8 +366,8 @@ RECIPES = {recipe.__name__: recipe for recipe in (
     to_seven, engine, clients, several_operators, learner, upgrade, interrupted_change, absent_member, restore)}
 
 
-def run_recipes(machines, engine_name, names, verbose):
-    site = Site(machines, engine_name, verbose)
+def run_recipes(machines, engine_name, names, older, verbose):
+    site = Site(machines, engine_name, older, verbose)
     try:
         for name in names:
             begun = time.monotonic()
@@ -351,7 +375,8 @@ def run_recipes(machines, engine_name, names, verbose):
             status = site.all_vote()
             site.desk.books_again()
             assert all(host.exit_code() is None for host in site.hosts.values())
-            say(f"  {name}: configuration {status['configuration']}, {status['n']} vote; {time.monotonic() - begun:.0f} s")
+            took = time.monotonic() - begun
+            say(f"  {name}: configuration {status['configuration']}, {status['n']} vote; {took:.0f} s")
         site.desk.finish()
     finally:
         site.desk.enough.set()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """One replica per host, over links that delay and lose packets.
 
-    hosts_test.py PROGRAM [--engine pbft|raft]                 partitions change nothing that a client is told
+    hosts_test.py PROGRAM [--engine pbft|raft]                 partitions and a lost disk change no answer
     hosts_test.py PROGRAM --recipes [NAME...] [--package DEB]  the recipes of docs/operations.md (host_recipes.py)
 
 Each host is a network namespace with the files that an operator would copy there: cluster.toml and the directory of its
@@ -255,6 +255,7 @@ def main():
     parser.add_argument("--network", choices=["netem", "switch"], help="by default netem, where the kernel has it")
     parser.add_argument("--recipes", nargs="*", metavar="NAME", help=f"by default all: {' '.join(RECIPES)}")
     parser.add_argument("--package", type=pathlib.Path, help="from scripts/package; needs systemd-nspawn")
+    parser.add_argument("--older", help="the group begins with this program; name the recipe 'upgrade' first")
     parser.add_argument("--verbose", action="store_true", help="print the recipes' commands and their output")
     parser.add_argument("--keep", action="store_true", help="keep the files")
     options = parser.parse_args()
@@ -268,11 +269,11 @@ def main():
         if options.recipes is None:
             group = Group(program, home, network, options.engine)
             story(group, program, options.engine)
-        else:
-            group = Machines(program, options.package, home, network)
-            say(f"recipes ({options.engine}) on {'booted hosts' if options.package else 'network namespaces'}; "
-                f"{host_network.CONDITIONS}")
-            run_recipes(group, options.engine, options.recipes or RECIPES, options.verbose)
+            options.recipes = ["lost_disk"]
+        group = Machines(program, options.package, home, network)
+        say(f"recipes ({options.engine}) on {'booted hosts' if options.package else 'network namespaces'}; "
+            f"{host_network.CONDITIONS}")
+        run_recipes(group, options.engine, options.recipes or RECIPES, options.older, options.verbose)
         say("passed")
         return 0
     except host_network.Unavailable as reason:
