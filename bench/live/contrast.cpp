@@ -209,10 +209,13 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
 
 // --- partition
 
-// A client that knows only one replica, and asks it for a suite. `told` holds the answer (accepted or refused), and is
-// empty if no answer arrived.
+// A client that reaches only one replica, and asks it for a suite. `told` holds the answer (accepted or refused), and
+// is empty if no answer arrived.
 struct LoneClient {
-  LoneClient(Harbor only_it, const std::string& voyage, std::uint64_t booking) : harbor(std::move(only_it)) {
+  LoneClient(const Harbor& harbor, ReplicaId only, const std::string& voyage, std::uint64_t booking)
+      : client(harbor, "desk-" + std::to_string(ContrastLoad::kDesks + 1)) {
+    if (const auto error = client.transport().renew({{only, servers_of(harbor.config).at(only)}}, 0))
+      throw UserError(error->message);
     const booking::Reserve command{{voyage, kSuite, std::nullopt}, booking};
     client.submit({booking::encode(command)}, kHopeless, [this](const Outcome& outcome) {
       done = true;
@@ -221,17 +224,10 @@ struct LoneClient {
       told = result && result->accepted;
     });
   }
-  Harbor harbor;
-  HarborClient client{harbor, "desk-" + std::to_string(ContrastLoad::kDesks + 1)};
+  HarborClient client;
   bool done = false;
   std::optional<bool> told;
 };
-
-Harbor with_only(const Harbor& harbor, ReplicaId id) {
-  Harbor side = harbor;
-  std::erase_if(side.config.replicas, [&](const auto& replica) { return replica.first != id; });
-  return side;
-}
 
 ViewNumber view_of(const Trial& trial, ReplicaId id) {
   const GroupStatus status = trial.group.status();
@@ -252,7 +248,7 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
 
   const auto since = ContrastLoad::Clock::now();
   if (!split_network(harbor, {{stale}, others}, 5s).empty()) throw ExperimentFailed("a partition did not come in time");
-  LoneClient lone(with_only(harbor, stale), kVoyage, kRival);
+  LoneClient lone(harbor, stale, kVoyage, kRival);
   trial.load.accompany(&lone.client);
   trial.result.recovery = trial.load.run_until_back(since, kRecoveryPatience);
   trial.load.run_until([&] { return lone.done; }, kHopeless + 2s);
