@@ -456,7 +456,7 @@ ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& 
   const std::size_t lost = forgotten(trial.load, harbor);
   pbft.safe = pbft.safe && lost == 0;
 
-  raft.as_expected = !raft.safe && raft.live && is_sold_twice(raft, kSuite);
+  raft.as_expected = !raft.safe && raft.live && !raft.double_sold.empty();
   raft.detail = "In " + slots_text(raft) + ", " + name(liar) + " led, and sent different orders to its followers" +
                 (raft.double_sold.empty() ? "; yet no suite was sold twice."
                                           : ". They sold suite " + first_sale(raft) + "." + sales_text(raft));

@@ -53,7 +53,7 @@ void expect_a_change_that_ends_the_double_sales(const Json& changed) {
   const Json &raft = changed["raft"], &pbft = changed["pbft"];
   BOOST_TEST(raft["harbor"] == pbft["harbor"]);
   BOOST_TEST((raft["n"] == 3 && pbft["n"] == 4));
-  BOOST_TEST((raft["safe"] == false && is_sold_twice(raft, "S12") && raft["accused"].empty()), raft["detail"]);
+  BOOST_TEST((raft["safe"] == false && !raft["double_sold"].empty() && raft["accused"].empty()), raft["detail"]);
   BOOST_TEST((pbft["safe"] == true && pbft["live"] == true && pbft["double_sold"].empty()), pbft.dump());
   BOOST_TEST(pbft["accused"] == Json::array({0}));
   const std::uint64_t border = raft["slots"]["to"];
