@@ -12,12 +12,22 @@ namespace breakwater {
 
 namespace {
 
+// Such a program would execute the command as a booking, and its state would differ from then on. It can be a member
+// of the first configuration only, so a liar that says so is passed by any change of the group.
+void expect_no_old_program(const Harbor& harbor) {
+  if (harbor.config.number > 1) return;
+  const GroupStatus group = ask_group(harbor, std::chrono::seconds(1), false);
+  for (const auto& [id, report] : group.reports) {
+    if (report.configuration != 0 || group.later) continue;
+    throw refused("replica " + std::to_string(id.value) +
+                  " runs a program that knows no changes; upgrade it first, or run 'breakwater group change --remove " +
+                  std::to_string(id.value) + "'");
+  }
+}
+
 void catch_up(Console& console) {
+  expect_no_old_program(console.harbor());
   if (console.believed(console.timeout())) return console.save();
-  const GroupStatus group = ask_group(console.harbor(), std::chrono::seconds(1), false);
-  const bool is_old =
-      std::ranges::any_of(group.reports, [](const auto& report) { return report.second.configuration == 0; });
-  if (is_old) throw refused("the replicas run a program that knows no changes; upgrade them first");
   throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
 

@@ -25,7 +25,6 @@ class Upgrade(HarborTest):
         self.assertIn("replicas 0, 3", self.change("--rules", "latest", expect=1)["reason"])
         self.upgrade(0)
         self.reserve(13)  # new programs speak the old rules
-        self.ask("book", "cancel", "--voyage", "V", "--booking", 13)
         self.assertEqual(self.change("--rules", "latest")["rules"], 2)
         self.assertEqual(self.reserve(13, expect=1)["reason"], "malformed")
         log = self.dir / "replica-3" / "log"
