@@ -136,6 +136,11 @@ class Planner {
     std::set<ReplicaId> missing;
     for (const auto& [id, member] : harbor_.config.replicas) {
       const bool stops = sketch_.fresh.contains(id) && lives_here(harbor_, member);
+      if (stops && !is_local(sketch_.next.member(id)->host) && reports_.contains(id)) {
+        throw refused(replicas({id}) +
+                      " works, and would have to stop before the change; run 'breakwater group request' on its new "
+                      "host, and use --request");
+      }
       if (stops || !reports_.contains(id) || !reports_.at(id).votes) missing.insert(id);
     }
     const Quorums quorums = harbor_.quorums();
@@ -147,6 +152,9 @@ class Planner {
 
   // A liar may offer keys that somebody else has. The group would refuse the whole plan for that.
   void forget_taken_keys() {
+    for (auto& [id, report] : reports_) {
+      if (sketch_.next.member(id) == nullptr || !stays(id) || plan_.absent.contains(id)) report.next_keys.reset();
+    }
     std::map<Bytes, int> uses;
     const auto count = [&](const PublicKeys& keys, int more) {
       const auto of = [&](ByteView key) { return uses[Bytes(key.begin(), key.end())] += more; };

@@ -58,6 +58,9 @@ Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& ad
       throw UserError(name +
                       " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
     }
+    if (harbor.config.chain().era_with(current->public_keys().curve_key) == nullptr) {
+      throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
+    }
     if (const auto erased = files.erase_current(); !erased)
       throw UserError(erased.error());  // of an ended configuration
   }

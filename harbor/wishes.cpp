@@ -46,6 +46,10 @@ class Sketcher {
     }
     if (wishes.lead) next_.first = member("lead", *wishes.lead);
     else if (!next_.replicas.empty()) next_.first = next_.replicas.begin()->first;
+    constexpr std::uint32_t kTicksOfSkew = 4;  // a replica reads its clock once a tick
+    if (!wishes.set.empty() && next_.protocol.max_clock_skew_ms < kTicksOfSkew * next_.protocol.tick_ms) {
+      throw refused("max_clock_skew_ms must be at least four times tick_ms; nothing was changed");
+    }
     if (const auto fault = fault_in(next_)) throw refused(*fault + "; nothing was changed");
     if (const std::string why = misfit(next_, harbor_.config.limits); !why.empty()) throw refused(why);
     return sketch_;

@@ -29,8 +29,8 @@ endif()
 breakwater_suite(hazards)
 breakwater_suite(disk)
 breakwater_suite(codec)
-breakwater_suite(integration ARGUMENTS --run_test=!rejoin --run_test=!strategies)
-add_test(NAME integration_liars COMMAND test_integration --color_output=no --run_test=rejoin,strategies)  # half of it
+breakwater_suite(integration ARGUMENTS --run_test=!rejoin --run_test=!strategies --run_test=!restores)
+add_test(NAME integration_liars COMMAND test_integration --color_output=no --run_test=rejoin,strategies,restores)  # half of it
 breakwater_suite(damage)
 target_sources(test_damage PRIVATE integration/harbor_rig.cpp integration/process.cpp)
 add_dependencies(test_damage breakwater)
