@@ -11,7 +11,7 @@ class AdversaryEngine : public LyingEngine {
  public:
   AdversaryEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, pbft::Config config, Signer& signer)
       : LyingEngine(std::move(correct), strategy, config.self, config.quorums),
-        config_(std::move(config)),
+        config_(config),
         pen_(config_, signer) {}
 
  protected:

@@ -81,7 +81,7 @@ class Walk {
       findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
                     ", before checkpoint " + std::to_string(checkpoint->value));
     }
-    return std::move(report_);
+    return report_;
   }
 
  private:

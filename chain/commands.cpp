@@ -146,7 +146,7 @@ std::optional<GroupResult> decode_group_result(ByteView bytes) {
   Reader in(bytes);
   if (in.u8() != kGroupResult) return std::nullopt;
   const std::uint8_t reason = in.u8();
-  const GroupResult result{static_cast<GroupReason>(reason), in.u32(), read_ids(in)};
+  GroupResult result{static_cast<GroupReason>(reason), in.u32(), read_ids(in)};
   if (reason >= kReasonNames.size() || !in.finished()) return std::nullopt;
   return result;
 }

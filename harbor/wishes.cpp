@@ -25,7 +25,7 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
 class Sketcher {
  public:
   explicit Sketcher(const Harbor& harbor)
-      : harbor_(harbor), sketch_{harbor.config.chain().latest().name, harbor.config, {}} {
+      : harbor_(harbor), sketch_{harbor.config.chain().latest().name, harbor.config.present(), {}} {
     ++next_.number;
     for (auto& [id, member] : next_.replicas)
       member = {id, member.host, member.replica_port, member.client_port, {}, {}};
@@ -199,8 +199,9 @@ Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, c
   const bool shares_machine = is_local(host) && std::ranges::any_of(harbor.config.replicas, [](const auto& entry) {
                                 return is_local(entry.second.host);
                               });
+  const std::string taken = option + " " + text + ": that host has a replica already; write HOST:PORT";
   for (bool is_first = shares_machine; is_first || is_taken(member); is_first = false) {
-    if (!is_local(host)) throw UserError(option + " " + text + ": that host has a replica already; write HOST:PORT");
+    if (!is_local(host)) throw UserError(taken);
     const std::vector<std::uint16_t> ports = free_ports(2);
     member = at(ports[0], ports[1]);
   }

@@ -41,7 +41,8 @@ struct ClusterConfig : Configuration {
   Clients clients;
   std::optional<Chain> history;  // set once the group has changed
 
-  Chain chain() const { return history ? *history : Chain(cluster, *this); }
+  const Configuration& present() const { return *this; }
+  Chain chain() const { return history ? *history : Chain(cluster, present()); }
   // Makes the latest configuration of `later` the present one.
   void move_to(const Chain& later);
   Roster roster() const;  // of the present configuration

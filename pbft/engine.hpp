@@ -57,7 +57,7 @@ class PbftEngine final : public Engine {
 
  private:
   PbftEngine(Config config, Signer& signer)
-      : config_(std::move(config)),
+      : config_(config),
         signer_(signer),
         proposer_(config_.max_batch_requests, config_.pipeline, kSignedPerTick),
         judge_(config_) {}

@@ -187,7 +187,7 @@ std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host
   if (node.replica == nullptr || now_ms_ < node.paused_until_ms ||
       node.channel.latest != chain_of(client).latest().name)
     return std::nullopt;
-  const GroupReport report = node.succession->answer(question);
+  GroupReport report = node.succession->answer(question);
   if (!node.dying) return report;
   crash(host);
   return std::nullopt;
