@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "crypto/recall.hpp"
 #include "replication/assert.hpp"
 
 namespace breakwater {
@@ -16,9 +17,12 @@ CurveKeyPair new_curve_key_pair() {
 }
 
 CurvePublicKey curve_public_key(const CurveSecretKey& secret) {
-  CurvePublicKey key;
-  BW_ASSERT(crypto_scalarmult_base(key.bytes.data(), secret.bytes.data()) == 0);
-  return key;
+  const auto name = [&] { return hash("recalled curve key", secret.view()); };
+  return Recall::recalled(name, [&] {
+    CurvePublicKey key;
+    BW_ASSERT(crypto_scalarmult_base(key.bytes.data(), secret.bytes.data()) == 0);
+    return key;
+  });
 }
 
 void wipe(CurveSecretKey& secret) { sodium_memzero(secret.bytes.data(), secret.bytes.size()); }

@@ -2,10 +2,12 @@
 
 #include <sodium.h>
 
+#include <algorithm>
 #include <atomic>
 
 #include "crypto/digest.hpp"
 #include "crypto/memo.hpp"
+#include "crypto/recall.hpp"
 #include "replication/assert.hpp"
 
 namespace breakwater {
@@ -17,8 +19,14 @@ static_assert(Signature::kSize == crypto_sign_BYTES);
 SigningKey SigningKey::from_seed(const Seed& seed) {
   static_assert(sizeof(SigningKey::secret_) == crypto_sign_SECRETKEYBYTES);
   SigningKey key;
-  PublicKey ignored;  // the secret key's second half repeats it
-  crypto_sign_seed_keypair(ignored.bytes.data(), key.secret_.data(), seed.bytes.data());
+  const auto derive = [&] {
+    PublicKey derived;
+    crypto_sign_seed_keypair(derived.bytes.data(), key.secret_.data(), seed.bytes.data());
+    return derived;
+  };
+  // The secret key is the seed, and then the public key.
+  const PublicKey public_key = Recall::recalled([&] { return hash("recalled seed", seed.view()); }, derive);
+  std::ranges::copy(public_key.bytes, std::ranges::copy(seed.bytes, key.secret_.begin()).out);
   return key;
 }
 
@@ -55,7 +63,10 @@ Signature SigningKey::sign(ByteView message) const {
 }
 
 bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& signature) {
-  return crypto_sign_verify_detached(signature.bytes.data(), message.data(), message.size(), key.bytes.data()) == 0;
+  const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
+  return Recall::recalled(name, [&] {
+    return crypto_sign_verify_detached(signature.bytes.data(), message.data(), message.size(), key.bytes.data()) == 0;
+  });
 }
 
 Signature Ed25519Signer::sign(const Statement& statement) {

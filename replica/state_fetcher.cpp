@@ -69,6 +69,7 @@ void StateFetcher::start(const Fetch& target) {
   nodes_.assign(std::size_t{2} * StateTree::kBuckets, Digest{});
   nodes_[kRoot] = target.root;
   known_.assign(std::size_t{2} * kMiddle, false);
+  wanted_buckets_.reset();
   buckets_.clear();
   to_look_at_.clear();
 }
@@ -150,6 +151,7 @@ bool StateFetcher::take_nodes(const StateAnswer::Given& given, const Asked& aske
   if (!fits || state_node_over(given.digests) != nodes_[given.index]) return false;
   std::ranges::copy(given.digests, nodes_.begin() + std::ptrdiff_t{given.index} * kStateNodesPerWant);
   known_[given.index] = true;
+  wanted_buckets_.reset();
   for (std::uint32_t i = 0; given.index != kRoot && i < kStateNodesPerWant; ++i) {
     if (auto known = earlier_buckets_.extract(given.digests[i])) {
       reopen_bucket(given.index * kStateNodesPerWant + i - StateTree::kBuckets, std::move(known.mapped()));
@@ -223,14 +225,13 @@ void StateFetcher::tick() {
   while (asked_.size() > kMaxAsked && asked_.begin()->second.is_overdue) asked_.erase(asked_.begin());
 }
 
-// Visits, in index order, every bucket of the target that is known to differ from the local one.
-template <class Visit>
-void StateFetcher::each_open_bucket(Home home, Visit visit) const {
+void StateFetcher::list_wanted_buckets(Home home) {
+  wanted_buckets_.emplace();
   for (std::uint32_t middle = kMiddle; middle < 2 * kMiddle; ++middle) {
     if (!known_[kRoot] || !known_[middle] || !differs(home, middle)) continue;
     const std::uint32_t first = middle * kStateNodesPerWant;
     for (std::uint32_t node = first; node < first + kStateNodesPerWant; ++node) {
-      if (differs(home, node)) visit(node - StateTree::kBuckets);
+      if (differs(home, node) && nodes_[node] != Digest{}) wanted_buckets_->push_back(node - StateTree::kBuckets);
     }
   }
 }
@@ -267,6 +268,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
   if (at_home != home_sequence_) {
     // The local checkpoint has changed, so leaves that we found there may be gone.
     home_sequence_ = at_home;
+    wanted_buckets_.reset();
     last_opened_.clear();
     for (auto& [index, bucket] : buckets_) {
       last_opened_[index] = nodes_[node_of_bucket(index)];
@@ -286,6 +288,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(Home home, 
     leaves += bucket.leaves.size();
     to_look_at_.erase(index);
   }
+  if (!wanted_buckets_) list_wanted_buckets(home);
   if (is_complete(home) && staged_.empty()) return State::complete;
   while (const std::optional<ReplicaId> donor = choose_donor()) {
     auto next = next_wants(home);
@@ -330,13 +333,10 @@ bool StateFetcher::is_complete(Home home) const {
   for (std::uint32_t middle = kMiddle; middle < 2 * kMiddle; ++middle) {
     if (differs(home, middle) && !known_[middle]) return false;
   }
-  bool complete = true;
-  each_open_bucket(home, [&](std::uint32_t index) {
-    if (nodes_[node_of_bucket(index)] == Digest{}) return;
+  return std::ranges::all_of(*wanted_buckets_, [&](std::uint32_t index) {
     const auto bucket = buckets_.find(index);
-    complete = complete && bucket != buckets_.end() && bucket->second.missing == 0;
+    return bucket != buckets_.end() && bucket->second.missing == 0;
   });
-  return complete;
 }
 
 // Prefers the next level of the tree, so that there is always enough to ask for. Returns as many parts of one kind as
@@ -353,26 +353,25 @@ std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> StateFetche
   }
   if (!wants.empty()) return std::pair(StatePart::nodes, std::move(wants));
 
-  each_open_bucket(home, [&](std::uint32_t index) {
-    const bool is_empty = nodes_[node_of_bucket(index)] == Digest{};
-    if (is_empty || wants.size() == kMaxStateWants || buckets_.contains(index)) return;
-    if (buckets_asked_.insert(index).second) wants.push_back({index, {}});
-  });
+  for (const std::uint32_t index : *wanted_buckets_) {
+    if (wants.size() == kMaxStateWants) break;
+    if (!buckets_.contains(index) && buckets_asked_.insert(index).second) wants.push_back({index, {}});
+  }
   if (!wants.empty()) return std::pair(StatePart::bucket, std::move(wants));
 
-  wants = want_leaves(home, Place::missing);
-  if (wants.empty()) wants = want_leaves(home, Place::overdue);  // last, because they may still come
+  wants = want_leaves(Place::missing);
+  if (wants.empty()) wants = want_leaves(Place::overdue);  // last, because they may still come
   if (!wants.empty()) return std::pair(StatePart::leaves, std::move(wants));
   return std::nullopt;
 }
 
-std::vector<StateRequest::Want> StateFetcher::want_leaves(Home home, Place which) {
+std::vector<StateRequest::Want> StateFetcher::want_leaves(Place which) {
   std::vector<StateRequest::Want> wants;
   std::size_t places = 0;
-  each_open_bucket(home, [&](std::uint32_t index) {
+  for (const std::uint32_t index : *wanted_buckets_) {
     const auto found = buckets_.find(index);
-    if (found == buckets_.end() || found->second.missing == 0 || to_look_at_.contains(index)) return;
-    if (wants.size() == kMaxStateWants || places == kMaxStatePlaces) return;
+    if (found == buckets_.end() || found->second.missing == 0 || to_look_at_.contains(index)) continue;
+    if (wants.size() == kMaxStateWants || places == kMaxStatePlaces) break;
     Bucket& bucket = found->second;
     StateRequest::Want want{index, {}};
     for (std::uint32_t place = 0; place < bucket.places.size() && places < kMaxStatePlaces; ++place) {
@@ -382,7 +381,7 @@ std::vector<StateRequest::Want> StateFetcher::want_leaves(Home home, Place which
       ++places;
     }
     if (!want.places.empty()) wants.push_back(std::move(want));
-  });
+  }
   return wants;
 }
 

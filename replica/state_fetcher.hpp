@@ -85,14 +85,13 @@ class StateFetcher {
   using Home = const FrozenCheckpoint*;
 
   bool differs(Home home, std::uint32_t node) const { return home == nullptr || home->nodes[node] != nodes_[node]; }
-  template <class Visit>
-  void each_open_bucket(Home home, Visit visit) const;
+  void list_wanted_buckets(Home home);
   std::expected<void, StoreError> look_at_home(std::uint32_t index, Bucket& bucket, Home home, const Store& store);
   std::optional<std::pair<StatePart, std::vector<StateRequest::Want>>> next_wants(Home home);
   std::optional<ReplicaId> choose_donor();
   bool is_usable(const Donor& donor) const;
   bool has_room(ReplicaId id) const;
-  std::vector<StateRequest::Want> want_leaves(Home home, Place which);
+  std::vector<StateRequest::Want> want_leaves(Place which);
   bool has_donor();
   bool is_complete(Home home) const;
   void release(const Asked& asked);
@@ -112,6 +111,8 @@ class StateFetcher {
   std::optional<std::uint64_t> asked_for_newer_;  // when we last reported "no donor" for this target
   std::vector<Digest> nodes_;                     // the target's nodes, as far as known
   std::vector<bool> known_;                       // per requested inner node: whether the level below is known
+  // In index order: the target's buckets that have leaves, and are known to differ from the local ones.
+  std::optional<std::vector<std::uint32_t>> wanted_buckets_;
   std::set<std::uint32_t> nodes_asked_, buckets_asked_;
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_look_at_;       // buckets whose leaves we must still look for locally

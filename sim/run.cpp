@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "crypto/recall.hpp"
 #include "sim/chain_oracles.hpp"
 #include "sim/pbft_oracles.hpp"
 #include "sim/plan_changes.hpp"
@@ -207,6 +208,7 @@ class Run {
   }
 
   const Plan& plan_;
+  const Recall recall_;
   Cluster world_;
   std::unique_ptr<Oracles> oracles_;
   std::optional<Violation> found_;

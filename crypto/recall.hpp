@@ -1,0 +1,38 @@
+// Lets one thread do each costly calculation on a curve only once. The members of a simulated world all check the same
+// borders, and derive the same public keys again and again.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include "crypto/digest.hpp"
+
+namespace breakwater {
+
+// While one lives, its thread keeps every result of recalled(). It grows without a limit, so a replica has none.
+class Recall {
+ public:
+  Recall() : outer_(std::exchange(active_, this)) {}
+  ~Recall() { active_ = outer_; }
+  Recall(const Recall&) = delete;
+  Recall& operator=(const Recall&) = delete;
+
+  // Returns calculate(), which must depend only on what name() is the digest of.
+  template <class Name, class Calculate>
+  static auto recalled(Name name, Calculate calculate) {
+    if (active_ == nullptr) return calculate();
+    decltype(calculate()) result;
+    static_assert(std::is_trivially_copyable_v<decltype(result)>);
+    const auto [kept, is_new] = active_->results_.try_emplace(name(), sizeof result);
+    if (is_new) std::memcpy(kept->second.data(), &(result = calculate()), sizeof result);
+    else std::memcpy(&result, kept->second.data(), sizeof result);
+    return result;
+  }
+
+ private:
+  static inline thread_local Recall* active_ = nullptr;
+  Recall* outer_;
+  std::map<Digest, Bytes> results_;
+};
+
+}  // namespace breakwater
