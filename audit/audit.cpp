@@ -24,7 +24,10 @@ class Examination {
     for (const auto& [id, exhibit] : stores) {
       if (exhibit.store != nullptr) sources_.push_back({id, exhibit.store, &stories_[id]});
     }
-    for (const auto& [id, store] : former) sources_.push_back({id, store, &former_stories_.emplace_back(), true});
+    for (const auto& [id, store, has_problems] : former) {
+      sources_.push_back({id, store, &former_stories_.emplace_back(), true});
+      former_stories_.back().has_problems = has_problems;
+    }
   }
 
   Report run() {
@@ -51,6 +54,7 @@ class Examination {
   // What the audit knows about one store.
   struct Story {
     Findings findings;
+    bool has_problems = false;  // in its file; the caller reports them
     std::optional<SequenceNumber> first;
     std::optional<SequenceNumber> read_to;  // a store may have grown since
     SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
@@ -145,10 +149,6 @@ class Examination {
       const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
       const ShortStore store{id, decided, end->known, last_vote_from_its_store(id)};
       if (store.end.value < report_.slots || store.is_old_copy()) report_.short_stores.push_back(store);
-      if (const std::optional<Seat>& seat = stories_[id].seat) {
-        const SequenceNumber told = seat->votes_from.value == 0 ? decided : SequenceNumber(seat->votes_from.value - 1);
-        if (told.value > 0) report_.latecomers.push_back({id, told});
-      }
     }
   }
 
@@ -217,8 +217,17 @@ class Examination {
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
     report_.name_accused();
-    const std::optional<SignedGroup>& judges = group_.latest().signatures;
-    has_too_many_liars_ = judges && report_.accused.size() >= judges->config.quorums.weak;
+    for (const Period& period : group_.periods()) count_liars(period);
+  }
+
+  void count_liars(const Period& period) {
+    std::set<ReplicaId> liars;
+    for (const pbft::Evidence& proof : report_.evidence) {
+      if (proof.first.statement.cluster == period.name()) liars.insert(proof.accused());
+    }
+    if (!period.signatures || liars.size() < period.signatures->config.quorums.weak) return;
+    if (period.end == nullptr) has_too_many_liars_ = true;
+    else report_.overrun.push_back({period.era->configuration.number, period.end->slot});
   }
 
   // A quorum vouches for the state of each stable checkpoint and each border. That state must be unique, and must match
@@ -417,6 +426,48 @@ class Examination {
     }
   }
 
+  std::optional<Witness> witness_of(const Source& source) const {
+    const Story& story = *source.story;
+    const auto end = end_of(*source.store);
+    if (!story.seat || !end) return std::nullopt;
+    const Seat& seat = *story.seat;
+    const Border* const ahead = border_ahead_of(group_, *source.store);
+    const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
+    SequenceNumber from = story.first ? comparable_from(story) : std::max(decided, decided.next());
+    if (from > seat.votes_from) from = std::max(from, story.last_unknown.next());
+    const std::vector<Border> borders = borders_of(*source.store).value_or(std::vector<Border>{});
+    const bool has_left = !seat.votes && std::ranges::count(borders, seat.era, &Border::previous) > 0;
+    const bool is_intact = !story.has_problems && story.findings.lines().empty();
+    return Witness{source.replica, is_intact, seat.votes_from, from, decided, has_left};
+  }
+
+  // Lets the verdict begin after the slots for which these stores cannot vouch, in a group that has changed.
+  void leave_out_unseen() {
+    if (!group_.has_changed()) return;
+    std::vector<Witness> witnesses;
+    for (const Source& source : sources_) {
+      const std::optional<Witness> witness = witness_of(source);
+      if (!witness) continue;
+      witnesses.push_back(*witness);
+      // Another store's replay does not show what a present member decided in slots that have expired.
+      const bool votes_now = source.story->seat->votes && source.story->seat->era == group_.latest().name();
+      if (votes_now && !source.is_former && !is_of_a_liar(source) &&
+          witness->holds_from > group_.latest().base().next())
+        report_.from = std::max(report_.from, witness->holds_from);
+    }
+    Coverage coverage = coverage_of_ended(group_, witnesses);
+    report_.unseen = std::move(coverage.unseen);
+    report_.from = std::max(report_.from, coverage.from);
+    for (const Overrun& ended : report_.overrun) report_.from = std::max(report_.from, ended.to.next());
+  }
+
+  // True if the latest configuration has a guaranteed border, and its members have not yet all decided a slot.
+  bool has_just_begun() const {
+    const SequenceNumber base = group_.latest().base();
+    const bool is_guaranteed = report_.overrun.empty() || report_.overrun.back().to < base;
+    return is_guaranteed && (report_.to == base || report_.slots == base.value);
+  }
+
   void conclude() {
     for (const auto& [id, story] : stories_) {
       for (std::string& line : story.findings.lines()) report_.damage.push_back({id, std::move(line)});
@@ -447,7 +498,9 @@ class Examination {
     find_range();
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
-    if (report_.slots > 0 && report_.to < report_.from) {
+    const bool stores_overlap = report_.from <= report_.to;
+    leave_out_unseen();
+    if (report_.slots > 0 && report_.to < report_.from && !(stores_overlap && has_just_begun())) {
       report_.doubts.push_back(
           "these stores have no slot in common that can be compared; audit again when every replica has executed "
           "slot " +

@@ -4,6 +4,7 @@
 #include "audit/history.hpp"
 #include "audit/occupancy.hpp"
 #include "audit/signatures.hpp"
+#include "audit/witnesses.hpp"
 
 namespace breakwater::audit {
 
@@ -30,10 +31,11 @@ struct Conflict {
 
 // A member's earlier store, or the store of a replica that is not a member. It can prove a violation, or show a
 // doubtful state or slots that a current store lacks. Such a store was often set aside because of damage, so its damage
-// is reported separately and does not affect the verdict.
+// is reported separately. It raises no doubt, but the verdict may then begin later (audit/witnesses.hpp).
 struct FormerStore {
   ReplicaId replica;  // the store's owner
   const Store* store;
+  bool has_problems = false;  // found by checking its file
 };
 
 // Data that exists but could not be read, and so may contain anything. Each entry is one line that includes the fix.
@@ -54,10 +56,10 @@ struct ShortStore {
   bool is_old_copy() const { return voted > known; }
 };
 
-// A member that did not vote from the beginning. Nothing shows what an earlier replica of its number decided.
-struct Latecomer {
-  ReplicaId replica;
-  SequenceNumber to;  // it knows the slots up to this one only from others
+// An ended configuration with more than f convicted keys. Nothing guarantees its slots or its border.
+struct Overrun {
+  std::uint32_t configuration;
+  SequenceNumber to;  // its last slot
 };
 
 enum class Accountability {
@@ -73,8 +75,9 @@ struct Report {
   SequenceNumber from{1};                // every slot from here on was compared in all stores that have it
   SequenceNumber to;                     // up to here; 0 when there are no slots
   std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
-  std::vector<Latecomer> latecomers;
-  bool sales_are_known = false;  // true if there is one history, and a store has it from slot 1 to `to`
+  std::vector<Unseen> unseen;            // why `from` is after a border
+  std::vector<Overrun> overrun;          // the same
+  bool sales_are_known = false;          // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
   std::vector<DoubleSale> double_sold;
@@ -114,9 +117,13 @@ struct Report {
 // here. Such a store would show any different decision by its member. A member with a missing or damaged store may be
 // the one that the liars deceived. With more than f proven liars, nothing is guaranteed.
 //
-// Each slot is judged by the configuration that decided it, and the members are those of the latest one. After a
+// Each slot is judged by the configuration that decided it. The members above are those of the latest one. After a
 // change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and
 // confirms the slots and states that the others hold.
+//
+// An ended configuration must meet the same conditions. If it does not, the verdict begins after its border, because a
+// lost disk or a leaked old key must not spoil all later audits. Right after that border, the verdict may have no
+// slots.
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
                const std::function<void(ReplicaId, SequenceNumber)>& progress,
                const std::vector<FormerStore>& former = {}, const Unread& unread = {});

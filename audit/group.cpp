@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "booking/booking_machine.hpp"
 #include "crypto/keys.hpp"
 #include "replica/seat.hpp"
 
@@ -57,6 +58,10 @@ std::set<ReplicaId> Group::members() const {
 
 void Group::ignore_signatures() {
   for (Period& period : periods_) period.signatures.reset();
+}
+
+std::unique_ptr<StateMachine> Group::make_service() const {
+  return make_service_ != nullptr ? make_service_(0) : std::make_unique<booking::BookingMachine>();
 }
 
 pbft::Config judging_config(const Digest& group, const Era& era) {

@@ -61,10 +61,16 @@ class Group {
   // For a group that runs without its signatures, to measure their cost.
   void ignore_signatures();
 
+  // A replay needs the service that knows the group's rules. The default is the booking service.
+  using MakeService = std::unique_ptr<StateMachine> (*)(std::uint64_t seed);
+  void replay_with(MakeService make) { make_service_ = make; }
+  std::unique_ptr<StateMachine> make_service() const;
+
  private:
   struct Owned;
   std::shared_ptr<const Owned> owned_;
   std::vector<Period> periods_;
+  MakeService make_service_ = nullptr;
 };
 
 // Returns the settings that certificates and evidence of this era are judged by. `group` is the group's id.

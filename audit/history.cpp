@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "audit/store_report.hpp"
-#include "booking/booking_machine.hpp"
 #include "replica/past_history.hpp"
 #include "replication/mutant.hpp"
 #include "store/repair.hpp"
@@ -34,8 +33,9 @@ class Walk {
         signatures_(signatures),
         findings_(findings),
         visit_(visit),
+        machine_(group.make_service()),
         clients_(founders_of(group.latest().reading.roster)),
-        application_(machine_, clients_, group.periods().front().reading.rules),
+        application_(*machine_, clients_, group.periods().front().reading.rules),
         border_ahead_(border_ahead_of(group, store)) {}
 
   HistoryReport run() {
@@ -216,7 +216,7 @@ class Walk {
   Signatures& signatures_;
   Findings& findings_;
   const std::function<bool(const HistorySlot&)>& visit_;
-  booking::BookingMachine machine_;
+  std::unique_ptr<StateMachine> machine_;
   Roster clients_;
   Application application_;
   const Border* border_ahead_;

@@ -103,11 +103,26 @@ void print_accountability(const audit::Report& report) {
   }
 }
 
+const char* name_of(audit::Unseen::Why why) {
+  switch (why) {
+    case audit::Unseen::Why::missing: return "is not here";
+    case audit::Unseen::Why::damaged: return "is damaged";
+    case audit::Unseen::Why::ends_early: break;
+  }
+  return "ends early";
+}
+
 Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& files) {
   const Configuration& latest = latest_of(report);
-  Json latecomers = Json::array();
-  for (const audit::Latecomer& late : report.latecomers)
-    latecomers.push_back({{"replica", late.replica.value}, {"to", late.to.value}});
+  Json unseen = Json::array(), overrun = Json::array();
+  for (const audit::Unseen& u : report.unseen) {
+    unseen.push_back({{"replica", u.replica.value},
+                      {"configuration", u.configuration},
+                      {"to", u.to.value},
+                      {"store", name_of(u.why)}});
+  }
+  for (const audit::Overrun& o : report.overrun)
+    overrun.push_back({{"configuration", o.configuration}, {"to", o.to.value}});
   Json evidence = Json::array(), damage = Json::array(), replaced = Json::array(), checkpoints = Json::array();
   for (const EvidenceFile& file : files) {
     evidence.push_back({{"accused", file.evidence.accused().value},
@@ -129,7 +144,8 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
           {"slots", report.slots},
           {"from", report.from.value},
           {"to", report.to.value},
-          {"known_only_from_others", std::move(latecomers)},
+          {"unknown_decisions", std::move(unseen)},
+          {"too_many_liars", std::move(overrun)},
           {"conflicts", conflicts_json(report)},
           {"checkpoints_in_conflict", std::move(checkpoints)},
           {"double_sold", sales_json(report.double_sold)},
@@ -165,9 +181,9 @@ void print_grounds(const audit::Report& report) {
   } else if (report.double_sold.empty()) {
     const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
     std::cout << "  no suite was sold twice"
-              << (!report.doubts.empty() ? " in these stores\n"
-                  : is_a_part            ? " in these slots\n"
-                                         : "\n");
+              << (!report.doubts.empty() || report.to < report.from ? " in these stores\n"
+                  : is_a_part                                       ? " in these slots\n"
+                                                                    : "\n");
   }
   const auto signs = [](const Era& era) { return era.configuration.kind().signs; };
   if (std::ranges::any_of(judged_chain(report).eras(), signs)) {
@@ -216,6 +232,21 @@ void print_rest(std::size_t all, const char* what) {
   if (all > kListed) std::cout << "  and " << all - kListed << " more " << what << "; --json lists all\n";
 }
 
+// Says why the verdict begins after a border.
+void print_left_out(const audit::Report& report) {
+  for (const audit::Unseen& u : report.unseen) {
+    std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
+              << " used in configuration " << u.configuration << " " << name_of(u.why) << "; if "
+              << (u.why == audit::Unseen::Why::missing ? "it still" : "a whole copy")
+              << " exists, bring it here as replica-" << u.replica.value << "/store.former\n";
+  }
+  for (const audit::Overrun& o : report.overrun) {
+    std::cout << "  not covered: slots 1 to " << o.to.value
+              << " and the change after them, because more keys of configuration " << o.configuration
+              << " are convicted than it could tolerate; either those replicas lied, or their old keys leaked\n";
+  }
+}
+
 // Prints the verdict and what it covers.
 void print_verdict(const audit::Report& report) {
   const Configuration& latest = latest_of(report);
@@ -223,11 +254,13 @@ void print_verdict(const audit::Report& report) {
     return !member.second.is_vacant() && !report.missing.contains(member.first);
   };
   const auto stores = std::ranges::count_if(latest.replicas, is_here);
-  const bool is_range =
-      !report.violated() && report.from <= report.to && (report.from.value > 1 || report.to.value < report.slots);
-  const std::string range =
-      is_range ? "slots " + std::to_string(report.from.value) + " to " + std::to_string(report.to.value)
-               : std::to_string(report.slots) + " slots";
+  const std::string from = std::to_string(report.from.value);
+  std::string range = std::to_string(report.slots) + " slots";
+  if (report.to < report.from) {
+    if (report.verdict == audit::Verdict::safe && report.slots > 0) range = "slots from " + from + " on (none yet)";
+  } else if (!report.violated() && (report.from.value > 1 || report.to.value < report.slots)) {
+    range = "slots " + from + " to " + std::to_string(report.to.value);
+  }
   const std::string slots = range + " in " + std::to_string(stores) + " stores of a " + latest.engine + " group";
   switch (report.verdict) {
     case audit::Verdict::safe: std::cout << "safe: " << slots; break;
@@ -239,6 +272,7 @@ void print_verdict(const audit::Report& report) {
   }
   std::cout << "\n";
   for (const std::string& doubt : report.doubts) std::cout << "  " << printable(doubt) << "\n";
+  if (!report.violated()) print_left_out(report);
   for (const audit::ShortStore& store : report.short_stores) {
     std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;
     if (store.is_old_copy()) {
@@ -251,9 +285,6 @@ void print_verdict(const audit::Report& report) {
   for (const Border& border : judged_chain(report).borders()) {
     std::cout << "  configuration " << border.next.number << " (" << border.next.engine << ") decides from slot "
               << border.slot.value + 1 << (border.is_break ? ", after a restore\n" : "\n");
-  }
-  for (const audit::Latecomer& late : report.latecomers) {
-    std::cout << "  replica " << late.replica.value << " knows slots 1 to " << late.to.value << " only from others\n";
   }
 }
 
@@ -298,7 +329,7 @@ int audit_harbor(const GlobalOptions& options) {
       std::cerr << "\rreplica " << id.value << ", slot " << n.value << "   " << std::flush;
     }
   };
-  const audit::Report report = audit_stores(harbor, progress);
+  const audit::Report report = audit_stores(harbor, progress, options.program);
   if (watched) std::cerr << "\r                              \r";
   std::vector<EvidenceFile> evidence;
   try {

@@ -154,7 +154,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     throw UserError("replica " + std::to_string(id.value) + " has no store in " + harbor.replica_dir(id).string() +
                     "; start it first, or run this on its host");
   }
-  audit::Group group = audit_group(harbor.config, file->store());
+  audit::Group group = audit_group(harbor.config, file->store(), options.program);
   if (!harbor.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
   bool first = true;
   if (options.json) {

@@ -87,7 +87,7 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
   std::optional<audit::StoreReport> report;
   if (found.sound()) {
     const auto file = StoreFile::open(harbor, id);
-    report = audit::read_store(audit_group(harbor.config, file->store()), file->store());
+    report = audit::read_store(audit_group(harbor.config, file->store(), options.program), file->store());
     problems = report->problems;
   }
   const std::optional<SequenceNumber> dropped = mended_by_a_start(harbor, id, found);

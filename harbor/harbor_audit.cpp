@@ -116,12 +116,14 @@ Chain latest_chain(const Harbor& harbor, const std::vector<Place>& places) {
 
 // Judges the stores of a history that a restore gave up. Returns a report only if it proves a violation.
 std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, const Harbor& harbor,
-                                          const std::function<void(ReplicaId, SequenceNumber)>& progress) {
+                                          const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                                          const Program& program) {
   const Chain present = harbor.config.chain();
   Chain chain = present.up_to(present.eras().front());
   for (const audit::FormerStore& former : given_up) audit::follow_borders_in(*former.store, chain, &present);
   // That history may have had other later client keys than the present one.
-  const audit::Group group(std::move(chain), founders_among(harbor.config.clients));
+  audit::Group group(std::move(chain), founders_among(harbor.config.clients));
+  group.replay_with(program.make_service);
   if (!group.ever_signs()) return std::nullopt;
   audit::Report report = audit::examine(group, {}, progress, given_up, {});
   // Without signatures, we cannot tell apart two histories that ended at the same checkpoint.
@@ -135,7 +137,8 @@ std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>&
 
 }  // namespace
 
-audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress) {
+audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                           const Program& program) {
   if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
     throw UserError(harbor.cluster_file().string() + " says " + warning + "; such a group cannot be audited");
   }
@@ -150,8 +153,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
       }
     }
   }
-  const audit::Group group(latest_chain(harbor, places), harbor.config.clients);
-  expect_known_rules(*group.chain());
+  const audit::Group group = audit_group(latest_chain(harbor, places), harbor.config.clients, program);
   const std::set<ReplicaId> members = group.members();
   for (Place& place : places) place.is_former |= !members.contains(place.replica);
   settle_whose_rules_hold(harbor, places);
@@ -169,7 +171,7 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
     if (!place.is_former) {
       if (store != nullptr || !place.problems.empty()) present[place.replica] = {store, place.problems};
     } else if (store != nullptr && place.given_up_at == SequenceNumber(0)) {
-      former.push_back({place.replica, store});
+      former.push_back({place.replica, store, !place.problems.empty()});
     } else if (store != nullptr) {
       given_up[place.given_up_at].push_back({place.replica, store});
     }
@@ -180,14 +182,15 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
   audit::Report report = audit::examine(group, present, progress, former, unread);
   if (latest_chain(harbor, places).latest().name != group.latest().name()) {
     places.clear();  // the group has changed meanwhile, so its newest slots looked like damage
-    return audit_stores(harbor, progress);
+    return audit_stores(harbor, progress, program);
   }
   for (const Place& place : places) {
     if (place.is_former) std::ranges::copy(place.problems, std::back_inserter(report.former_damage));
   }
   for (const auto& [checkpoint, stores] : given_up) {
     report.given_up += stores.size();
-    std::optional<audit::Report> violation = report.violated() ? std::nullopt : violation_in(stores, harbor, progress);
+    std::optional<audit::Report> violation =
+        report.violated() ? std::nullopt : violation_in(stores, harbor, progress, program);
     if (!violation) continue;
     audit::Report& before = *violation;
     before.given_up_chain = std::exchange(before.chain, report.chain);

@@ -3,6 +3,7 @@
 
 #include "audit/audit.hpp"
 #include "harbor/harbor.hpp"
+#include "node/program.hpp"
 
 namespace breakwater {
 
@@ -10,7 +11,8 @@ namespace breakwater {
 // first (node/store_guard.hpp). A problem in one store becomes a finding and does not stop the audit of the others.
 // Calls `progress` as audit::examine() does. Throws UserError if there is no store at all. No store may be open in this
 // process.
-audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress);
+audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                           const Program& program = this_program());
 
 struct EvidenceFile {
   const pbft::Evidence& evidence;

@@ -31,18 +31,21 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   return file;
 }
 
-void expect_known_rules(const Chain& chain) {
+audit::Group audit_group(Chain chain, const Clients& clients, const Program& program) {
   const Configuration& latest = chain.latest().configuration;
-  if (latest.rules <= this_program().latest_rules) return;
-  throw UserError("configuration " + std::to_string(latest.number) + " runs rules " + std::to_string(latest.rules) +
-                  ", so this program would misjudge its slots; install the newer program");
+  if (latest.rules > program.latest_rules) {
+    throw UserError("configuration " + std::to_string(latest.number) + " runs rules " + std::to_string(latest.rules) +
+                    ", so this program would misjudge its slots; install the newer program");
+  }
+  audit::Group group(std::move(chain), clients);
+  group.replay_with(program.make_service);
+  return group;
 }
 
-audit::Group audit_group(const ClusterConfig& config, const Store& store) {
+audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program) {
   Chain chain = config.chain();
   audit::follow_borders_in(store, chain);
-  expect_known_rules(chain);
-  return {std::move(chain), config.clients};
+  return audit_group(std::move(chain), config.clients, program);
 }
 
 }  // namespace breakwater

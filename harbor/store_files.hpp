@@ -3,6 +3,7 @@
 
 #include "audit/group.hpp"
 #include "harbor/harbor.hpp"
+#include "node/program.hpp"
 #include "store/lmdb_disk.hpp"
 #include "store/store.hpp"
 
@@ -35,10 +36,10 @@ class StoreFile {
   std::optional<Store> store_;
 };
 
-// Throws UserError if this program cannot execute the slots of the latest configuration.
-void expect_known_rules(const Chain& chain);
+// Returns a group whose slots `program` replays. Throws UserError if it lacks the rules of the latest configuration.
+audit::Group audit_group(Chain chain, const Clients& clients, const Program& program);
 
 // Says how to read and judge `store`. The store may know later configurations than `config`.
-audit::Group audit_group(const ClusterConfig& config, const Store& store);
+audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program = this_program());
 
 }  // namespace breakwater

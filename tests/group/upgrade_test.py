@@ -35,6 +35,7 @@ class Upgrade(HarborTest):
         self.kill(1)
         self.books_on()
         self.assertIn("install the newer program", self.run_words("audit", expect=2)[1])
+        self.expect_sound(program=NEXT)
 
     def from_format_6(self, engine):
         kept_harbor.unpack(pathlib.Path(__file__).with_name(f"format-6-{engine}.json"), self.dir)

@@ -26,6 +26,23 @@ BatchPtr signed_batch(const Keys& keys, ClientId client, std::uint64_t number, c
   return Harbor::batch(2, {std::make_shared<Request>(request)});
 }
 
+// The place of replica 3 is vacant in the next configuration, and its store is no longer among the present ones.
+void change_without_3(ChangingGroup& group, const std::string& engine) {
+  Border border = group.border_to(engine);
+  border.next.replicas[ReplicaId(3)].key = {};
+  border.next.replicas[ReplicaId(3)].curve_key = {};
+  for (auto& [id, vote] : border.votes) vote = member_key(1, id).sign(border.statement(id).encode());
+  group.up.erase(3);
+  group.present.erase(3);
+  group.cross(border);
+}
+
+Report examine_with(const ChangingGroup& group, const FormerStore& former) {
+  std::map<ReplicaId, Exhibit> stores;
+  for (const auto& [id, ledger] : group.present) stores[ReplicaId(id)] = &ledger->store;
+  return examine(group.group(group.first), stores, [](ReplicaId, SequenceNumber) {}, {former});
+}
+
 BOOST_AUTO_TEST_SUITE(audit_across_borders)
 
 BOOST_AUTO_TEST_CASE(any_two_engines_replay_as_one_history_from_the_first_roster) {
@@ -130,6 +147,80 @@ BOOST_AUTO_TEST_CASE(evidence_of_an_ended_configuration_accuses_no_present_membe
   BOOST_TEST(names(report.accused_before) == "1 2 ");
 }
 
+BOOST_AUTO_TEST_CASE(too_many_liars_are_counted_in_each_configuration) {
+  for (const char* after : kEngines) {
+    ChangingGroup group("pbft");
+    group.decide_up_to(3);
+    group.change_to(after);
+    group[0].keep_evidence(contradiction_in(group.first.latest(), 1));
+    BOOST_TEST((group.examine().verdict == Verdict::safe && group.examine().from.value == 1));
+    group[0].keep_evidence(contradiction_in(group.first.latest(), 2));
+    BOOST_TEST(group.examine().verdict == Verdict::indeterminate);
+    group.decide();
+    const Report report = group.examine();
+    BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 4 && report.accused.empty()));
+    BOOST_REQUIRE(report.overrun.size() == 1u);
+    BOOST_TEST((report.overrun[0].configuration == 1 && report.overrun[0].to.value == 3));
+  }
+}
+
+// Only the lost store of replica 3 shows that the suite was sold twice.
+BOOST_AUTO_TEST_CASE(the_verdict_begins_after_what_a_lost_store_could_contradict) {
+  for (const char* engine : kEngines) {
+    for (const bool is_replaced : {false, true}) {
+      ChangingGroup group(engine);
+      const Store& lost = group[3].store;
+      group.up.erase(3);
+      group.decide(group.sale(kDesk, 11));
+      group.execute(3, group.first.latest(), group.last, group.sale(kOtherDesk, 12), {0, 1, 3});
+      if (is_replaced) {
+        group.change_to(engine);
+        group.replace(3);
+      } else {
+        change_without_3(group, engine);
+      }
+      for (const std::uint64_t last : {2, 5}) {
+        group.decide_up_to(last);
+        const Report report = group.examine();
+        BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 3 && report.to.value == last));
+        BOOST_REQUIRE(report.unseen.size() == 1u);
+        const Unseen& unseen = report.unseen[0];
+        BOOST_TEST((unseen.replica.value == 3 && unseen.to.value == 2 && unseen.why == Unseen::Why::missing));
+      }
+      BOOST_TEST(examine_with(group, {ReplicaId(3), &lost}).violated());
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(only_a_whole_store_vouches_for_a_member_that_left) {
+  const struct {
+    std::vector<std::uint64_t> erased;
+    bool has_problems;
+    std::uint64_t from;
+    std::optional<Unseen::Why> why;
+  } cases[] = {{{}, false, 1, {}},
+               {{}, true, 7, Unseen::Why::damaged},
+               {{3}, false, 7, Unseen::Why::damaged},
+               {{6}, false, 7, Unseen::Why::ends_early},
+               {{1, 2, 3, 4, 5, 6}, false, 7, Unseen::Why::ends_early},
+               {{1}, false, 5, {}}};
+  for (const char* engine : kEngines) {
+    for (const auto& [erased, has_problems, from, why] : cases) {
+      ChangingGroup group(engine);
+      group.decide_up_to(6);
+      Ledger& left = group[3];
+      change_without_3(group, engine);
+      group.decide();
+      for (const std::uint64_t n : erased)
+        ChangingGroup::write(left, {Table::archive, sequence_key(SequenceNumber(n)), std::nullopt});
+      const Report report = examine_with(group, {ReplicaId(3), &left.store, has_problems});
+      BOOST_TEST(objections(report) == "");
+      BOOST_TEST(report.from.value == from);
+      BOOST_TEST((why == (report.unseen.empty() ? std::nullopt : std::optional(report.unseen[0].why))));
+    }
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_conflict_is_blamed_on_the_members_of_its_configuration) {
   ChangingGroup group("raft");
   group.change_to("pbft");
@@ -153,13 +244,23 @@ BOOST_AUTO_TEST_CASE(one_replay_joins_a_dead_member_and_a_newcomer) {
     group.decide_up_to(9);
     const Report report = group.examine();
     BOOST_TEST(objections(report) == "");
-    BOOST_TEST((report.from.value == 1 && report.to.value == 9));
-    BOOST_REQUIRE(report.latecomers.size() == 1u);
-    BOOST_TEST((report.latecomers[0].replica.value == 2 && report.latecomers[0].to.value == 6));
+    BOOST_TEST((report.from.value == 7 && report.to.value == 9 && report.sales_are_known));
+    BOOST_REQUIRE(report.unseen.size() == 2u);
+    BOOST_TEST((report.unseen[0].why == Unseen::Why::missing && report.unseen[1].why == Unseen::Why::ends_early));
     for (const std::uint32_t id : {0u, 1u})
       ChangingGroup::write(group[id], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
     BOOST_TEST(group.examine().verdict == Verdict::indeterminate);
   }
+}
+
+BOOST_AUTO_TEST_CASE(one_replay_does_not_vouch_for_slots_that_a_member_has_dropped) {
+  ChangingGroup group("pbft");
+  group.change_to("pbft");
+  group.decide_up_to(6);
+  for (const std::uint64_t n : {1, 2, 3})
+    ChangingGroup::write(group[3], {Table::archive, sequence_key(SequenceNumber(n)), std::nullopt});
+  const Report report = group.examine();
+  BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 5));
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_learner_gets_the_last_slot_with_a_state_and_keeps_its_older_slots) {
@@ -175,13 +276,7 @@ BOOST_AUTO_TEST_CASE(a_raft_learner_gets_the_last_slot_with_a_state_and_keeps_it
 
 BOOST_AUTO_TEST_CASE(a_vacant_member_is_not_missed) {
   ChangingGroup group("pbft");
-  Border border = group.border_to("pbft");
-  border.next.replicas[ReplicaId(3)].key = {};
-  border.next.replicas[ReplicaId(3)].curve_key = {};
-  for (auto& [id, vote] : border.votes) vote = member_key(1, id).sign(border.statement(id).encode());
-  group.up.erase(3);
-  group.present.erase(3);
-  group.cross(border);
+  change_without_3(group, "pbft");
   group.decide();
   BOOST_TEST(objections(group.examine()) == "");
 }
