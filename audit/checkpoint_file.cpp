@@ -182,6 +182,10 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
     if (!certificate) return std::unexpected(certificate.error());
     const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
     if (!*certificate || (*certificate)->statement.sequence != *sequence) {
+      if (const auto seat = seat_of(store); seat && !seat->votes) {
+        return std::unexpected(StoreError{store.where() + " is a learner's, and holds no certificate for " +
+                                          at(*sequence) + "; export the store of a member that votes"});
+      }
       return std::unexpected(StoreError{store.where() + ": its state is at " + at(*sequence) +
                                         ", the last certified is " + certified +
                                         "; run the replica until they match, or use another replica's store"});

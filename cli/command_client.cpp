@@ -5,7 +5,6 @@
 #include "cli/commands.hpp"
 #include "cli/group_output.hpp"
 #include "harbor/client_change.hpp"
-#include "harbor/homes.hpp"
 #include "harbor/key_request.hpp"
 
 namespace breakwater::cli {
@@ -19,7 +18,7 @@ struct ClientArguments {
 int request_keys(const GlobalOptions& options, const ClientArguments& a) {
   const Harbor harbor = open_harbor(options.harbor());
   expect_client_name(a.name);
-  const PublicKeys keys = next_keys_in(harbor, harbor.client_dir(a.name));
+  const PublicKeys keys = unused_client_keys(harbor, a.name);
   write_request(a.request, harbor, a.name, keys);
   if (options.json) print_json({{"file", a.request}, {"fingerprint", fingerprint(keys)}});
   else

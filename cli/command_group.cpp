@@ -54,7 +54,7 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
       for (const std::string& file : a.wishes.requests) asking.insert(read_member_request(file, console.harbor()).id);
       for (const std::uint32_t id : a.wishes.replace) asking.emplace(id);
       if (!options.json) print_plan(plan, present, asking);
-      else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present)}});
+      else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present, asking)}});
       return !a.dry_run;
     };
     if (const auto changed = change_group(console, a.wishes, shown)) print_changed(options, *changed);
@@ -86,6 +86,7 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
     if (!proposal) throw refused("no proposal " + a.proposal + " is open; see 'breakwater group show'");
     if (std::holds_alternative<DropPlan>(*proposal)) return drop(options, console, affairs.plan);
     const auto* const plan = std::get_if<PlannedChange>(&*proposal);
+    if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(*proposal) << std::endl;
     if (plan == nullptr) return print_client(options, approve_for_client(console, *proposal));
     if (!options.json) print_checked_plan(console, *plan);
     console.approve(*plan);

@@ -5,6 +5,8 @@
 #include "cli/commands.hpp"
 #include "cli/group_output.hpp"
 #include "harbor/group_status.hpp"
+#include "harbor/key_request.hpp"
+#include "node/key_files.hpp"
 
 namespace breakwater::cli {
 
@@ -32,22 +34,23 @@ struct GroupView {
   }
 };
 
-Json pending_json(const GroupView& view) {
-  const Configuration& present = view.chain.latest().configuration;
+Json pending_json(Console& console, const GroupView& view) {
   if (!view.affairs.plan && view.affairs.approvals.empty()) return nullptr;
-  Json json = {{"change", view.affairs.plan ? plan_json(*view.affairs.plan, present) : Json(nullptr)},
+  Json json = {{"change", view.affairs.plan ? checked_plan_json(console, *view.affairs.plan) : Json(nullptr)},
                {"proposals", Json::array()}};
   for (const auto& [name, open] : view.proposals()) {
     const auto* const plan = std::get_if<PlannedChange>(&open.first);
+    const std::optional<PublicKeys> keys = client_keys_in(open.first);
     json["proposals"].push_back({{"id", name},
                                  {"what", describe(open.first)},
+                                 {"fingerprint", keys ? Json(fingerprint(*keys)) : Json(nullptr)},
                                  {"approved_by", open.second},
-                                 {"change", plan != nullptr ? plan_json(*plan, present) : Json(nullptr)}});
+                                 {"change", plan != nullptr ? checked_plan_json(console, *plan) : Json(nullptr)}});
   }
   return json;
 }
 
-Json group_json(const GroupView& view) {
+Json group_json(Console& console, const GroupView& view) {
   Json configurations = Json::array();
   for (const Era& era : view.chain.eras()) {
     const Border* const end = view.chain.end_of(era);
@@ -63,7 +66,7 @@ Json group_json(const GroupView& view) {
   }
   return {{"configurations", std::move(configurations)},
           {"clients", clients_json(view.clients)},
-          {"pending", pending_json(view)}};
+          {"pending", pending_json(console, view)}};
 }
 
 void print_group(Console& console, const GroupView& view) {
@@ -94,7 +97,7 @@ void print_group(Console& console, const GroupView& view) {
     print_checked_plan(console, *view.affairs.plan);
   }
   for (const auto& [name, open] : view.proposals()) {
-    std::cout << "\nProposal " << name << ": " << describe(open.first) << "; approved by";
+    std::cout << "\nProposal " << name << ": " << describe_with_keys(open.first) << "; approved by";
     for (const std::string& by : open.second) std::cout << " " << by;
     std::cout << "\n";
     if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_checked_plan(console, *plan);
@@ -105,7 +108,10 @@ void print_group(Console& console, const GroupView& view) {
 
 int show_group(const GlobalOptions& options, bool only_clients) {
   const Harbor harbor = open_harbor(options.harbor());
-  Console console(harbor, asking_client(harbor), options.timeout_or(3), std::cerr);
+  // Members tell their next keys only to an operator.
+  const std::optional<std::string> an_operator =
+      client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role);
+  Console console(harbor, an_operator ? *an_operator : asking_client(harbor), options.timeout_or(3), std::cerr);
   GroupReports reports;
   const std::optional<GroupReport> believed = console.believed(console.timeout(), &reports);
   console.save();
@@ -113,7 +119,7 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   const GroupView view{console.chain(), console.harbor().config.clients, believed ? believed->affairs : Affairs(),
                        reports};
   if (options.json) {
-    print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(view));
+    print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(console, view));
   } else if (only_clients) {
     for (const auto& [id, client] : view.clients) {
       std::cout << std::right << std::setw(5) << id.value << "  " << std::left << std::setw(20) << client.name << " "

@@ -19,18 +19,10 @@ struct ReplicaArguments {
   bool learn = false;
 };
 
-std::string reader_here(const Harbor& harbor) {
-  for (const auto& [id, client] : harbor.config.clients) {
-    const KeyFiles files(harbor.client_dir(client.name));
-    const bool is_here = files.current() || !files.spares().empty();
-    if (client.role == ClientRole::reader && !client.is_revoked && is_here) return client.name;
-  }
-  return "";
-}
-
 // A learner that is no member speaks as a reader. On a machine with an operator's key, that reader is added first.
 SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
-  if (name.empty()) name = reader_here(open_harbor(options.harbor()));
+  if (name.empty())
+    name = client_here(options.harbor(), open_harbor(options.harbor()).config.clients, ClientRole::reader).value_or("");
   if (name.empty()) {
     name = "learner-" + to_hex(random_bytes(3));
     const Harbor harbor = open_harbor(options.harbor());

@@ -7,6 +7,7 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "harbor/group_status.hpp"
+#include "harbor/hosts.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater::cli {
@@ -78,6 +79,8 @@ std::string spaced(const auto& ids) {
 
 // Describes a replica that did not answer.
 std::string what_is_known(const Harbor& harbor, const Member& replica) {
+  if (replica.is_vacant() && !is_known_to_be_local(replica.host))
+    return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
   if (replica.is_vacant())
     return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
   switch (process_of(harbor, replica)) {

@@ -73,7 +73,10 @@ int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   const auto config =
       load_cluster_config(a.roster.empty() ? options.harbor() / "cluster.toml" : std::filesystem::path(a.roster));
   if (!config) throw UserError(config.error().message);
-  tell(options, read_verified_checkpoint(a.file, {options.harbor(), *config}), a.file);
+  const Harbor harbor{options.harbor(), *config};
+  const CheckpointFile file = read_verified_checkpoint(a.file, harbor);
+  warn_of_later_operators(file, harbor, std::cerr);
+  tell(options, file, a.file);
   return kDone;
 }
 

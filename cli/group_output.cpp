@@ -10,6 +10,37 @@
 
 namespace breakwater::cli {
 
+namespace {
+
+// `member` is the plan's, or the present one if it leaves.
+std::string fate_of(const Member& member, const PlannedChange& plan, const Configuration& present, bool has_own_keys) {
+  const Member* const before = present.member(member.id);
+  if (before == nullptr) return "comes";
+  if (plan.next.member(member.id) == nullptr) return "leaves";
+  if (address_text(*before) != address_text(member)) return "moves from " + address_text(*before);
+  const bool is_absent = plan.absent.contains(member.id);
+  if (member.is_vacant()) return is_absent ? "has no keys" : "begins anew";
+  return has_own_keys && !is_absent ? "is replaced" : "stays";
+}
+
+bool is_operator(const Console& console) {
+  return console.harbor().config.client_named(console.name())->second.role == ClientRole::operator_role;
+}
+
+// Returns the plan's members that do not confirm their keys. For a client that is no operator, those are the newcomers.
+std::set<ReplicaId> unconfirmed_in(Console& console, const PlannedChange& plan) {
+  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
+  std::set<ReplicaId> unconfirmed;
+  for (const auto& [id, member] : plan.next.replicas) {
+    const bool confirms = is_operator(console) ? reports.contains(id) && reports.at(id).next_keys == member.keys()
+                                               : console.harbor().config.member(id) != nullptr;
+    if (!confirms) unconfirmed.insert(id);
+  }
+  return unconfirmed;
+}
+
+}  // namespace
+
 int unless_not_done(const GlobalOptions& options, const std::function<void()>& work) {
   try {
     work();
@@ -28,11 +59,7 @@ int unless_not_done(const GlobalOptions& options, const std::function<void()>& w
 
 std::string operator_name(const Harbor& harbor, const std::string& as) {
   if (!as.empty()) return as;
-  for (const auto& [id, client] : harbor.config.clients) {
-    const KeyFiles files(harbor.client_dir(client.name));
-    const bool is_here = std::filesystem::exists(files.where()) || !files.spares().empty();
-    if (client.role == ClientRole::operator_role && !client.is_revoked && is_here) return client.name;
-  }
+  if (const auto name = client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role)) return *name;
   throw UserError("no operator's key under " + (harbor.dir / "clients").string() +
                   "; run this on an operator's machine. A host asks for new keys with 'breakwater group request'");
 }
@@ -74,11 +101,16 @@ Json configuration_json(const Configuration& c) {
           {"settings", std::move(settings)}};
 }
 
-Json plan_json(const PlannedChange& plan, const Configuration& present) {
+Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
   Json json = configuration_json(plan.next);
   json["members"] = json["absent"] = Json::array();
-  for (const auto& [id, member] : plan.next.replicas)
-    json["members"].push_back(member_json(member, present.member(id) != nullptr ? "votes" : "learns"));
+  for (const auto& [id, member] : plan.next.replicas) {
+    const bool has_own_keys = with_own_keys.contains(id);
+    Json entry = member_json(member, present.member(id) != nullptr ? "votes" : "learns");
+    entry["what"] = fate_of(member, plan, present, has_own_keys);
+    entry["fingerprint"] = has_own_keys && !member.is_vacant() ? Json(fingerprint(member.keys())) : Json(nullptr);
+    json["members"].push_back(std::move(entry));
+  }
   for (const ReplicaId id : plan.absent) json["absent"].push_back(id.value);
   return json;
 }
@@ -113,16 +145,9 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   std::map<ReplicaId, Member> all = plan.next.replicas;
   all.insert(present.replicas.begin(), present.replicas.end());
   for (const auto& [id, member] : all) {
-    const Member* const before = present.member(id);
-    std::string what = plan.next.member(id) == nullptr ? "leaves" : before == nullptr ? "comes" : "stays";
-    if (before != nullptr && address_text(*before) != address_text(member))
-      what = "moves from " + address_text(*before);
-    else if (before != nullptr && plan.next.member(id) != nullptr && member.is_vacant())
-      what = plan.absent.contains(id) ? "has no keys" : "begins anew";
-    if (with_own_keys.contains(id) && !member.is_vacant()) {
-      if (what == "stays" && !plan.absent.contains(id)) what = "is replaced";
+    std::string what = fate_of(member, plan, present, with_own_keys.contains(id));
+    if (with_own_keys.contains(id) && !member.is_vacant())
       what += ", with the keys of fingerprint " + fingerprint(member.keys());
-    }
     if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
     if (id == plan.next.first) what += ", and leads";
     std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
@@ -139,15 +164,17 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
 }
 
 void print_checked_plan(Console& console, const PlannedChange& plan) {
-  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
-  const Harbor& harbor = console.harbor();
-  const bool is_told = harbor.config.client_named(console.name())->second.role == ClientRole::operator_role;
-  std::set<ReplicaId> unconfirmed;
-  for (const auto& [id, member] : plan.next.replicas) {
-    if (is_told && (!reports.contains(id) || reports.at(id).next_keys != member.keys())) unconfirmed.insert(id);
-  }
-  print_plan(plan, harbor.config, unconfirmed);
-  if (!is_told) std::cout << "  only an operator can see whether the members that stay get their own keys\n";
+  const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
+  print_plan(plan, console.harbor().config, unconfirmed);
+  if (!is_operator(console))
+    std::cout << "  only an operator can see whether the members that stay get their own keys\n";
+}
+
+Json checked_plan_json(Console& console, const PlannedChange& plan) {
+  const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
+  Json json = plan_json(plan, console.harbor().config, unconfirmed);
+  json["keys_checked"] = is_operator(console);
+  return json;
 }
 
 void print_client(const GlobalOptions& options, const Clients::value_type& entry) {

@@ -18,18 +18,19 @@ int as_operator(const GlobalOptions& options, const std::string& as, const std::
 Json member_json(const Member& member, std::string_view role);
 // Without "name", "from", "to" and "members".
 Json configuration_json(const Configuration& configuration);
-Json plan_json(const PlannedChange& plan, const Configuration& present);
+// `with_own_keys` are the members whose keys do not come from the replica that has their id now.
+Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys);
 Json client_json(ClientId id, const ClientEntry& client);
 Json clients_json(const Clients& clients);
 
 // "pbft, 4 replicas, rules 1; 1 of 4 may lie or crash"
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
-// `with_own_keys` are the members whose keys do not come from the replica that has their id now.
 void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
-// For a plan that somebody else made. Only the members can tell whether it names their keys, and they tell only
-// operators.
+// These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
+// tell only operators.
 void print_checked_plan(Console& console, const PlannedChange& plan);
+Json checked_plan_json(Console& console, const PlannedChange& plan);
 void print_client(const GlobalOptions& options, const Clients::value_type& client);
 
 }  // namespace breakwater::cli

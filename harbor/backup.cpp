@@ -8,6 +8,7 @@
 
 #include "audit/store_report.hpp"
 #include "harbor/file_lock.hpp"
+#include "harbor/key_request.hpp"
 #include "harbor/offline_store.hpp"
 #include "harbor/ownership.hpp"
 #include "harbor/proof_file.hpp"
@@ -80,6 +81,26 @@ Clients clients_in(const CheckpointFile& file, const Harbor& harbor) {
   return std::move(*clients);
 }
 
+std::string who_restores(const CheckpointFile& file, const Harbor& harbor) {
+  const Chain chain = audit::chain_with(file, harbor.config.chain());
+  std::string names;
+  for (const auto& [id, client] : clients_in(file, harbor)) {
+    if (client.role != ClientRole::operator_role || client.is_revoked) continue;
+    names += (names.empty() ? "" : ", ") + client.name + " (fingerprint " + fingerprint(client.keys()) + ")";
+  }
+  return std::to_string(chain.of_slot(file.sequence).configuration.protocol.operators_needed) +
+         " of these operators: " + names;
+}
+
+void warn_of_later_operators(const CheckpointFile& file, const Harbor& harbor, std::ostream& advice) {
+  Clients operators = harbor.config.clients, then = clients_in(file, harbor);
+  std::erase_if(operators, [](const auto& client) { return client.second.role != ClientRole::operator_role; });
+  if (!merge(then, operators)) return;
+  advice << "breakwater: WARNING: the operators changed after checkpoint " << file.sequence.value
+         << ". A restore from this file undoes that, and needs " << who_restores(file, harbor)
+         << ". To get a later checkpoint now, run 'breakwater group change --rotate ID' and export again\n";
+}
+
 void fill_store(const Harbor& harbor, ReplicaId id, const CheckpointFile& file) {
   const Chain chain = harbor.config.chain();
   const Border* const end = chain.end_of(chain.of_slot(file.sequence));
@@ -125,6 +146,7 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
     advice << "breakwater: the file may lack slots that this store holds after checkpoint " << file->sequence.value
            << "; a restore from the file loses them\n";
   }
+  warn_of_later_operators(*file, harbor, advice);
   return *file;
 }
 

@@ -15,14 +15,18 @@ audit::CheckpointFile verified_checkpoint(const std::string& path, ByteView byte
 // Both steps at once.
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
 
-// These two take a file that is verified. Returns the clients in its state, with those that were revoked.
+// These four take a file that is verified. Returns the clients in its state, with those that were revoked.
 Clients clients_in(const audit::CheckpointFile& file, const Harbor& harbor);
+// Says which keys can restore the file: "1 of these operators: NAME (fingerprint ...), ...".
+std::string who_restores(const audit::CheckpointFile& file, const Harbor& harbor);
+// Writes a line if cluster.toml knows of a change of operators that came after the checkpoint.
+void warn_of_later_operators(const audit::CheckpointFile& file, const Harbor& harbor, std::ostream& advice);
 // Makes the empty store of a stopped replica a learner's. It checks neither the replica's key nor a break's signatures.
 // No store may be open in this process.
 void fill_store(const Harbor& harbor, ReplicaId id, const audit::CheckpointFile& file);
 
 // `path` must be new. If the replica runs, this waits up to `timeout` until its checkpoint is the certified one.
-// `advice` gets a line if the file may lack decided slots.
+// `advice` gets a line if the file may lack decided slots, and one if it lacks a change of operators.
 audit::CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
                                         std::chrono::milliseconds timeout, std::ostream& advice);
 

@@ -37,8 +37,18 @@ const Clients::value_type& known_client(const Harbor& harbor, const std::string&
   return *client;
 }
 
-PublicKeys keys_for(Console& console, const std::string& name, const std::string& request) {
-  if (request.empty()) return next_keys_in(console.harbor(), console.harbor().client_dir(name));
+// A spare stays a spare until its client next runs on this machine, though the group may have taken it long ago.
+std::optional<SecretKeys> unused_spare(const Harbor& harbor, const std::string& name) {
+  const auto* const known = harbor.config.client_named(name);
+  for (const SecretKeys& spare : KeyFiles(harbor.client_dir(name)).spares()) {
+    const PublicKeys keys = spare.public_keys();
+    if (known == nullptr || (known->second.keys() != keys && std::ranges::count(known->second.earlier, keys) == 0))
+      return spare;
+  }
+  return std::nullopt;
+}
+
+PublicKeys requested_keys(Console& console, const std::string& name, const std::string& request) {
   const PublicKeys keys = read_client_request(request, console.harbor(), name);
   console.progress() << request << " has keys with the fingerprint " << fingerprint(keys) << std::endl;
   return keys;
@@ -66,6 +76,14 @@ void expect_client_name(const std::string& name) {
     throw UserError("'" + name + "' is no name for a client; use up to " + std::to_string(kMaxClientNameBytes) +
                     " letters, digits, '-' and '_'");
   }
+}
+
+PublicKeys unused_client_keys(const Harbor& harbor, const std::string& name) {
+  if (const auto* const known = harbor.config.client_named(name)) use_new_keys(harbor, known->second);
+  if (!unused_spare(harbor, name)) {
+    if (const auto made = KeyFiles(harbor.client_dir(name)).make_spare(); !made) throw UserError(made.error());
+  }
+  return unused_spare(harbor, name).value().public_keys();
 }
 
 // An operator that changed itself can ask nothing afterwards. So only the id of a new client is asked for.
@@ -103,14 +121,23 @@ Clients::value_type add_client(Console& console, const std::string& name, Client
   if (known != nullptr && request.empty() && (files.current() || files.spares().empty())) {
     throw refused("a client has or had the name " + name + "; choose another");
   }
-  return approve_for_client(console, AddClient{name, role, keys_for(console, name, request)});
+  // If the client is known already, its spare is from an interrupted attempt, which this one finishes.
+  const PublicKeys keys = request.empty() ? next_keys_in(console.harbor(), console.harbor().client_dir(name))
+                                          : requested_keys(console, name, request);
+  return approve_for_client(console, AddClient{name, role, keys});
 }
 
 Clients::value_type rotate_client(Console& console, const std::string& name, const std::string& request) {
   catch_up(console);
   const ClientEntry client = known_client(console.harbor(), name).second;
   if (client.is_revoked) throw refused("the client " + name + " was revoked; add one with another name");
-  return approve_for_client(console, RotateClient{name, client.version, keys_for(console, name, request)});
+  const PublicKeys keys =
+      request.empty() ? unused_client_keys(console.harbor(), name) : requested_keys(console, name, request);
+  if (keys == client.keys()) {
+    throw refused(name +
+                  " has these keys already; for newer ones, give it this cluster.toml, and let it make a new request");
+  }
+  return approve_for_client(console, RotateClient{name, client.version, keys});
 }
 
 Clients::value_type revoke_client(Console& console, const std::string& name) {
@@ -121,21 +148,21 @@ Clients::value_type revoke_client(Console& console, const std::string& name) {
 
 bool finish_own_rotation(const Harbor& harbor, const std::string& name, std::ostream& progress) {
   const auto* const known = harbor.config.client_named(name);
-  const std::vector<SecretKeys> spares = KeyFiles(harbor.client_dir(name)).spares();
-  if (known == nullptr || spares.empty()) return false;
+  const std::optional<SecretKeys> spare = unused_spare(harbor, name);
+  if (known == nullptr || !spare) return false;
   // A client's constructor makes a spare current. So the trial runs on a copy of the keys.
   const TemporaryDirectory trial(harbor.dir / ("trial-" + to_hex(random_bytes(4))));
   Harbor assumed{trial.path(), harbor.config};
   std::filesystem::create_directories(assumed.client_dir(name));
-  if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", spares.front()); !written)
+  if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", *spare); !written)
     throw UserError(written.error().message);
-  const ClientEntry client = assumed.config.clients[known->first] =
-      rotated(known->second, spares.front().public_keys());
+  const ClientEntry client = assumed.config.clients[known->first] = rotated(known->second, spare->public_keys());
   constexpr std::chrono::seconds kPatience{2};
   if (!Console(assumed, name, kPatience, progress).believed(kPatience)) return false;
   const auto saved = update_cluster_config(harbor.cluster_file(), harbor.config.chain(), {{known->first, client}});
   if (!saved) throw UserError(saved.error().message);
   use_new_keys({harbor.dir, *saved}, client);
+  progress << "breakwater: this only finished an earlier rotation; for still newer keys, run the command again\n";
   return true;
 }
 

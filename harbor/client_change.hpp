@@ -7,6 +7,9 @@ namespace breakwater {
 
 void expect_client_name(const std::string& name);
 
+// Returns keys that the client has never had, as far as cluster.toml knows. Makes them as spares, unless it has some.
+PublicKeys unused_client_keys(const Harbor& harbor, const std::string& name);
+
 // Without `request`, this machine makes the keys, in clients/NAME. These return the client as it is afterwards.
 Clients::value_type add_client(Console& console, const std::string& name, ClientRole role, const std::string& request);
 Clients::value_type rotate_client(Console& console, const std::string& name, const std::string& request);

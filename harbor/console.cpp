@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harbor/group_status.hpp"
+#include "harbor/key_request.hpp"
 
 namespace breakwater {
 
@@ -25,7 +26,18 @@ std::string in_words(GroupReason reason) {
 
 }  // namespace
 
-std::string short_name(const Proposal& proposal) { return to_hex(digest_of(proposal).view().first(8)); }
+std::string short_name(const Proposal& proposal) { return to_hex(digest_of(proposal).view().first(16)); }
+
+std::optional<PublicKeys> client_keys_in(const Proposal& proposal) {
+  if (const auto* add = std::get_if<AddClient>(&proposal)) return add->keys;
+  if (const auto* rotate = std::get_if<RotateClient>(&proposal)) return rotate->keys;
+  return std::nullopt;
+}
+
+std::string describe_with_keys(const Proposal& proposal) {
+  const std::optional<PublicKeys> keys = client_keys_in(proposal);
+  return describe(proposal) + (keys ? " (fingerprint " + fingerprint(*keys) + ")" : "");
+}
 
 Console::Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress)
     : harbor_(std::move(harbor)),
@@ -61,7 +73,7 @@ void Console::approve(const Proposal& proposal) {
   if (result.reason != GroupReason::approvals_missing)
     throw refused(describe(proposal) + ": " + in_words(result.reason));
   throw NotDone(NotDone::Because::waits_for_operators,
-                describe(proposal) + ": " + std::to_string(result.approvals) + " of " +
+                describe_with_keys(proposal) + ": " + std::to_string(result.approvals) + " of " +
                     std::to_string(harbor_.config.protocol.operators_needed) +
                     " operators have approved; the next one runs: " +
                     command_for(harbor_.dir, "group approve " + short_name(proposal) + " --as NAME"));

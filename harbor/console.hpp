@@ -59,7 +59,12 @@ class Console {
   std::ostream& progress_;
 };
 
-// The first digits of a proposal's digest, which `group approve` takes.
+// The first digits of a proposal's digest, which `group approve` takes. They are 128 bits, so that nobody can cheaply
+// make two proposals of one name, and swap them after another operator has read the first.
 std::string short_name(const Proposal& proposal);
+// The keys that the proposal gives a client, if it does.
+std::optional<PublicKeys> client_keys_in(const Proposal& proposal);
+// Like describe(), with the fingerprint of those keys.
+std::string describe_with_keys(const Proposal& proposal);
 
 }  // namespace breakwater

@@ -70,10 +70,7 @@ bool is_listening(const Member& replica) {
 }  // namespace
 
 std::string asking_client(const Harbor& harbor) {
-  for (const auto& [id, client] : harbor.config.clients) {
-    const KeyFiles files(harbor.client_dir(client.name));
-    if (!client.is_revoked && (std::filesystem::exists(files.where()) || !files.spares().empty())) return client.name;
-  }
+  if (const auto name = client_here(harbor.dir, harbor.config.clients)) return *name;
   throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
 }
 

@@ -56,8 +56,14 @@ SecretKeys keys_of_client(const Harbor& harbor, const std::string& name) {
   KeyFiles files(harbor.client_dir(name));
   for (const SecretKeys& spare : files.spares()) {
     if (spare.public_keys() != client->second.keys()) continue;
-    std::ignore = files.make_current(spare);  // if that fails, the spare is found again next time
+    // Only the keys that a snapshot names can restore it, so an operator keeps its earlier ones.
+    const bool may_replace = client->second.role != ClientRole::operator_role || files.keep_current_as_former();
+    if (may_replace) std::ignore = files.make_current(spare);  // if that fails, the spare is found again next time
     return spare;
+  }
+  // A restore brings back the keys of its snapshot.
+  if (std::ranges::any_of(harbor.config.chain().borders(), &Border::is_break)) {
+    if (const std::optional<SecretKeys> found = files.find(client->second.keys())) return *found;
   }
   const auto keys = load_secret_keys(files.where());
   if (!keys) throw UserError(keys.error().message);

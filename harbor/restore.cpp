@@ -8,6 +8,7 @@
 #include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/proof_file.hpp"
+#include "net/inquiry.hpp"
 #include "node/former_stores.hpp"
 #include "node/key_files.hpp"
 #include "node/process_table.hpp"
@@ -16,14 +17,42 @@ namespace breakwater {
 
 namespace {
 
+// Asks as a guest, because a running group may no longer take the keys that are on this machine.
+bool answers_a_guest(const Harbor& harbor, std::chrono::milliseconds patience) {
+  Chain chain = harbor.config.chain();
+  Inquiry inquiry(chain, Inquiry::Asks::anybody, harbor.config.limits);
+  std::set<ReplicaId> voting;
+  for (const auto deadline = Inquiry::Clock::now() + patience; Inquiry::Clock::now() < deadline;) {
+    inquiry.poll(Inquiry::Clock::now(), std::chrono::milliseconds(20), [&](ReplicaId from, const ChainAnswer& answer) {
+      std::ignore = chain.follow(answer.borders);  // a false border changes nothing
+      if (answer.votes_in != 0) voting.insert(from);
+    });
+    if (chain.latest().configuration.number != harbor.config.number) {
+      std::ignore = update_cluster_config(harbor.cluster_file(), chain);  // the next attempt asks the later members
+      return true;
+    }
+    if (voting.size() >= harbor.quorums().quorum) return true;
+  }
+  return false;
+}
+
+// An older program knows no guests. It can be a member of the first configuration only.
+bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) {
+  const std::optional<std::string> name = client_here(harbor.dir, harbor.config.clients);
+  if (harbor.config.number > 1 || !name) return false;
+  const std::optional<SecretKeys> keys = KeyFiles(harbor.client_dir(*name)).current();
+  if (!keys || keys->public_keys() != harbor.config.client_named(*name)->second.keys()) return false;
+  return ask_group(harbor, patience, false).voting().size() >= harbor.quorums().quorum;
+}
+
 void expect_standstill(const Harbor& harbor) {
   for (const ReplicaId id : harbor.homes()) {
     if (!running_replica(harbor.dir, id.value)) continue;
     throw UserError("replica " + std::to_string(id.value) +
                     " runs; stop all replicas first: " + command_for(harbor.dir, "stop"));
   }
-  const GroupStatus group = ask_group(harbor, std::chrono::seconds(2), false);
-  if (group.voting().size() < harbor.quorums().quorum && !group.later) return;
+  constexpr std::chrono::seconds kPatience{2};
+  if (is_stopped(harbor) || (!answers_a_guest(harbor, kPatience) && !answers_a_client(harbor, kPatience))) return;
   throw refused("replicas of the group still answer, and two groups would sell the same suites; stop them all first");
 }
 
@@ -78,10 +107,37 @@ Border draw_break(const Harbor& harbor, const audit::CheckpointFile& file, const
   return {harbor.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
 }
 
+// Signs with the keys that the checkpoint names, because only those can direct the restored group.
+void sign(Border& border, const Harbor& harbor, const audit::CheckpointFile& file, const std::string& as) {
+  const Clients then = clients_in(file, harbor);
+  const auto could_sign = [](const Clients::value_type& client) {
+    return client.second.role == ClientRole::operator_role && !client.second.is_revoked;
+  };
+  const auto is_still_trusted = [&](const Clients::value_type& client) {
+    const auto now = harbor.config.clients.find(client.first);
+    return could_sign(client) && (now == harbor.config.clients.end() || !now->second.is_revoked);
+  };
+  const auto refusal = [&](const std::string& why) {
+    return refused(why + "; a restore from checkpoint " + std::to_string(file.sequence.value) + " needs " +
+                   who_restores(file, harbor) + "; name one with --as");
+  };
+  const auto signer = client_named(then, as);
+  if (signer == then.end() || !could_sign(*signer)) throw refusal(as + " was no operator at this checkpoint");
+  const std::uint32_t needed = harbor.config.chain().of_slot(file.sequence).configuration.protocol.operators_needed;
+  if (!is_still_trusted(*signer) && std::ranges::count_if(then, is_still_trusted) >= needed)
+    throw refusal(as + " was revoked since, and enough others can sign");
+  const std::optional<SecretKeys> keys = KeyFiles(harbor.client_dir(as)).find(signer->second.keys());
+  if (!keys) throw refusal(harbor.client_dir(as).string() + " lacks the keys that " + as + " had at this checkpoint");
+  const std::uint32_t id = signer->first.value;
+  border.votes[id] = SigningKey::from_seed(keys->seed).sign(border.statement(id).encode());
+}
+
 void tell_of_clients(const Clients& latest, const Clients& restored, std::ostream& advice) {
   for (const auto& [id, client] : latest) {
     const auto then = restored.find(id);
-    if (then != restored.end() && then->second == client) continue;
+    const bool is_later = then == restored.end() || client.version > then->second.version ||
+                          (client.is_revoked && !then->second.is_revoked);
+    if (!is_later) continue;
     const char* const what = then == restored.end() ? "added" : client.is_revoked ? "revoked" : "given new keys";
     advice << "breakwater: the client " << client.name << " was " << what << " after this checkpoint; do that again\n";
   }
@@ -126,11 +182,7 @@ Border restore_group(const std::filesystem::path& dir, const std::string& checkp
     Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
     Harbor restored = harbor;
     restored.config.clients = clients_in(file, harbor);
-    const SecretKeys keys = keys_of_client(restored, as);
-    const auto& [id, client] = *restored.config.client_named(as);
-    if (client.role != ClientRole::operator_role)
-      throw refused("only an operator may restore the group; name one with --as");
-    border->votes[id.value] = SigningKey::from_seed(keys.seed).sign(border->statement(id.value).encode());
+    sign(*border, harbor, file, as);
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
     draft.write(*border);
     if (const auto lack = audit::refusal_of_break(file, chain, harbor.config.clients)) {

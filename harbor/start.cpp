@@ -9,13 +9,42 @@
 #include "harbor/hosts.hpp"
 #include "harbor/interrupts.hpp"
 #include "harbor/process.hpp"
+#include "node/key_files.hpp"
 #include "node/process_table.hpp"
 
 namespace breakwater {
 
 namespace {
+
 constexpr auto kWaitForTheRest = std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
+
+// A leaver erases its keys once the next configuration has begun. One that died before still has them.
+std::set<ReplicaId> stopped_leavers(const Harbor& harbor) {
+  const Chain chain = harbor.config.chain();
+  std::set<ReplicaId> ids;
+  if (chain.borders().empty() || chain.borders().back().is_break) return ids;
+  for (const auto& [id, leaver] : chain.named(chain.borders().back().previous)->configuration.replicas) {
+    const bool is_succeeded = std::ranges::any_of(harbor.config.replicas, [&](const auto& entry) {
+      const Member& member = entry.second;
+      const bool has_its_port = member.host == leaver.host && member.client_port == leaver.client_port;
+      return !member.is_vacant() && (member.id == id || has_its_port);
+    });
+    const std::optional<SecretKeys> keys = KeyFiles(harbor.replica_dir(id)).current();
+    if (is_succeeded || !keys || keys->public_keys().curve_key != leaver.curve_key) continue;
+    const bool has_store = std::filesystem::exists(harbor.replica_dir(id) / "store" / "data.mdb");
+    if (has_store && is_local(leaver.host) && process_of(harbor, leaver) == ReplicaProcess::gone) ids.insert(id);
+  }
+  return ids;
 }
+
+// Returns the exit status of a process that has ended; 0 for one that is not our child.
+std::optional<int> end_of(pid_t pid) {
+  int status = 0;
+  const pid_t reaped = ::waitpid(pid, &status, WNOHANG);  // fails for an adopted replica
+  return reaped > 0 || (reaped < 0 && has_ended(pid)) ? std::optional(status) : std::nullopt;
+}
+
+}  // namespace
 
 StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine)
     : harbor_(harbor) {
@@ -25,7 +54,8 @@ StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId,
     if (!is_local(replica.host)) elsewhere.insert(replica.host);
     else local_.insert(id);
   }
-  if (local_.empty()) {
+  const std::set<ReplicaId> leavers = stopped_leavers(harbor);
+  if (local_.empty() && leavers.empty()) {
     std::string hosts;
     for (const std::string& host : elsewhere) hosts += (hosts.empty() ? "" : ", ") + host;
     throw UserError("no replica of " + harbor.dir.string() + " lives on this machine; they are on " + hosts +
@@ -48,6 +78,7 @@ StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId,
       const auto liar = byzantine.find(id);
       pids_[id] = spawn_replica(harbor, id, liar == byzantine.end() ? "" : liar->second);
     }
+    for (const ReplicaId id : leavers) leavers_[id] = spawn_replica(harbor, id, "");
   } catch (...) {
     stop();
     throw;
@@ -64,12 +95,11 @@ void StartedReplicas::restart_exited() {
 }
 
 std::vector<ReplicaId> StartedReplicas::fallen() {
+  std::erase_if(leavers_, [](const auto& leaver) { return end_of(leaver.second).has_value(); });
   std::vector<ReplicaId> out;
   for (auto it = pids_.begin(); it != pids_.end();) {
-    int status = 0;
-    const pid_t reaped = ::waitpid(it->second, &status, WNOHANG);  // fails for an adopted replica
-    if (reaped > 0 || (reaped < 0 && has_ended(it->second))) {
-      if (status != 0) failed_.insert(it->first);
+    if (const std::optional<int> status = end_of(it->second)) {
+      if (*status != 0) failed_.insert(it->first);
       out.push_back(it->first);
       it = pids_.erase(it);
     } else {
@@ -81,14 +111,15 @@ std::vector<ReplicaId> StartedReplicas::fallen() {
 
 void StartedReplicas::stop() {
   std::vector<pid_t> all;
-  all.reserve(pids_.size());
+  all.reserve(count());
+  for (const auto& [id, pid] : leavers_) all.push_back(pid);
   for (const auto& [id, pid] : pids_) all.push_back(pid);
   stop_processes(all, std::chrono::seconds(10));
 }
 
 void StartedReplicas::adopt_restarted() {
   for (const ReplicaId id : harbor_.homes()) {
-    if (pids_.contains(id) || ran_.contains(id)) continue;
+    if (pids_.contains(id) || ran_.contains(id) || leavers_.contains(id)) continue;
     const std::optional<pid_t> pid = running_replica(harbor_.dir, id.value);
     if (!pid) continue;
     pids_[id] = *pid;
@@ -111,6 +142,7 @@ std::string StartedReplicas::advice() const {
     return "port " + std::to_string(replica.client_port) + " of replica " + std::to_string(hidden_->value) +
            " is taken by a process outside this harbor; stop that process, or change the ports in cluster.toml";
   }
+  if (pids_.empty() && local_.empty()) return "start the members on their hosts";
   const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
   return "see " + (harbor_.replica_dir(id) / "log").string();
 }

@@ -9,7 +9,8 @@ namespace breakwater {
 
 class StartedReplicas {
  public:
-  // Throws UserError when no replica lives on this machine.
+  // Also starts the members that left at the last border and still have their keys: they may be the only ones that hold
+  // its slot. Throws UserError when no replica lives on this machine.
   StartedReplicas(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine);
   // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
   void restart_exited();
@@ -20,7 +21,7 @@ class StartedReplicas {
   void adopt_restarted();
   void stop();
   std::string describe_fall(ReplicaId id) const;
-  std::size_t count() const { return pids_.size(); }
+  std::size_t count() const { return pids_.size() + leavers_.size(); }
   // What to do when the group does not come up.
   std::string advice() const;
   std::optional<ReplicaId> hidden() const { return hidden_; }
@@ -33,7 +34,8 @@ class StartedReplicas {
   const Harbor& harbor_;
   std::set<ReplicaId> local_, ran_, failed_;
   std::map<ReplicaId, pid_t> pids_;
-  std::optional<ReplicaId> hidden_;  // an unknown process listens on this replica's port
+  std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is no fall
+  std::optional<ReplicaId> hidden_;     // an unknown process listens on this replica's port
 };
 
 // Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A

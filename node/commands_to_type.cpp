@@ -2,6 +2,9 @@
 
 #include <string_view>
 
+#include "node/cluster_config.hpp"
+#include "node/key_files.hpp"
+
 namespace breakwater {
 
 std::string shell_word(const std::string& text) {
@@ -16,9 +19,17 @@ std::string command_for(const std::filesystem::path& dir, const std::string& com
   return "breakwater " + command + " --dir " + shell_word(dir.string());
 }
 
+std::string lost_store_request(ReplicaId id) {
+  const std::string number = std::to_string(id.value);
+  return "group request replica-" + number + ".request --id " + number + " --lost";
+}
+
 // The store is in the replica's directory, which is in the harbor.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
-  return command_for(store_directory.parent_path().parent_path(), "rejoin --id " + std::to_string(id.value));
+  const std::filesystem::path dir = store_directory.parent_path().parent_path();
+  const auto config = load_cluster_config(dir / "cluster.toml");
+  const bool must_ask = config && !client_here(dir, config->clients, ClientRole::operator_role);
+  return command_for(dir, must_ask ? lost_store_request(id) : "rejoin --id " + std::to_string(id.value));
 }
 
 }  // namespace breakwater

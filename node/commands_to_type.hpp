@@ -12,7 +12,10 @@ namespace breakwater {
 std::string shell_word(const std::string& text);
 // "breakwater COMMAND --dir D", for the harbor at `dir`.
 std::string command_for(const std::filesystem::path& dir, const std::string& command);
-// Returns the command for a replica whose store at `store_directory` is lost or must not be used.
+// The words with which a host asks an operator to replace its replica.
+std::string lost_store_request(ReplicaId id);
+// Returns the command for a replica whose store at `store_directory` is lost or must not be used. It reads the harbor:
+// without an operator's key there, the command is a request.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id);
 
 }  // namespace breakwater

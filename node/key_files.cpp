@@ -11,7 +11,7 @@
 namespace breakwater {
 
 namespace {
-constexpr std::string_view kSpare = "key.next-";
+constexpr std::string_view kSpare = "key.next-", kKept = "key.former-";
 }
 
 std::optional<SecretKeys> KeyFiles::current() const {
@@ -39,6 +39,24 @@ bool KeyFiles::has_spare(const PublicKeys& keys) const {
 
 std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {
   return home_ / (std::string(kSpare) + to_hex(keys.public_keys().key.view().first(8)));
+}
+
+std::filesystem::path KeyFiles::file_of_former(const PublicKeys& keys) const {
+  return home_ / (std::string(kKept) + to_hex(keys.key.view().first(8)));
+}
+
+KeyRing::Changed KeyFiles::keep_current_as_former() {
+  const std::optional<SecretKeys> keys = current();
+  return keys ? write(file_of_former(keys->public_keys()), *keys) : Changed();
+}
+
+std::optional<SecretKeys> KeyFiles::find(const PublicKeys& keys) const {
+  std::vector<SecretKeys> all = spares();
+  for (const std::filesystem::path& file : {home_ / "key", file_of_former(keys)}) {
+    if (const auto loaded = load_secret_keys(file)) all.push_back(*loaded);
+  }
+  const auto found = std::ranges::find(all, keys, &SecretKeys::public_keys);
+  return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
 KeyRing::Changed KeyFiles::make_spare() {
@@ -78,6 +96,18 @@ KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::
   if (fd >= 0) ::close(fd);
   if (is_durable) return {};
   return std::unexpected(old.string() + " cannot be changed; its directory must belong to the user of this process");
+}
+
+// A key file that cannot be read counts, so that its user gets told what is wrong with it.
+std::optional<std::string> client_here(const std::filesystem::path& dir, const Clients& clients,
+                                       std::optional<ClientRole> role) {
+  for (const auto& [id, client] : clients) {
+    if (client.is_revoked || (role && client.role != *role)) continue;
+    const KeyFiles files(dir / "clients" / client.name);
+    std::error_code none;
+    if (std::filesystem::exists(files.where(), none) || !files.spares().empty()) return client.name;
+  }
+  return std::nullopt;
 }
 
 }  // namespace breakwater

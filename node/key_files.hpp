@@ -1,4 +1,5 @@
-// A replica's keys as files: `key` holds the current ones, and each `key.next-*` a spare.
+// A replica's or a client's keys as files: `key` holds the current ones, and each `key.next-*` a spare. An operator
+// also keeps its earlier keys, as `key.former-*`.
 #pragma once
 
 #include <filesystem>
@@ -22,8 +23,13 @@ class KeyFiles final : public KeyRing {
   bool has_spare(const PublicKeys& keys) const;
   // Also if the file is damaged.
   Changed erase_current();
+  // Copies the current keys, if there are any, so that make_current() does not lose them.
+  Changed keep_current_as_former();
+  // Looks among the current, the spare and the former keys.
+  std::optional<SecretKeys> find(const PublicKeys& keys) const;
 
  private:
+  std::filesystem::path file_of_former(const PublicKeys& keys) const;
   std::filesystem::path file_of_spare(const SecretKeys& keys) const;
   Changed write(const std::filesystem::path& file, const SecretKeys& keys) const;
   // Removes `old`, or puts `successor` in its place.
@@ -31,5 +37,9 @@ class KeyFiles final : public KeyRing {
 
   std::filesystem::path home_;
 };
+
+// Returns the name of a client that is not revoked, has that role, and has keys in the harbor at `dir`.
+std::optional<std::string> client_here(const std::filesystem::path& dir, const Clients& clients,
+                                       std::optional<ClientRole> role = std::nullopt);
 
 }  // namespace breakwater

@@ -78,8 +78,8 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
   const std::string doors = self ? "replicas at " + tcp_endpoint(self->host, self->replica_port) + ", clients at " +
                                        tcp_endpoint(self->host, self->client_port)
                                  : "not listening";
-  log.info("breakwater {}: {} replica {} of {}, cluster {}, configuration {}, {}, view {}, executed {}", kVersion,
-           host.latest().engine, in.options.id.value, host.latest().replicas.size(),
+  log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
+           kVersion, in.options.id.value, host.latest().engine, host.latest().replicas.size(),
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, doors, replica.status().view.value,
            replica.executed().value);
   if (in.strategy) {

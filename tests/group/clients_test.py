@@ -40,3 +40,52 @@ class Clients(HarborTest):
         self.assertEqual(self.ask("status")["n"], 4)
         self.reserve(1, "--as", "third")
         self.expect_sound()
+
+    def elsewhere(self, name, *clients):
+        """Another machine, with the present cluster.toml and the keys of these clients."""
+        machine = self.home / name
+        machine.mkdir()
+        shutil.copy(self.dir / "cluster.toml", machine)
+        for client in clients:
+            shutil.copytree(self.dir / "clients" / client, machine / "clients" / client)
+        return machine
+
+    def start_with_two_operators(self):
+        self.start("--engine", "raft")
+        self.ask("client", "add", "second", "--role", "operator")
+        self.change("--set", "operators_needed=2")
+
+    def proposal(self):
+        proposal, = self.ask("group", "show")["pending"]["proposals"]
+        return proposal
+
+    def test_the_second_operator_sees_the_proposed_keys(self):
+        self.start_with_two_operators()
+        host = self.elsewhere("host")
+        asked = self.ask("client", "request", "carol", self.home / "carol", harbor=host)["fingerprint"]
+        self.ask("client", "add", "carol", "--role", "desk", "--request", self.home / "carol", expect=1)
+        self.assertEqual((self.proposal()["fingerprint"], len(self.proposal()["id"])), (asked, 32))
+        self.assertIn(asked, self.run_words("group", "show")[0])
+        asked = self.ask("group", "request", self.home / "two", "--id", 2, harbor=host)["fingerprint"]
+        self.change("--request", self.home / "two", expect=1)
+        self.assertEqual([(member["what"], member["fingerprint"]) for member in self.proposal()["change"]["members"]],
+                         [("stays", None), ("stays", None), ("is replaced", asked)])
+
+    def test_a_rotation_never_takes_keys_that_were_in_use(self):
+        self.start_with_two_operators()
+        office = self.elsewhere("office", "operator")
+        versions = []
+        for machine in (office, self.dir, office, office):  # only the office's own command could retire its spare
+            self.assertEqual(self.ask("client", "rotate", "desk-1", harbor=machine, expect=1)["outcome"], "approvals_missing")
+            versions.append(self.ask("group", "approve", self.proposal()["id"], "--as", "second")["key_version"])
+        self.assertEqual(versions, [1, 2, 3, 4])
+
+    def test_a_request_counts_for_one_rotation(self):
+        self.start("--engine", "raft")
+        desk = self.elsewhere("desk")
+        for request in (self.home / "first", self.home / "second"):
+            self.ask("client", "request", "desk-1", request, harbor=desk)
+            self.ask("client", "rotate", "desk-1", "--request", request)
+            self.assertIn("already", self.ask("client", "rotate", "desk-1", "--request", request, expect=1)["reason"])
+            shutil.copy(self.dir / "cluster.toml", desk)
+        self.reserve(1, "--as", "desk-1", harbor=desk)

@@ -268,7 +268,6 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_door_and_hears_the_answers,
 
   const std::string large(5 << 20, 's');
   std::jthread answering([&] {
-    std::this_thread::sleep_for(20ms);
     zero.transport->reply(zero.from_clients.front().route, as_bytes(large));
     zero.transport->flush();
   });
