@@ -103,4 +103,13 @@ Configuration decode_configuration(Reader& in) {
   return c;
 }
 
+std::set<ReplicaId> moved_members(const Configuration& from, const Configuration& to) {
+  std::set<ReplicaId> moved;
+  for (const auto& [id, member] : from.replicas) {
+    const Member* const next = to.member(id);
+    if (next != nullptr && (next->host != member.host || next->client_port != member.client_port)) moved.insert(id);
+  }
+  return moved;
+}
+
 }  // namespace breakwater

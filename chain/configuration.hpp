@@ -57,4 +57,7 @@ void encode(Writer& out, const Configuration& configuration);
 // Fails the reader unless the bytes are canonical. The result may still be invalid.
 Configuration decode_configuration(Reader& in);
 
+// A member that moves leaves its old process behind, and nobody can ask that one for the last slot: its id is taken.
+std::set<ReplicaId> moved_members(const Configuration& from, const Configuration& to);
+
 }  // namespace breakwater

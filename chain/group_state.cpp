@@ -18,14 +18,6 @@ bool has_key(const Configuration& configuration, const PublicKeys& keys) {
   return std::ranges::any_of(configuration.replicas, [&](const auto& m) { return share_a_key(m.second.keys(), keys); });
 }
 
-// A member that moves leaves its old process behind, and nobody can ask that one for the last slot: its id is taken.
-std::size_t moved_members(const Configuration& from, const Configuration& to) {
-  return static_cast<std::size_t>(std::ranges::count_if(from.replicas, [&](const auto& entry) {
-    const Member* const next = to.member(entry.first);
-    return next != nullptr && (next->host != entry.second.host || next->client_port != entry.second.client_port);
-  }));
-}
-
 }  // namespace
 
 void encode(Writer& out, const Affairs& affairs) {
@@ -145,7 +137,7 @@ GroupReason GroupState::refusal(const PlannedChange& change) const {
   if (goes_back || fault_in(next) || change.absent.size() > next.quorums().f || change.absent.contains(next.first)) {
     return GroupReason::cannot_start;
   }
-  if (moved_members(era_.configuration, next) > era_.configuration.quorums().f) return GroupReason::cannot_start;
+  if (moved_members(era_.configuration, next).size() > era_.configuration.quorums().f) return GroupReason::cannot_start;
   if (!std::ranges::all_of(change.absent, [&](ReplicaId id) { return next.replicas.contains(id); })) {
     return GroupReason::cannot_start;
   }

@@ -17,11 +17,20 @@ Bytes read_record(Reader& in) {
   return {record.begin(), record.end()};
 }
 
+template <class Fixed>
+std::optional<Fixed> read_last(Reader& in) {
+  return in.remaining() == 0 ? std::nullopt : std::optional(in.fixed<Fixed>());
+}
+
 void write(Writer& out, const EndVote& m) { out.u64(m.slot.value).fixed(m.next).fixed(m.signature); }
 void write(Writer& out, const ChainQuestion& m) { out.fixed(m.known); }
 void write(Writer& out, const ChainAnswer& m) { encode(out.u32(m.votes_in), std::span<const Border>(m.borders)); }
 void write(Writer& out, const Follow& m) { flag(flag(out.u64(m.after.value), m.with_slots), m.with_checkpoint); }
-void write(Writer& out, const GroupQuestion& m) { flag(flag(out, m.with_clients), m.with_next_keys); }
+
+void write(Writer& out, const GroupQuestion& m) {
+  flag(flag(out, m.with_clients), m.with_next_keys);
+  if (m.challenge) out.fixed(*m.challenge);
+}
 
 void write(Writer& out, const Followed& m) {
   flag(flag(out.u64(m.executed.value), m.leads), m.checkpoint.has_value());
@@ -41,6 +50,7 @@ void write(Writer& out, const GroupReport& m) {
   flag(out, m.ready.has_value());
   if (m.ready) out.fixed(m.ready->plan).u64(m.ready->roll_call.value).fixed(m.ready->root).fixed(m.ready->signature);
   out.text(std::string_view(m.why_not_ready).substr(0, kMaxComplaintBytes));
+  if (m.possession) out.fixed(*m.possession);
 }
 
 ChainAnswer read_chain_answer(Reader& in) {
@@ -72,6 +82,7 @@ GroupReport read_group_report(Reader& in) {
   if (in.flag()) m.next_keys = decode_public_keys(in);
   if (in.flag()) m.ready = {in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
   m.why_not_ready = in.text(kMaxComplaintBytes);
+  m.possession = read_last<Signature>(in);
   return m;
 }
 
@@ -82,7 +93,7 @@ std::optional<ChainMessage::Body> read_body(Reader& in) {
     case 2: return read_chain_answer(in);
     case 3: return Follow{SequenceNumber(in.u64()), in.flag(), in.flag()};
     case 4: return read_followed(in);
-    case 5: return GroupQuestion{in.flag(), in.flag()};
+    case 5: return GroupQuestion{in.flag(), in.flag(), read_last<CurvePublicKey>(in)};
     case 6: return read_group_report(in);
     default: return std::nullopt;
   }

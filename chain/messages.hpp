@@ -43,7 +43,8 @@ struct Followed {
 // Client to replica.
 struct GroupQuestion {
   bool with_clients = false;
-  bool with_next_keys = false;  // for operators: the replica makes them if it has none
+  bool with_next_keys = false;                   // for operators: the replica makes them if it has none
+  std::optional<CurvePublicKey> challenge = {};  // asks for a proof that it has them (chain/possession.hpp)
 };
 struct Readiness {
   Digest plan;
@@ -60,7 +61,8 @@ struct GroupReport {
   Clients clients;
   std::optional<PublicKeys> next_keys;
   std::optional<Readiness> ready;
-  std::string why_not_ready;  // if the sender cannot run the plan
+  std::string why_not_ready;                 // if the sender cannot run the plan
+  std::optional<Signature> possession = {};  // of `next_keys`
 };
 
 class ChainMessage final : public Message {
@@ -85,7 +87,8 @@ const Body* chain_body(const Message& message) {
   return m == nullptr ? nullptr : std::get_if<Body>(&m->body);
 }
 
-// The canonical layout: the index of the kind, then the fields in order.
+// The canonical layout: the index of the kind, then the fields in order. A challenge and its proof come last, and take
+// no byte if they are missing.
 Bytes encode(const ChainMessage::Body& body);
 std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes);
 

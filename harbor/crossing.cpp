@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "harbor/group_change.hpp"
+#include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/process.hpp"
 #include "node/key_files.hpp"
@@ -21,17 +22,36 @@ bool waits_here(const Harbor& harbor, const Member& member) {
   return is_local(member.host) && !files.current() && files.has_spare(member.keys());
 }
 
+// A process of the present configuration that answers at its next address is no newcomer, whatever keys it names.
+std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
+  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
+  const std::set<ReplicaId> moved = moved_members(console.harbor().config.present(), plan.next);
+  std::set<ReplicaId> newcomers;
+  for (const auto& [id, member] : plan.next.replicas) {
+    const auto report = reports.find(id);
+    if (report == reports.end() || (moved.contains(id) && report->second.next_keys != member.keys()))
+      newcomers.insert(id);
+  }
+  return newcomers;
+}
+
+void start_successors(Console& console) {
+  const Harbor& harbor = console.harbor();
+  for (const auto& [id, member] : harbor.config.replicas) {
+    if (!hand_over_home(harbor, member, console.progress())) continue;
+    const pid_t pid = spawn_replica(harbor, id, "");
+    // Otherwise the next question would take it for gone.
+    while (!running_replica(harbor.dir, id.value) && !has_ended(pid)) console.wait(milliseconds(2));
+  }
+}
+
 class Crossing {
  public:
-  Crossing(Console& console, PlannedChange plan) : console_(console), plan_(std::move(plan)) {
-    const GroupReports reports = console.ask(kQuestion, console.timeout());
+  Crossing(Console& console, PlannedChange plan, std::set<ReplicaId> newcomers)
+      : console_(console), plan_(std::move(plan)), newcomers_(std::move(newcomers)) {
+    std::erase_if(newcomers_, [&](ReplicaId id) { return plan_.absent.contains(id); });
     auto servers = servers_of(plan_.next);
-    std::erase_if(servers, [&](const auto& server) {
-      const auto report = reports.find(server.first);
-      const bool stays = report != reports.end() && report->second.next_keys == plan_.next.member(server.first)->keys();
-      return stays || plan_.absent.contains(server.first);
-    });
-    for (const auto& [id, server] : servers) newcomers_.insert(id);
+    std::erase_if(servers, [&](const auto& server) { return !newcomers_.contains(server.first); });
     const Harbor& harbor = console.harbor();
     for (const ReplicaId id : newcomers_) {
       if (waits_here(harbor, *plan_.next.member(id)) && !running_replica(harbor.dir, id.value))
@@ -170,8 +190,8 @@ class Crossing {
     }
     if (excuse(missing) || Clock::now() < deadline_) return;
     throw refused("not ready: " + who +
-                  ". The present configuration goes on; mend that and run the same command again, or run 'breakwater "
-                  "group cancel'");
+                  ". The present configuration goes on; mend that and run the same command again, if need be with "
+                  "--absent ID, or run 'breakwater group cancel'");
   }
 
   // A member that stays may lie, and must not hold up the change. It keeps its place, and comes when it can. But one
@@ -208,8 +228,9 @@ class Crossing {
 
 }  // namespace
 
-Changed carry_out(Console& console, PlannedChange plan) {
-  Crossing crossing(console, std::move(plan));
+Changed carry_out(Console& console, PlannedChange plan, std::optional<std::set<ReplicaId>> newcomers) {
+  if (!newcomers) newcomers = newcomers_of(console, plan);
+  Crossing crossing(console, std::move(plan), std::move(*newcomers));
   const std::optional<Clock::time_point> ordered = crossing.cross();
   const Changed changed = wait_until_begun(console, crossing.plan().ends, ordered);
   if (changed.era.configuration != crossing.plan().next) crossing.give_way();
@@ -225,10 +246,11 @@ Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Cl
                   "and switch nothing off until the same command succeeds");
   };
   for (; console.chain().after(ended).empty(); console.wait(milliseconds(2))) expect_time();
+  console.save();
+  start_successors(console);
   console.order(RollCall{});
   const milliseconds took = ordered ? std::chrono::ceil<milliseconds>(Clock::now() - *ordered) : milliseconds(0);
   Changed changed{*console.chain().named(console.chain().after(ended).front().name()), {}, {}, took};
-  console.save();
 
   for (const Clock::time_point for_all = Clock::now() + std::chrono::seconds(2);; console.wait(milliseconds(10))) {
     const GroupReports reports = console.ask({}, console.timeout());

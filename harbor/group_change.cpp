@@ -3,11 +3,14 @@
 
 #include <algorithm>
 
+#include "chain/possession.hpp"
 #include "harbor/group_status.hpp"
 #include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
+#include "harbor/key_request.hpp"
 #include "harbor/proof_file.hpp"
 #include "node/key_files.hpp"
+#include "node/process_table.hpp"
 
 namespace breakwater {
 
@@ -35,6 +38,10 @@ class Note {
     if (const auto written = write_new_file(file_, out.take()); !written) throw UserError(written.error());
   }
   void remove() const { std::filesystem::remove(file_); }
+  bool is_old() const {
+    constexpr std::chrono::minutes kOld{10};
+    return std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(file_) > kOld;
+  }
 
  private:
   std::filesystem::path file_;
@@ -53,6 +60,21 @@ bool has_happened(const Sketch& sketch, const Chain& chain) {
   };
   return began.engine == sketch.next.engine && began.protocol == sketch.next.protocol &&
          std::ranges::equal(sketch.next.replicas, began.replicas, is_as_drawn);
+}
+
+// The note outlives a change that another operator finished, or whose command was killed at the very end. Later, the
+// same words may mean a new need: the disk is lost again, or the keys are stolen again.
+bool is_needed_again(const Harbor& harbor, const Wishes& wishes, const Note& note, const GroupReports& reports) {
+  const auto is_lost = [&](std::uint32_t number) {
+    const ReplicaId id(number);
+    const Member* const member = harbor.config.member(id);
+    if (member == nullptr || reports.contains(id)) return false;
+    return !KeyFiles(successor_keys_dir(harbor, id)).has_spare(member->keys()) &&
+           !KeyFiles(harbor.replica_dir(id)).has_spare(member->keys());
+  };
+  const bool may_be_repeated = wishes.add.empty() && wishes.remove.empty() && wishes.move.empty() &&
+                               wishes.replace.empty() && wishes.requests.empty();
+  return may_be_repeated ? note.is_old() : std::ranges::any_of(wishes.replace, is_lost) && wishes.add.empty();
 }
 
 std::string replicas(const std::set<ReplicaId>& ids) {
@@ -74,6 +96,7 @@ class Planner {
     ask_members();
     if (console_.chain().latest().name != sketch_.ends)
       throw refused("another operator's change came first; see 'breakwater group show'");
+    find_successors();
     expect_few_moves();
     expect_new_programs(status);
     expect_quorum();
@@ -91,6 +114,9 @@ class Planner {
     return plan_;
   }
 
+  // The members that are replaced though they work. They vote until the border, and their successors start after it.
+  const std::set<ReplicaId>& succeeded() const { return succeeded_; }
+
  private:
   // It brings its own keys for the next configuration, over its present connection.
   bool stays(ReplicaId id) const { return !sketch_.fresh.contains(id) && sketch_.next.member(id)->is_vacant(); }
@@ -105,21 +131,43 @@ class Planner {
       return plan_.next.member(id) != nullptr && stays(id) && !plan_.absent.contains(id) && !reports_.contains(id) &&
              !member.is_vacant() && !is_local(member.host);
     };
+    const CurveKeyPair challenge = new_curve_key_pair();
     do {
-      reports_ = console_.ask({.with_next_keys = true}, console_.timeout());
+      reports_ = console_.ask({.with_next_keys = true, .challenge = challenge.public_key}, console_.timeout());
     } while (std::ranges::any_of(harbor_.config.replicas, is_awaited) && Console::Clock::now() < deadline);
+    for (auto& [id, r] : reports_) {
+      if (!r.next_keys || !r.possession || !proves_possession(*r.possession, id, *r.next_keys, challenge))
+        r.next_keys.reset();
+    }
+  }
+
+  // If it stopped before the border, it would be one more fault, and one silent liar could stop the group for good.
+  void find_successors() {
+    for (const ReplicaId id : sketch_.fresh) {
+      const Member* const present = harbor_.config.member(id);
+      if (present == nullptr || !lives_here(harbor_, *present)) continue;
+      const std::optional<SecretKeys> keys = KeyFiles(harbor_.replica_dir(id)).current();
+      const bool works = reports_.contains(id)
+                             ? reports_.at(id).votes
+                             : keys && keys->public_keys() == present->keys() && running_replica(harbor_.dir, id.value);
+      if (!works) continue;
+      if (!is_local(sketch_.next.member(id)->host)) {
+        throw refused(replicas({id}) +
+                      " works, and would have to stop before the change; run 'breakwater group request' on its new "
+                      "host, and use --request");
+      }
+      succeeded_.insert(id);
+    }
+    plan_.absent.insert(succeeded_.begin(), succeeded_.end());
   }
 
   // Nobody can ask the old process of a moved id for the last slot.
   void expect_few_moves() const {
-    const auto moves = std::ranges::count_if(plan_.next.replicas, [&](const auto& entry) {
-      const Member* const before = harbor_.config.member(entry.first);
-      return before != nullptr &&
-             (before->host != entry.second.host || before->client_port != entry.second.client_port);
-    });
-    if (moves > harbor_.quorums().f) {
-      throw refused("one change may move " + std::to_string(harbor_.quorums().f) +
-                    " of these replicas; move the others afterwards");
+    std::set<ReplicaId> moved = moved_members(harbor_.config.present(), plan_.next);
+    moved.insert(succeeded_.begin(), succeeded_.end());
+    if (moved.size() > harbor_.quorums().f) {
+      throw refused("one change may move or replace " + std::to_string(harbor_.quorums().f) +
+                    " replicas that work, not " + replicas(moved) + "; do the others afterwards");
     }
   }
 
@@ -131,17 +179,10 @@ class Planner {
     }
   }
 
-  // A replica of this machine that is replaced has to stop before the change.
   void expect_quorum() const {
     std::set<ReplicaId> missing;
     for (const auto& [id, member] : harbor_.config.replicas) {
-      const bool stops = sketch_.fresh.contains(id) && lives_here(harbor_, member);
-      if (stops && !is_local(sketch_.next.member(id)->host) && reports_.contains(id)) {
-        throw refused(replicas({id}) +
-                      " works, and would have to stop before the change; run 'breakwater group request' on its new "
-                      "host, and use --request");
-      }
-      if (stops || !reports_.contains(id) || !reports_.at(id).votes) missing.insert(id);
+      if (!reports_.contains(id) || !reports_.at(id).votes) missing.insert(id);
     }
     const Quorums quorums = harbor_.quorums();
     if (quorums.n - missing.size() >= quorums.quorum) return;
@@ -150,7 +191,8 @@ class Planner {
                                                    "; see 'breakwater status'. Nothing was changed");
   }
 
-  // A liar may offer keys that somebody else has. The group would refuse the whole plan for that.
+  // A liar may offer keys that it has used before, or shares with another liar. The group would refuse the whole plan
+  // for that.
   void forget_taken_keys() {
     for (auto& [id, report] : reports_) {
       if (sketch_.next.member(id) == nullptr || !stays(id) || plan_.absent.contains(id)) report.next_keys.reset();
@@ -240,13 +282,24 @@ class Planner {
   const Sketch& sketch_;
   PlannedChange plan_;
   GroupReports reports_;
+  std::set<ReplicaId> succeeded_;
 };
 
 // Gives each fresh member a directory with keys. An interrupted run may have done that already.
-void prepare_homes(Console& console, Sketch& sketch) {
+void prepare_homes(Console& console, Sketch& sketch, const std::set<ReplicaId>& succeeded) {
   const Harbor& harbor = console.harbor();
   for (const ReplicaId id : sketch.fresh) {
     Member& member = sketch.next.replicas.at(id);
+    const auto take_keys_in = [&](const std::filesystem::path& directory) {
+      const PublicKeys keys = next_keys_in(harbor, directory);
+      member.key = keys.key;
+      member.curve_key = keys.curve_key;
+    };
+    if (succeeded.contains(id)) {
+      take_keys_in(successor_keys_dir(harbor, id));
+      continue;
+    }
+    std::filesystem::remove_all(successor_keys_dir(harbor, id));
     const bool has_keys = KeyFiles(harbor.replica_dir(id)).has_spare(member.keys());
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
     const bool was_used = std::ranges::any_of(console.chain().eras(),
@@ -254,9 +307,7 @@ void prepare_homes(Console& console, Sketch& sketch) {
     if (const auto place = was_used ? clear_home(harbor, id) : std::nullopt) {
       console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
     }
-    const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
-    member.key = keys.key;
-    member.curve_key = keys.curve_key;
+    take_keys_in(harbor.replica_dir(id));
   }
 }
 
@@ -275,20 +326,21 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
                                     const std::function<bool(const PlannedChange&)>& shown) {
   const Harbor& harbor = console.harbor();
   const Note note(harbor, wishes);
-  console.ask({}, console.timeout());  // the group may have moved on
+  const GroupReports reports = console.ask({}, console.timeout());  // the group may have moved on
   std::optional<Sketch> sketch = note.read();
   std::optional<Changed> changed;
-  if (sketch && has_happened(*sketch, console.chain())) {
+  if (sketch && has_happened(*sketch, console.chain()) && !is_needed_again(harbor, wishes, note, reports)) {
     if (!shown({sketch->ends, console.chain().after(sketch->ends).front().next, {}})) return std::nullopt;
     console.progress() << "an earlier run of this command has ordered that already" << std::endl;
     changed = wait_until_begun(console, sketch->ends, std::nullopt);
   } else {
     if (!sketch || sketch->ends != console.chain().latest().name) sketch = sketch_of(harbor, wishes);
     constexpr std::chrono::seconds kForStatus{2};
-    PlannedChange plan = Planner(console, wishes, *sketch).plan(ask_group(harbor, kForStatus, false));
+    Planner planner(console, wishes, *sketch);
+    PlannedChange plan = planner.plan(ask_group(harbor, kForStatus, false));
     expect_to_fit_in_a_command(plan);
     if (!shown(plan)) return std::nullopt;
-    prepare_homes(console, *sketch);
+    prepare_homes(console, *sketch, planner.succeeded());
     note.write(*sketch);
     for (const ReplicaId id : sketch->fresh) {
       const Member& member = plan.next.replicas[id] = sketch->next.replicas.at(id);
@@ -298,7 +350,9 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
     }
     console.save();
     console.approve(plan);
-    changed = carry_out(console, plan);
+    std::set<ReplicaId> newcomers = sketch->fresh;
+    for (const std::string& file : wishes.requests) newcomers.insert(read_member_request(file, harbor).id);
+    changed = carry_out(console, plan, newcomers);
   }
   note.remove();
   return changed;

@@ -34,7 +34,7 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
   } else if (const auto* question = std::get_if<GroupQuestion>(&body);
              question != nullptr && from.client <= kLastClient) {
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
-    answer = parts_.succession.answer(GroupQuestion{question->with_clients, question->with_next_keys && is_operator});
+    answer = parts_.succession.answer(is_operator ? *question : GroupQuestion{question->with_clients});
   } else {
     return refuse(RejectReason::not_permitted);
   }

@@ -23,4 +23,12 @@ bool can_listen(const std::string& host, std::uint16_t port) {
   return is_bound;
 }
 
+bool may_overlap(const std::string& one, const std::string& other) {
+  const auto is_name = [](const std::string& host) {
+    in6_addr address{};
+    return ::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1;
+  };
+  return one == other || is_name(one) || is_name(other);
+}
+
 }  // namespace breakwater

@@ -10,4 +10,7 @@ namespace breakwater {
 // empty host, the answer is about every IPv4 interface.
 bool can_listen(const std::string& host, std::uint16_t port);
 
+// Whether listeners at these two hosts may be in each other's way, if they use one port.
+bool may_overlap(const std::string& one, const std::string& other);
+
 }  // namespace breakwater

@@ -139,7 +139,7 @@ std::string ProcessHost::why_not(const Member& self, const Configuration& next) 
     const std::uint16_t port = of_clients ? self.client_port : self.replica_port;
     const bool is_own_port = address_ && port == (of_clients ? address_->client_port : address_->replica_port);
     if (is_own_port && stays_on_host) continue;
-    if (!can_listen(self.host, is_own_port ? 0 : port)) {
+    if (!can_listen(self.host, is_own_port && may_overlap(address_->host, self.host) ? 0 : port)) {
       return "it cannot listen on " + self.host + ", port " + std::to_string(port);
     }
   }

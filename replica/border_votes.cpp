@@ -1,6 +1,7 @@
 // What a replica signs about a border: that it is ready for the next configuration, and that its own has ended.
 #include <algorithm>
 
+#include "chain/possession.hpp"
 #include "replica/succession.hpp"
 #include "replication/assert.hpp"
 #include "replication/mutant.hpp"
@@ -72,6 +73,7 @@ GroupReport Succession::answer(const GroupQuestion& question) {
     return report;
   }
   report.next_keys = keys->public_keys();
+  if (question.challenge) report.possession = prove_possession(parts_.self, *keys, *question.challenge);
   say_if_ready(report);
   return report;
 }

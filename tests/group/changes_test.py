@@ -1,5 +1,7 @@
 """Changes the members, the engine and the settings of a running group."""
+import os
 import shutil
+import socket
 
 from rig import HarborTest, wait_until
 
@@ -57,6 +59,10 @@ class Changes(HarborTest):
         self.assertIn("at least 4", self.change("--remove", 3, expect=1)["reason"])
         self.run_words("group", "change", "--remove", 9, expect=2)
         self.run_words("group", "change", "--set", "tick_ms=0", expect=2)
+        self.assertIn("tick_ms", self.change("--set", "tick_ms=1000", "--set", "max_clock_skew_ms=100", expect=1)["reason"])
+        self.assertIn("works", self.change("--move", "1=far.invalid:7000", expect=1)["reason"])
+        with socket.create_server(("127.0.0.2", 0)) as other:
+            self.assertIn("cannot listen", self.change("--move", "1=127.0.0.2:%d" % other.getsockname()[1], "--timeout", 4, expect=1)["reason"])
         self.change("--add", "127.0.0.1", "--as", "desk-1", expect=1)
         self.change("--add", "127.0.0.1", "--dry-run")
         self.assertFalse((self.dir / "replica-4").exists())
@@ -64,10 +70,61 @@ class Changes(HarborTest):
         self.assertIsNotNone(self.ask("group", "show")["pending"])
         self.ask("group", "cancel")
         self.kill(3)
-        self.assertIn("replicas 2, 3", self.change("--replace", 2, expect=3)["reason"])
+        self.assertIn("replicas 2, 3", self.change("--replace", 2, expect=1)["reason"])
         self.reserve(1)
         shown = self.ask("group", "show")
         self.assertEqual((len(shown["configurations"]), shown["pending"]), (1, None))
+
+    def test_a_replica_that_works_is_replaced_only_after_the_border(self):
+        self.start("--fault-injection", start=["--byzantine", "3=silent"])  # so the group needs every other member
+        self.start_load()
+        key = (self.dir / "replica-2" / "key").read_text()
+        self.assertIn(2, self.change("--replace", 2)["voting"])
+        self.assertNotEqual((self.dir / "replica-2" / "key").read_text(), key)
+        self.assertTrue((self.dir / "replica-2" / "store.former").exists())
+        self.expect_sound()
+
+    def test_one_of_two_operators_cannot_take_a_replica_out(self):
+        self.start()
+        self.ask("client", "add", "second", "--role", "operator")
+        self.change("--set", "operators_needed=2")
+        key = (self.dir / "replica-2" / "key").read_text()
+        said = self.change("--replace", 2, "--as", "operator", expect=None)["reason"].split()
+        self.assertEqual((self.dir / "replica-2" / "key").read_text(), key)
+        self.assertTrue(self.replicas()[2]["votes"])
+        self.assertIn(2, self.ask("group", "approve", said[said.index("approve") + 1], "--as", "second")["voting"])
+        self.expect_sound()
+
+    def test_a_liar_that_forgets_its_next_keys_does_not_hold_up_a_change(self):
+        self.start()
+        command = self.begin("group", "change", "--add", "127.0.0.1")
+        while not (self.dir / "change.pending").exists() and command.poll() is None:
+            pass
+        for spare in (self.dir / "replica-3").glob("key.next-*"):
+            spare.unlink()
+        self.assertEqual((command.communicate()[1].count("not ready"), command.returncode), (0, 0))
+
+    def test_the_note_of_an_old_change_does_not_stand_for_a_new_one(self):
+        self.start()
+        self.ask("client", "add", "second", "--role", "operator")
+        self.change("--set", "operators_needed=2")
+        note = self.dir / "change.pending"
+
+        def with_two_operators(*words):
+            said = self.change(*words, "--as", "operator", expect=None)["reason"].split()
+            kept = note.read_bytes()
+            self.ask("group", "approve", said[said.index("approve") + 1], "--as", "second")
+            note.write_bytes(kept)  # as if the second operator had another machine
+
+        for _ in range(2):
+            self.kill(2)
+            shutil.rmtree(self.dir / "replica-2" / "store")
+            with_two_operators("--replace", 2)
+        with_two_operators("--rotate", 1)
+        os.utime(note, (0, 0))
+        with_two_operators("--rotate", 1)
+        self.assertEqual(self.change("--rotate", 1, "--as", "operator")["outcome"], "begun")  # the note is new now
+        self.assertEqual(self.ask("status")["configuration"], 6)
 
     def test_an_interrupted_change_goes_on_and_happens_once(self):
         self.start()
