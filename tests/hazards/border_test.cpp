@@ -177,6 +177,35 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
   world.judge();
 }
 
+// Two backups hear a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
+// next view would need the third backup to take a body whose signature it cannot accept.
+BOOST_AUTO_TEST_CASE(a_request_that_two_backups_only_heard_does_not_stop_the_next_view) {
+  ChangingWorld world(changing(Engines::pbft, 0));
+  Request heard = *world.make_signed_request(5, 1, booking::Reserve{{"V", std::nullopt, "A"}, 900});
+  heard.signature.bytes[0] ^= 1;
+  const auto request = std::make_shared<const Request>(heard);
+  const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + world.now_ms() * 1000), {request});
+  const Statement proposal{StatementKind::pre_prepare,         world.history().group(),
+                           {SignerRole::replica, 0},           ViewNumber(0),
+                           world.replica(1).executed().next(), batch->digest};
+  bool was_prepared = false;
+  world.filter([&](ReplicaId, ReplicaId, const Message& m) {
+    was_prepared |= dynamic_cast<const pbft::Prepare*>(&m) != nullptr && world.status(1).view == ViewNumber(0);
+    return true;
+  });
+  for (const ReplicaId backup : {ReplicaId(1), ReplicaId(2)}) {
+    world.send_request(request, backup);
+    world.inject(ReplicaId(0), backup,
+                 std::make_shared<pbft::PrePrepare>(SignedStatement{proposal, world.crypto().sign(proposal)}, batch),
+                 20);
+  }
+  world.run_for(100);
+  BOOST_TEST(!was_prepared);
+  BOOST_TEST((world.status(1).suspects.size() == 1u && world.status(2).suspects.size() == 1u));
+  world.crash(0);
+  world.judge();
+}
+
 BOOST_AUTO_TEST_CASE(a_high_term_does_not_outlast_its_configuration) {
   ChangingWorld world(changing(Engines::raft));
   for (int terms = 0; terms < 4; ++terms) {
