@@ -13,7 +13,7 @@ std::string in_words(GroupReason reason) {
   switch (reason) {
     case GroupReason::not_permitted: return "only an operator may do that; name one with --as";
     case GroupReason::configuration_ended:
-    case GroupReason::superseded: return "another operator's change came first; see 'breakwater group show'";
+    case GroupReason::superseded: return kAnotherCameFirst;
     case GroupReason::cannot_start: return "that configuration cannot start";
     case GroupReason::key_taken: return "a replica or a client has these keys already; make new ones";
     case GroupReason::name_taken: return "a client has or had this name; choose another";

@@ -14,6 +14,8 @@ struct NotDone : std::runtime_error {
   Because because;
 };
 inline NotDone refused(const std::string& line) { return {NotDone::Because::refused, line}; }
+inline constexpr const char* kAnotherCameFirst =
+    "another operator's change came first, and this one was not made; see 'breakwater group show'";
 
 using GroupReports = std::map<ReplicaId, GroupReport>;
 

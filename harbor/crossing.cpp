@@ -38,7 +38,10 @@ std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
 void start_successors(Console& console) {
   const Harbor& harbor = console.harbor();
   for (const auto& [id, member] : harbor.config.replicas) {
-    if (!hand_over_home(harbor, member, console.progress())) continue;
+    if (!has_successor_keys(harbor, member)) continue;
+    if (const auto place = clear_home(harbor, id))
+      console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
+    move_successor_keys_in(harbor, id);
     const pid_t pid = spawn_replica(harbor, id, "");
     // Otherwise the next question would take it for gone.
     while (!running_replica(harbor.dir, id.value) && !has_ended(pid)) console.wait(milliseconds(2));
@@ -94,7 +97,7 @@ class Crossing {
   const PlannedChange& plan() const { return plan_; }
   [[noreturn]] void give_way() const {
     if (!has_ended()) stop_newcomers(console_.harbor(), plan_);
-    throw refused("another operator's change came first, and this one was not made; see 'breakwater group show'");
+    throw refused(kAnotherCameFirst);
   }
 
  private:

@@ -8,7 +8,7 @@
 #include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/key_request.hpp"
-#include "harbor/proof_file.hpp"
+#include "harbor/note.hpp"
 #include "node/key_files.hpp"
 #include "node/process_table.hpp"
 
@@ -17,36 +17,20 @@ namespace breakwater {
 namespace {
 
 constexpr const char* kNote = "change.pending";
+constexpr std::chrono::minutes kOldNote{10};
 
-// Lets the same command go on after an interruption: with the same ids, ports and keys, and never a second time.
-class Note {
- public:
-  Note(const Harbor& harbor, const Wishes& wishes) : file_(harbor.dir / kNote), wishes_(wishes.digest()) {}
+std::optional<Sketch> sketch_in(const Note& note) {
+  const Bytes bytes = note.read();
+  Reader in(bytes);
+  const PlannedChange kept = decode_plan(in);
+  return in.finished() ? std::optional(Sketch{kept.ends, kept.next, kept.absent}) : std::nullopt;
+}
 
-  std::optional<Sketch> read() const {
-    constexpr std::size_t kLongest = 65536;
-    const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
-    Reader in(bytes);
-    const bool is_same = in.fixed<Digest>() == wishes_;
-    const PlannedChange kept = decode_plan(in);
-    return is_same && in.finished() ? std::optional(Sketch{kept.ends, kept.next, kept.absent}) : std::nullopt;
-  }
-  void write(const Sketch& sketch) const {
-    Writer out;
-    encode(out.fixed(wishes_), PlannedChange{sketch.ends, sketch.next, sketch.fresh});
-    remove();
-    if (const auto written = write_new_file(file_, out.take()); !written) throw UserError(written.error());
-  }
-  void remove() const { std::filesystem::remove(file_); }
-  bool is_old() const {
-    constexpr std::chrono::minutes kOld{10};
-    return std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(file_) > kOld;
-  }
-
- private:
-  std::filesystem::path file_;
-  Digest wishes_;
-};
+void keep(const Sketch& sketch, const Note& note) {
+  Writer out;
+  encode(out, PlannedChange{sketch.ends, sketch.next, sketch.fresh});
+  note.write(out.bytes());
+}
 
 // Whether the configuration after the sketch's end is the one that it drew.
 bool has_happened(const Sketch& sketch, const Chain& chain) {
@@ -69,12 +53,11 @@ bool is_needed_again(const Harbor& harbor, const Wishes& wishes, const Note& not
     const ReplicaId id(number);
     const Member* const member = harbor.config.member(id);
     if (member == nullptr || reports.contains(id)) return false;
-    return !KeyFiles(successor_keys_dir(harbor, id)).has_spare(member->keys()) &&
-           !KeyFiles(harbor.replica_dir(id)).has_spare(member->keys());
+    return !has_successor_keys(harbor, *member) && !KeyFiles(harbor.replica_dir(id)).has_spare(member->keys());
   };
   const bool may_be_repeated = wishes.add.empty() && wishes.remove.empty() && wishes.move.empty() &&
                                wishes.replace.empty() && wishes.requests.empty();
-  return may_be_repeated ? note.is_old() : std::ranges::any_of(wishes.replace, is_lost) && wishes.add.empty();
+  return may_be_repeated ? note.age() > kOldNote : std::ranges::any_of(wishes.replace, is_lost) && wishes.add.empty();
 }
 
 std::string replicas(const std::set<ReplicaId>& ids) {
@@ -94,8 +77,7 @@ class Planner {
   PlannedChange plan(const GroupStatus& status) {
     for (const std::uint32_t id : wishes_.absent) plan_.absent.insert(ReplicaId(id));
     ask_members();
-    if (console_.chain().latest().name != sketch_.ends)
-      throw refused("another operator's change came first; see 'breakwater group show'");
+    if (console_.chain().latest().name != sketch_.ends) throw refused(kAnotherCameFirst);
     find_successors();
     expect_few_moves();
     expect_new_programs(status);
@@ -325,9 +307,9 @@ void forget_change(const Harbor& harbor) { std::filesystem::remove(harbor.dir / 
 std::optional<Changed> change_group(Console& console, const Wishes& wishes,
                                     const std::function<bool(const PlannedChange&)>& shown) {
   const Harbor& harbor = console.harbor();
-  const Note note(harbor, wishes);
+  const Note note(harbor.dir / kNote, wishes);
   const GroupReports reports = console.ask({}, console.timeout());  // the group may have moved on
-  std::optional<Sketch> sketch = note.read();
+  std::optional<Sketch> sketch = sketch_in(note);
   std::optional<Changed> changed;
   if (sketch && has_happened(*sketch, console.chain()) && !is_needed_again(harbor, wishes, note, reports)) {
     if (!shown({sketch->ends, console.chain().after(sketch->ends).front().next, {}})) return std::nullopt;
@@ -341,7 +323,7 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
     expect_to_fit_in_a_command(plan);
     if (!shown(plan)) return std::nullopt;
     prepare_homes(console, *sketch, planner.succeeded());
-    note.write(*sketch);
+    keep(*sketch, note);
     for (const ReplicaId id : sketch->fresh) {
       const Member& member = plan.next.replicas[id] = sketch->next.replicas.at(id);
       if (is_local(member.host) || !std::filesystem::exists(harbor.replica_dir(id))) continue;

@@ -49,16 +49,16 @@ std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id) {
   return harbor.replica_dir(id) / "successor";
 }
 
-bool hand_over_home(const Harbor& harbor, const Member& member, std::ostream& progress) {
-  const std::filesystem::path home = harbor.replica_dir(member.id), waiting = successor_keys_dir(harbor, member.id);
-  if (!KeyFiles(waiting).has_spare(member.keys())) return false;
-  if (const auto place = clear_home(harbor, member.id))
-    progress << "the old store of replica " << member.id.value << " is now " << place->string() << std::endl;
+bool has_successor_keys(const Harbor& harbor, const Member& member) {
+  return KeyFiles(successor_keys_dir(harbor, member.id)).has_spare(member.keys());
+}
+
+void move_successor_keys_in(const Harbor& harbor, ReplicaId id) {
+  const std::filesystem::path home = harbor.replica_dir(id), waiting = successor_keys_dir(harbor, id);
   for (const auto& entry : std::filesystem::directory_iterator(waiting))
     std::filesystem::rename(entry.path(), home / entry.path().filename());
   std::filesystem::remove(waiting);
   sync_directory(home);
-  return true;
 }
 
 Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost) {

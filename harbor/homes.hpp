@@ -12,10 +12,11 @@ PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& direc
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
 std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place = {});
 
-// A replica that works keeps its directory until its configuration has ended. The keys of its successor wait here.
+// A replica keeps its directory until its configuration has ended. The keys of its successor wait here.
 std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id);
-// If the keys of `member` wait there: clears its directory, moves them in, and returns true.
-bool hand_over_home(const Harbor& harbor, const Member& member, std::ostream& progress);
+bool has_successor_keys(const Harbor& harbor, const Member& member);
+// The caller has cleared the directory.
+void move_successor_keys_in(const Harbor& harbor, ReplicaId id);
 
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
 Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost);

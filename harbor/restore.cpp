@@ -7,7 +7,7 @@
 #include "harbor/group_status.hpp"
 #include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
-#include "harbor/proof_file.hpp"
+#include "harbor/note.hpp"
 #include "net/inquiry.hpp"
 #include "node/former_stores.hpp"
 #include "node/key_files.hpp"
@@ -65,32 +65,14 @@ std::uint64_t next_lowest_request(std::uint64_t before) {
 }
 
 // The break as far as it is signed. The next operator takes this file along.
-class Draft {
- public:
-  Draft(const Harbor& harbor, const Wishes& wishes) : file_(harbor.dir / "restore.pending"), wishes_(wishes.digest()) {}
-  const std::filesystem::path& file() const { return file_; }
-
-  std::optional<Border> read(const audit::CheckpointFile& checkpoint) const {
-    constexpr std::size_t kLongest = 65536;
-    const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
-    Reader in(bytes);
-    const bool is_same = in.fixed<Digest>() == wishes_;
-    const Border border = decode_border(in);
-    const bool fits = is_same && in.finished() && border.is_break && border.slot == checkpoint.sequence &&
-                      border.root == checkpoint.root;
-    return fits ? std::optional(border) : std::nullopt;
-  }
-  void write(const Border& border) const {
-    Writer out;
-    encode(out.fixed(wishes_), border);
-    std::filesystem::remove(file_);
-    if (const auto written = write_new_file(file_, out.take()); !written) throw UserError(written.error());
-  }
-
- private:
-  std::filesystem::path file_;
-  Digest wishes_;
-};
+std::optional<Border> draft_in(const Note& note, const audit::CheckpointFile& checkpoint) {
+  const Bytes bytes = note.read();
+  Reader in(bytes);
+  const Border border = decode_border(in);
+  const bool fits =
+      in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root;
+  return fits ? std::optional(border) : std::nullopt;
+}
 
 // Keys that were in a directory during the disaster may be known to others, so all are new.
 Border draw_break(const Harbor& harbor, const audit::CheckpointFile& file, const Wishes& wishes) {
@@ -98,7 +80,7 @@ Border draw_break(const Harbor& harbor, const audit::CheckpointFile& file, const
   next.protocol.lowest_request = next_lowest_request(next.protocol.lowest_request);
   for (auto& [id, member] : next.replicas) {
     if (!member.is_vacant()) continue;
-    const std::filesystem::path waiting = harbor.replica_dir(id) / "restoring";
+    const std::filesystem::path waiting = successor_keys_dir(harbor, id);
     std::filesystem::remove_all(waiting);
     const PublicKeys keys = next_keys_in(harbor, waiting);
     member.key = keys.key;
@@ -145,20 +127,16 @@ void tell_of_clients(const Clients& latest, const Clients& restored, std::ostrea
 
 // The new keys move into the directory last, so a directory that has them is complete.
 void restore_home(const Harbor& harbor, const Member& member, const audit::CheckpointFile& file, std::ostream& advice) {
-  const std::filesystem::path home = harbor.replica_dir(member.id), waiting = home / "restoring";
-  const std::vector<SecretKeys> keys = KeyFiles(waiting).spares();
+  const std::filesystem::path home = harbor.replica_dir(member.id);
   const std::string id = std::to_string(member.id.value);
-  if (keys.size() != 1 || keys.front().public_keys() != member.keys()) {
+  if (!has_successor_keys(harbor, member)) {
     advice << "on " << member.host << ": take the new cluster.toml; unless replica " << id
            << " has a store from this restore, run 'breakwater store import --replica " << id << " FILE'\n";
     return;
   }
   clear_home(harbor, member.id, place_for_given_up_store(home, file.sequence));
   fill_store(harbor, member.id, file);
-  for (const auto& entry : std::filesystem::directory_iterator(waiting))
-    std::filesystem::rename(entry.path(), home / entry.path().filename());
-  std::filesystem::remove(waiting);
-  sync_directory(home);
+  move_successor_keys_in(harbor, member.id);
   if (!is_local(member.host))
     advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
 }
@@ -172,8 +150,8 @@ Border restore_group(const std::filesystem::path& dir, const std::string& checkp
   Harbor harbor = open_harbor(dir);
   const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
   harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
-  const Draft draft(harbor, wishes);
-  std::optional<Border> border = draft.read(file);
+  const Note draft(harbor.dir / "restore.pending", wishes);
+  std::optional<Border> border = draft_in(draft, file);
   const bool is_recorded = border && border->name() == harbor.config.chain().latest().name;
   if (!is_recorded) {
     expect_standstill(harbor);
@@ -184,7 +162,9 @@ Border restore_group(const std::filesystem::path& dir, const std::string& checkp
     restored.config.clients = clients_in(file, harbor);
     sign(*border, harbor, file, as);
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
-    draft.write(*border);
+    Writer signed_so_far;
+    encode(signed_so_far, *border);
+    draft.write(signed_so_far.bytes());
     if (const auto lack = audit::refusal_of_break(file, chain, harbor.config.clients)) {
       throw NotDone(NotDone::Because::waits_for_operators,
                     "more operators must sign this restore; the next one takes " + draft.file().string() +
@@ -203,7 +183,7 @@ Border restore_group(const std::filesystem::path& dir, const std::string& checkp
     else clear_home(harbor, id, place_for_given_up_store(harbor.replica_dir(id), file.sequence));
     give_up_former_stores(harbor.replica_dir(id), file.sequence);
   }
-  std::filesystem::remove(draft.file());
+  draft.remove();
   return *border;
 }
 
