@@ -172,15 +172,27 @@ def lost_disk(site):
 
 
 def keys_from_the_operator(site):
-    """The whole disk is gone, and the operator makes the keys."""
-    host = site.hosts[1]
-    host.stop()
-    shutil.rmtree(host.files / "replica-1")
-    assert "not ready" in site.change("--replace", 1, "--timeout", 5, expect=(1,))
-    host.take(site.office, CLUSTER)
-    host.take(site.office, "replica-1", move=True)
-    host.start(1)
-    site.change("--replace", 1)
+    """Without requests: the whole disk is gone, a replica moves to another host, and one more comes."""
+    def install(number, *command):
+        host = site.hosts[number]
+        assert "not ready" in site.do(site.office, *command, "--timeout", 5, expect=(1,))
+        host.take(site.office, CLUSTER)
+        host.take(site.office, f"replica-{number}", move=True)
+        host.start(number)
+        site.do(site.office, *command)
+        site.all_vote()
+
+    site.hosts[1].stop()
+    shutil.rmtree(site.hosts[1].files / "replica-1")
+    install(1, "rejoin", "--id", 1)
+    old, site.hosts[2] = site.hosts[2], site.machines.new("host")
+    install(2, "group", "change", "--move", f"2={site.hosts[2].address}:7400")
+    has_left(old)
+    number, site.unused_id = site.unused_id, site.unused_id + 1
+    site.hosts[number] = site.machines.new("host")
+    install(number, "group", "change", "--add", f"{site.hosts[number].address}:7400")
+    site.change("--remove", number)
+    has_left(site.hosts.pop(number))
 
 
 def new_keys(site):
@@ -271,6 +283,12 @@ def several_operators(site):
     assert second.ask("group", "show")["pending"] is None
     del site.hosts[number]
     with_both("group", "change", "--set", "operators_needed=1")
+    number, request = site.newcomer(start=False)
+    del site.hosts[number]
+    first = site.office.begin("group", "change", *request, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    assert any("waiting for" in line for line in first.stderr)
+    site.do(second, "group", "change", "--rotate", 0)
+    assert "another operator's change came first" in first.stderr.read() and first.wait() == 1
 
 
 def learner(site):
