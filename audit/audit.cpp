@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <list>
 
+#include "audit/account.hpp"
 #include "audit/blame.hpp"
 #include "audit/sales.hpp"
+#include "audit/states.hpp"
 #include "audit/store_report.hpp"
 #include "replica/past_history.hpp"
-#include "replica/seat.hpp"
+#include "replica/past_seats.hpp"
 
 namespace breakwater::audit {
 
@@ -43,9 +45,10 @@ class Examination {
     compare_sales();
     compare_certified_states();
     if (group_.ever_signs()) judge_signatures();
-    account();
+    account_for_conflicts(group_, report_);
     compare_roots();
     compare_installed_states();
+    compare_given_up_states();
     conclude();
     return std::move(report_);
   }
@@ -62,6 +65,7 @@ class Examination {
     std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
     SequenceNumber replayed_to;               // from slot 1 on
     std::optional<Seat> seat;                 // nothing if it cannot be read
+    std::set<Digest> voted_in;                // the names of those configurations
     InstalledStates installed_before;         // when the audit began to read it
   };
 
@@ -96,6 +100,8 @@ class Examination {
     const auto& [id, store, story, is_former] = source;
     story->installed_before = installed_states(*store).value_or(InstalledStates{});
     if (const auto seat = seat_of(*store)) story->seat = *seat;
+    if (story->seat && group_.chain() != nullptr)
+      story->voted_in = voted_in(*store, *story->seat, *group_.chain()).value_or(std::set<Digest>{});
     note_foreign_borders(group_, *store, story->findings);
     Occupancy occupancy;
     const auto visit = [&](const HistorySlot& history) {
@@ -110,8 +116,12 @@ class Examination {
       }
       if (slot.commits) note_voters(*slot.commits);
       Decision& decision = decided_[slot.sequence];
-      decision.stores[slot.digest].insert(id);
-      decision.views.insert(slot.view);
+      if (history.period.is_hearsay_from(id)) {
+        decision.hearsay.emplace(slot.digest, store);
+      } else {
+        decision.stores[slot.digest].insert(id);
+        decision.views.insert(slot.view);
+      }
       if (history.is_past && !history.answers) story->last_unknown = std::max(story->last_unknown, slot.sequence);
       if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       if (history.answers) story->replayed_to = slot.sequence;
@@ -168,6 +178,14 @@ class Examination {
 
   void find_conflicts() {
     for (auto& [sequence, decision] : decided_) {
+      for (const auto& [digest, store] : decision.hearsay) {
+        const bool agrees = decision.stores.empty() ? decision.hearsay.count(digest) == decision.hearsay.size()
+                                                    : decision.stores.contains(digest);
+        if (agrees || !disputed_.insert(store).second) continue;
+        report_.doubts.push_back(store->where() + " differs from another store in slot " +
+                                 std::to_string(sequence.value) +
+                                 ", which nobody signed; its replica was no member then");
+      }
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
     }
     decided_.clear();
@@ -180,7 +198,7 @@ class Examination {
     if (report_.conflicts.empty()) return;
     std::list<SalesBook> books;
     for (const Source& source : sources_) {
-      if (!begins_with_the_first_slot(*source.store)) continue;
+      if (!begins_with_the_first_slot(*source.store) || disputed_.contains(source.store)) continue;
       SalesBook& book = books.emplace_back();
       Signatures uncounted;  // all this was read before
       Findings known;
@@ -196,14 +214,6 @@ class Examination {
     }
   }
 
-  std::span<Conflict> conflicts_in(const Period& period) {
-    const auto after = [&](SequenceNumber n) {
-      return std::ranges::upper_bound(report_.conflicts, n, {}, &Conflict::sequence);
-    };
-    return {period.base().value == 0 ? report_.conflicts.begin() : after(period.base()),
-            period.end == nullptr ? report_.conflicts.end() : after(period.end->slot)};
-  }
-
   void judge_signatures() {
     std::vector<const Store*> stores;
     for (const Source& source : sources_) {
@@ -212,7 +222,7 @@ class Examination {
     }
     for (const Period& period : group_.periods()) {
       if (!period.signatures || is_one_history()) continue;
-      report_.transcripts += blame(*period.signatures, stores, conflicts_in(period), signatures_);
+      report_.transcripts += blame(*period.signatures, stores, conflicts_in(period, report_), signatures_);
     }
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
@@ -237,8 +247,8 @@ class Examination {
     for (const Period& period : group_.periods()) {
       if (period.end == nullptr) continue;
       if (period.signatures) certified[period.end->slot].insert(period.end->root);
-      note_state(period.end->slot, period.end->root,
-                 "the beginning of configuration " + std::to_string(period.end->next.number));
+      states_.note(period.end->slot, period.end->root,
+                   "the beginning of configuration " + std::to_string(period.end->next.number), !period.signatures);
     }
     for (const Source& source : sources_) {
       if (!group_.ever_signs()) break;
@@ -254,32 +264,6 @@ class Examination {
         if (recomputed != source.story->states.end()) states.insert(recomputed->second);
       }
       if (states.size() > 1) report_.checkpoints_in_conflict.push_back(sequence);
-    }
-  }
-
-  void account() {
-    if (report_.conflicts.empty()) return;
-    const auto unexplained = std::ranges::find_if(group_.periods(), [&](const Period& period) {
-      const std::span<Conflict> conflicts = conflicts_in(period);
-      return period.signatures ? !is_accounted_for(conflicts, period.signatures->config.quorums.weak)
-                               : !conflicts.empty();
-    });
-    if (unexplained == group_.periods().end()) {
-      report_.accountability = Accountability::complete;
-      return;
-    }
-    report_.accountability = Accountability::indeterminate;
-    if (!unexplained->signatures && group_.has_changed()) {
-      report_.indeterminate_because = "the members of configuration " +
-                                      std::to_string(unexplained->era->configuration.number) +
-                                      " sign nothing, so there is no proof";
-    } else if (!unexplained->signatures) {
-      report_.indeterminate_because = "the members of this group sign nothing, so there is no proof";
-    } else if (report_.transcripts == 0) {
-      report_.indeterminate_because =
-          "no store here kept a new-view, so the promises made between the views of the decisions are not known";
-    } else {
-      report_.indeterminate_because = "the new-views that these stores kept do not show who broke a promise";
     }
   }
 
@@ -336,17 +320,26 @@ class Examination {
     }
   }
 
-  // Takes every state that the audit learns of: replayed, certified, kept as a root, or installed.
-  void note_state(SequenceNumber checkpoint, const Digest& root, const Source& source) {
-    note_state(checkpoint, root, source.store->where());
+  // Under Raft, a member may have answered clients from a wrong state that it replaced later. The verdict leaves out
+  // the slots before such a state if nothing can be compared with it.
+  void compare_given_up_states() {
+    for (const Source& source : sources_) {
+      const auto states = given_up_states(*source.store);
+      if (!states) source.story->findings.add(states.error().message);
+      for (const auto& [era, n, root] : states.value_or(std::vector<GivenUpState>{})) {
+        const Period* const period = group_.named(era);
+        const bool has_expired = !source.story->first || n < *source.story->first;
+        if (period == nullptr || period->signatures || has_expired || !source.story->voted_in.contains(era)) continue;
+        if (period->ends_before(n)) last_unconfirmed_ = std::max(last_unconfirmed_, period->end->slot);
+        else if (!states_.knows(n)) last_unconfirmed_ = std::max(last_unconfirmed_, n);
+        else note_state(n, root, source);
+      }
+    }
   }
-  void note_state(SequenceNumber checkpoint, const Digest& root, const std::string& where) {
-    const auto& [first_root, first_place] = states_.try_emplace(checkpoint, root, where).first->second;
-    if (first_root == root) return;
-    unsigned_states_differ_ |= !group_.of_slot(checkpoint).signatures;
-    if (report_.states_differ_at && *report_.states_differ_at <= checkpoint) return;
-    report_.states_differ_at = checkpoint;
-    differing_stores_ = first_place + " and " + where;
+
+  void note_state(SequenceNumber n, const Digest& root, const Source& source) {
+    const Period& period = group_.of_slot(n);
+    states_.note(n, root, source.store->where(), !period.signatures && !period.is_hearsay_from(source.replica));
   }
 
   // Equal batches give equal results only on equal states, and states can be compared only at checkpoints. So a store
@@ -389,6 +382,10 @@ class Examination {
     SequenceNumber end(report_.slots);
     for (const auto& [id, story] : stories_) {
       if (story.read_to && counts(id)) end = std::min(end, *story.read_to);
+      // With the member's keys, it would vote as soon as it is in that configuration. So the member has another store.
+      const bool only_watches = story.seat && !story.seat->votes && story.seat->era == group_.latest().name();
+      if (only_watches && group_.has_changed() && !report_.accused.contains(id))
+        end = std::min(end, group_.latest().base());
     }
     for (const ShortStore& store : report_.short_stores) {
       if (counts(store.replica) || (store.is_old_copy() && !report_.accused.contains(store.replica)))
@@ -438,7 +435,7 @@ class Examination {
     const std::vector<Border> borders = borders_of(*source.store).value_or(std::vector<Border>{});
     const bool has_left = !seat.votes && std::ranges::count(borders, seat.era, &Border::previous) > 0;
     const bool is_intact = !story.has_problems && story.findings.lines().empty();
-    return Witness{source.replica, is_intact, seat.votes_from, from, decided, has_left};
+    return Witness{source.replica, is_intact, story.voted_in, from, decided, has_left};
   }
 
   // Lets the verdict begin after the slots for which these stores cannot vouch, in a group that has changed.
@@ -457,7 +454,7 @@ class Examination {
     }
     Coverage coverage = coverage_of_ended(group_, witnesses);
     report_.unseen = std::move(coverage.unseen);
-    report_.from = std::max(report_.from, coverage.from);
+    report_.from = std::max({report_.from, coverage.from, last_unconfirmed_.next()});
     for (const Overrun& ended : report_.overrun) report_.from = std::max(report_.from, ended.to.next());
   }
 
@@ -509,10 +506,11 @@ class Examination {
     if (has_too_many_liars_) {
       report_.doubts.emplace_back("more replicas are proven liars than the group can tolerate");
     }
+    report_.states_differ_at = states_.differ_at();
     if (report_.states_differ_at) {
-      report_.doubts.push_back("the stores hold different states of one checkpoint: see " + differing_stores_);
+      report_.doubts.push_back("the stores hold different states of one checkpoint: see " + states_.differing_places());
     }
-    const bool states_violate = !report_.checkpoints_in_conflict.empty() || unsigned_states_differ_;
+    const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || report_.signatures.requests_forged != 0 ||
         states_violate) {
       report_.verdict = Verdict::violated;
@@ -525,6 +523,7 @@ class Examination {
   struct Decision {
     std::map<Digest, std::set<ReplicaId>> stores;
     std::set<ViewNumber> views;
+    std::multimap<Digest, const Store*> hearsay;
   };
 
   const Group& group_;
@@ -538,31 +537,15 @@ class Examination {
   std::map<SequenceNumber, Decision> decided_;
   std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
   std::map<SuiteId, DoubleSale> double_sold_;
-  std::string differing_stores_;
-  std::map<SequenceNumber, std::pair<Digest, std::string>> states_;  // the first that was seen of each checkpoint
+  std::set<const Store*> disputed_;  // their hearsay differs from another store
+  States states_;
+  SequenceNumber last_unconfirmed_;      // the last slot of a state that was given up, and cannot be compared
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
-  bool unsigned_states_differ_ = false;  // in a configuration whose members sign nothing
   bool has_too_many_liars_ = false;
   SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };
 
 }  // namespace
-
-const Chain* Report::chain_of(const pbft::Evidence& proof) const {
-  for (const std::optional<Chain>* known : {&chain, &given_up_chain}) {
-    if (*known && (*known)->named(proof.first.statement.cluster) != nullptr) return &**known;
-  }
-  return nullptr;
-}
-
-void Report::name_accused() {
-  accused.clear();
-  accused_before.clear();
-  for (const pbft::Evidence& proof : evidence) {
-    const bool has_ended = chain && proof.first.statement.cluster != chain->latest().name;
-    (has_ended ? accused_before : accused).insert(proof.accused());
-  }
-}
 
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
                const std::function<void(ReplicaId, SequenceNumber)>& progress, const std::vector<FormerStore>& former,

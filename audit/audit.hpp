@@ -111,7 +111,8 @@ struct Report {
 // Each store is read separately, and may be damaged, incomplete or forged. The audit reports its problems and uses the
 // rest of it. If replicas sign, only certificates count: a slot without one decides nothing, and changes no state.
 // If they do not sign, a slot counts as decided once any replica has applied it. Two stores that differ in a
-// slot are then in conflict, and nothing shows which is right.
+// slot are then in conflict, and nothing shows which is right. That holds only for the members of the slot's
+// configuration. Any other store that differs there raises a doubt.
 //
 // The verdict is "safe" if there is no contradiction, and every member that is not a proven liar has an intact store
 // here. Such a store would show any different decision by its member. A member with a missing or damaged store may be

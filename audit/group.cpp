@@ -16,6 +16,12 @@ struct Group::Owned {
   std::deque<Ed25519Checker> checkers;
 };
 
+bool Period::is_hearsay_from(ReplicaId id) const {
+  if (signatures || era == nullptr) return false;
+  const Member* const member = era->configuration.member(id);
+  return member == nullptr || member->is_vacant();
+}
+
 Group::Group(Chain chain, const Clients& clients, const SignatureChecker* stand_in) {
   const auto owned = std::make_shared<Owned>(std::move(chain));
   Roster of_clients(owned->chain.group());

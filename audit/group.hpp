@@ -37,6 +37,8 @@ struct Period {
   const Digest& name() const { return reading.roster.cluster(); }
   SequenceNumber base() const { return era == nullptr ? SequenceNumber(0) : era->base; }
   bool ends_before(SequenceNumber n) const { return end != nullptr && end->slot < n; }
+  // True if nothing is signed here, and that replica was no member. Its store then proves nothing about these slots.
+  bool is_hearsay_from(ReplicaId id) const;
 };
 
 // All configurations of a group. Copies share the keys and checkers.

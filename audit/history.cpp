@@ -6,6 +6,7 @@
 
 #include "audit/store_report.hpp"
 #include "replica/past_history.hpp"
+#include "replica/past_seats.hpp"
 #include "replication/mutant.hpp"
 #include "store/repair.hpp"
 
@@ -45,6 +46,9 @@ class Walk {
     if (checkpoints) taken_over_ = std::move(*checkpoints);
     else findings_.add(checkpoints.error().message);
     forget_impossible_states();
+    for (const GivenUpState& state : given_up_states(store_).value_or(std::vector<GivenUpState>{})) {
+      if (!group_.of_slot(state.slot).signatures) given_up_at_.insert(state.slot);
+    }
     const auto listed = store_.scan_keys(Table::transcripts, [&](ByteView key) {
       if (is_past_slot(key)) past_.emplace(Reader(key).ordered_u64(), Bytes(key.begin(), key.end()));
       return true;
@@ -188,7 +192,8 @@ class Walk {
     const bool ends_in_checkpoint = slot.sequence.value % period.reading.rules.checkpoint_interval == 0;
     const bool is_at_border = period.end != nullptr && period.end->slot == slot.sequence;
     visited.answers = application_.apply({slot.sequence, slot.view, slot.batch, ends_in_checkpoint});
-    if (ends_in_checkpoint || is_at_border || application_.group().end() == slot.sequence)
+    if (ends_in_checkpoint || is_at_border || application_.group().end() == slot.sequence ||
+        given_up_at_.contains(slot.sequence))
       visited.state = application_.root();
     visited.now = application_.now();
     if (is_at_border && visited.state != period.end->root) {  // the next configuration began with another state
@@ -224,6 +229,7 @@ class Walk {
   bool is_astray_ = false;           // this history reached a border with another state than the border's
 
   std::set<SequenceNumber> taken_over_;
+  std::set<SequenceNumber> given_up_at_;
   Past past_;                // keys in Table::transcripts
   SequenceNumber previous_;  // the slot that was read last
   SequenceNumber archived_;  // the slot that was read last from the archive

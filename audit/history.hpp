@@ -19,7 +19,7 @@ struct HistorySlot {
   bool is_past;  // abandoned when the replica installed another state (replica/past_history.hpp)
   // The recomputed outcomes of the slot's requests. They are unknown if an earlier slot is missing or unproven.
   std::optional<std::vector<Application::Answer>> answers;
-  std::optional<Digest> state;  // recomputed, after a slot that ends in a checkpoint or at a border
+  std::optional<Digest> state;  // recomputed, at a checkpoint, at a border, or where a state was given up
   AgreedTime now;               // after the slot
 };
 

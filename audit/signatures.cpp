@@ -1,6 +1,7 @@
 #include "audit/signatures.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
@@ -27,24 +28,27 @@ Standing Signatures::judge(const SignedGroup& group, const DecidedSlot& slot, co
 }
 
 bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed) {
-  const auto [known, is_new] = batches_.try_emplace(batch.digest, true);
-  if (!is_new) return known->second;
-  for (const RequestPtr& request : batch.requests) {
+  const auto [known, is_new] = batches_.try_emplace(batch.digest);
+  Checked& checked = known->second;
+  const std::vector<RequestPtr> open = std::exchange(checked.open, {});
+  counts_.requests_unchecked -= open.size();
+  for (const RequestPtr& request : is_new ? batch.requests : open) {
     const SignedStatement asked{request_statement(group.config.signed_by_clients(), *request), request->signature};
     const Signatory& signer = asked.statement.signer;
     const bool is_later_key = signer.version != KeyVersion(0);
     const PublicKey* const learned = is_later_key && replayed != nullptr ? replayed->key_of(signer) : nullptr;
     if (is_later_key && learned == nullptr && !group.checker.knows(signer)) {
       ++counts_.requests_unchecked;
+      checked.open.push_back(request);
       continue;
     }
     ++counts_.requests_checked;
     if (group.checker.holds(asked)) continue;
     if (learned != nullptr && ed25519_holds(*learned, asked.statement.encode(), asked.signature)) continue;
     ++counts_.requests_forged;
-    known->second = false;
+    checked.holds = false;
   }
-  return known->second;
+  return checked.holds;
 }
 
 void Signatures::read_evidence(const Group& group, const Store& store, Findings& findings) {

@@ -41,8 +41,13 @@ class Signatures {
  private:
   bool requests_hold(const SignedGroup& group, const Batch& batch, const Roster* replayed);
 
+  struct Checked {
+    bool holds = true;             // no request was found to be forged
+    std::vector<RequestPtr> open;  // their keys were not known; another store's replay may know them
+  };
+
   Counts counts_;
-  std::map<Digest, bool> batches_;            // whether their requests are genuine
+  std::map<Digest, Checked> batches_;
   std::set<Digest> judged_;                   // evidence
   std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
 };

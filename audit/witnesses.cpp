@@ -13,9 +13,8 @@ std::expected<SequenceNumber, Unseen::Why> seen_from(const Period& period, Repli
   std::optional<SequenceNumber> from;
   Unseen::Why why = Unseen::Why::missing;
   for (const Witness& store : witnesses) {
-    // A store that began to vote later knows these slots only from others.
-    const bool has_voted = store.votes_from.value > 0 && store.votes_from <= period.base().next();
-    if (store.replica != member || !has_voted) continue;
+    // A store that did not vote here knows these slots only from others, even if it voted before and after.
+    if (store.replica != member || !store.voted_in.contains(period.name())) continue;
     // The store of a replica that died looks like an old copy of one that went on.
     const bool is_complete = store.end >= last || (store.has_left && store.end > period.base());
     if (store.is_intact && is_complete) from = std::min(from.value_or(last.next()), store.holds_from);

@@ -4,6 +4,8 @@
 // what a member of an ended configuration decided can contradict the slots up to that border, and no later ones.
 #pragma once
 
+#include <set>
+
 #include "audit/group.hpp"
 
 namespace breakwater::audit {
@@ -12,7 +14,7 @@ namespace breakwater::audit {
 struct Witness {
   ReplicaId replica;
   bool is_intact;
-  SequenceNumber votes_from;  // as in its Seat
+  std::set<Digest> voted_in;  // the names of the configurations in which its owner voted with this store
   SequenceNumber holds_from;  // its earlier slots have expired, or cannot be compared
   SequenceNumber end;         // the last slot that it decided
   bool has_left;              // it heard that the configuration of slot `end` is over, and stopped voting there

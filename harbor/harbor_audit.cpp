@@ -11,6 +11,7 @@
 #include "node/former_stores.hpp"
 #include "node/process_table.hpp"
 #include "node/store_guard.hpp"
+#include "replica/seat.hpp"
 
 namespace breakwater {
 
@@ -104,9 +105,21 @@ void settle_whose_rules_hold(const Harbor& harbor, std::vector<Place>& places) {
   }
 }
 
-// Returns the chain of cluster.toml, with the later borders that the stores of its history prove.
-Chain latest_chain(const Harbor& harbor, const std::vector<Place>& places) {
-  Chain chain = harbor.config.chain();
+// A restore renames only the stores that it finds. Any other store of the history that it gave up shows that by its
+// chain, which goes on differently where the group's has the break.
+void recognize_given_up(const Chain& chain, Place& place) {
+  if (place.file == nullptr || place.given_up_at != SequenceNumber(0)) return;
+  for (const Border& border : borders_of(place.file->store()).value_or(std::vector<Border>{})) {
+    const std::span<const Border> real = chain.after(border.previous);
+    if (real.empty() || !real.front().is_break || real.front().name() == border.name()) continue;
+    place.given_up_at = real.front().slot;
+    place.is_former = true;
+    return;
+  }
+}
+
+// Returns `chain`, with the later borders that the stores of its history prove.
+Chain latest_chain(Chain chain, const std::vector<Place>& places) {
   for (const Place& place : places) {
     if (place.file != nullptr && place.given_up_at == SequenceNumber(0))
       audit::follow_borders_in(place.file->store(), chain);
@@ -135,13 +148,11 @@ std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>&
   return report.violated() && is_proven ? std::optional(std::move(report)) : std::nullopt;
 }
 
-}  // namespace
-
-audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress,
-                           const Program& program) {
-  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
-    throw UserError(harbor.cluster_file().string() + " says " + warning + "; such a group cannot be audited");
-  }
+// Judges the stores by `chain` and by the borders that they add to it. Returns nothing if they show another border
+// afterwards: the group has changed meanwhile, so its newest slots looked like damage. `chain` has grown then.
+std::optional<audit::Report> audit_once(const Harbor& harbor, Chain& chain,
+                                        const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                                        const Program& program) {
   audit::Unread unread;
   std::vector<Place> places = places_of(harbor, unread);
   for (const auto step : {look_at, open_store}) {
@@ -153,7 +164,9 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
       }
     }
   }
-  const audit::Group group = audit_group(latest_chain(harbor, places), harbor.config.clients, program);
+  for (Place& place : places) recognize_given_up(chain, place);
+  chain = latest_chain(std::move(chain), places);
+  const audit::Group group = audit_group(chain, harbor.config.clients, program);
   const std::set<ReplicaId> members = group.members();
   for (Place& place : places) place.is_former |= !members.contains(place.replica);
   settle_whose_rules_hold(harbor, places);
@@ -176,14 +189,12 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
       given_up[place.given_up_at].push_back({place.replica, store});
     }
   }
-  if (present.empty()) {
+  if (present.empty() && given_up.empty()) {
     throw UserError("no replica of " + harbor.dir.string() + " has a store yet; start the group first");
   }
   audit::Report report = audit::examine(group, present, progress, former, unread);
-  if (latest_chain(harbor, places).latest().name != group.latest().name()) {
-    places.clear();  // the group has changed meanwhile, so its newest slots looked like damage
-    return audit_stores(harbor, progress, program);
-  }
+  chain = latest_chain(std::move(chain), places);
+  if (chain.latest().name != group.latest().name()) return std::nullopt;
   for (const Place& place : places) {
     if (place.is_former) std::ranges::copy(place.problems, std::back_inserter(report.former_damage));
   }
@@ -205,6 +216,18 @@ audit::Report audit_stores(const Harbor& harbor, const std::function<void(Replic
     report.name_accused();
   }
   return report;
+}
+
+}  // namespace
+
+audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                           const Program& program) {
+  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
+    throw UserError(harbor.cluster_file().string() + " says " + warning + "; such a group cannot be audited");
+  }
+  for (Chain chain = harbor.config.chain();;) {
+    if (auto report = audit_once(harbor, chain, progress, program)) return std::move(*report);
+  }
 }
 
 std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const audit::Report& report) {

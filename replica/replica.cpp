@@ -4,6 +4,7 @@
 
 #include "crypto/receipt.hpp"
 #include "replica/past_history.hpp"
+#include "replica/past_seats.hpp"
 #include "replication/assert.hpp"
 #include "replication/mutant.hpp"
 
@@ -493,6 +494,12 @@ std::expected<bool, Unsaved> Replica::install(const Install& install) {
   std::expected<void, StoreError> read;
   if (!leaves) read = std::unexpected(leaves.error());
   if (read) read = give_up_history(install, records);
+  if (const Era* const era = parts_->era;
+      read && install.keeps_slots_from && era != nullptr && !era->configuration.kind().signs) {
+    auto given_up = give_up_state(parts_->store, {era->name, executed_, state_digest()}, *install.keeps_slots_from);
+    if (given_up) records.push_back(std::move(*given_up));
+    else read = std::unexpected(given_up.error());
+  }
   if (!read) {
     failure_ = read.error();
     return std::unexpected(Unsaved::failed);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "replica/past_seats.hpp"
 #include "replication/mutant.hpp"
 #include "store/repair.hpp"
 
@@ -45,8 +46,9 @@ std::expected<std::unique_ptr<Succession>, StoreError> Succession::recover(Parts
   if (move->duty == Duty::votes && !self->seat_.votes) move = Move{self->seat_, Duty::learns, move->keys};
   if (move->seat != self->seat_) {
     if (store.was_empty()) move->seat.votes_from = SequenceNumber(0);
-    const Record record = seat_record(move->seat);
-    const auto saved = store.was_empty() ? store.claim({record}) : store.commit({&record, 1});
+    std::vector<Record> records{seat_record(move->seat)};
+    if (self->seat_.votes && !store.was_empty()) records.push_back(voted_in_record(self->seat_.era));
+    const auto saved = store.was_empty() ? store.claim(records) : store.commit(records);
     if (!saved) return std::unexpected(saved.error());
   }
   if (auto retired = self->retire_keys(*move); !retired) return std::unexpected(retired.error());
@@ -164,6 +166,7 @@ std::expected<void, StoreError> Succession::begin_move() {
     records.push_back(border_record(heard_.borders()[saved_borders_]));
   }
   const bool stays = seat_.votes && move->seat == seat_;
+  if (seat_.votes && !stays) records.push_back(voted_in_record(seat_.era));
   if (!stays && !mutant(Mutant::journal_crosses)) {
     const auto read = parts_.store.scan_keys(Table::journal, [&](ByteView key) {
       records.push_back({Table::journal, Bytes(key.begin(), key.end()), std::nullopt});

@@ -121,6 +121,49 @@ BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_
   BOOST_TEST(even.out.contains("?  accused: replica 2?[2J"), even);
 }
 
+BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
+  const HarborRig rig({"--engine", "raft"});
+  const std::string file = rig.beside("snapshot").string();
+  const auto work = [&](int seed) {
+    expect_all_answered(rig.run({"replay", rig.trace(seed, 10).string(), "--desks", "2", "--json"}), 10);
+    expect_agreement(rig);
+  };
+  rig.start();
+  rig.ask({"group", "change", "--rotate", "0"});
+  rig.ask({"store", "export", "--replica", "0", file});
+  work(16);
+  rig.stop();
+  fs::copy(rig.replica_dir(2) / "store", rig.beside("retired"));
+  rig.ask({"group", "restore", file});
+  rig.start();
+  work(17);
+  rig.stop();
+  fs::rename(rig.beside("retired"), rig.replica_dir(2) / "store.former");
+  const Json report = rig.ask({"audit"});
+  BOOST_TEST((report["verdict"] == "safe" && report["former_damage"].empty()), report.dump());
+  BOOST_TEST(report["given_up_stores"] == rig.replicas() + 1);
+}
+
+// Only the store of replica 0 knows the border, and the audit closes it because the other store names other rules.
+BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_judge_the_store_that_knows_a_border) {
+  using namespace breakwater;
+  const HarborRig rig;
+  const std::string first_file = read_file(rig.cluster_file());
+  rig.start();
+  rig.ask({"group", "change", "--rotate", "0"});
+  rig.stop();
+  write_file(rig.cluster_file(), first_file);
+  for (const int id : {1, 2, 3}) fs::remove_all(rig.replica_dir(id) / "store");
+  {
+    const auto disk = LmdbDisk::open(rig.replica_dir(3) / "store", OpenMode::read_write).value();
+    Store store =
+        Store::open(*disk, store_identity(load_cluster_config(rig.cluster_file()).value(), ReplicaId(3))).value();
+    BOOST_REQUIRE((store.claim() && store.keep_rules({{"a", "b"}})));
+  }
+  const Finished finished = rig.run({"audit"});
+  BOOST_TEST((finished.exit_code == 3 && finished.out.contains("is not judged")), finished);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

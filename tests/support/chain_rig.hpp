@@ -6,7 +6,7 @@
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/past_history.hpp"
-#include "replica/seat.hpp"
+#include "replica/past_seats.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::testing {
@@ -114,6 +114,9 @@ struct ChangingGroup {
   }
   void change_to(const std::string& engine) { cross(border_to(engine)); }
   void seat(std::uint32_t id, std::uint64_t votes_from) {
+    const Seat before = seat_of((*this)[id].store).value();
+    if (before.votes && chain.named(before.era)->base.value + 1 >= votes_from)
+      write((*this)[id], voted_in_record(before.era));
     for (const Border& border : chain.borders()) write((*this)[id], border_record(border));
     write((*this)[id], seat_record({chain.latest().name, true, SequenceNumber(votes_from)}));
     (*this)[id].application.enter(chain.latest());

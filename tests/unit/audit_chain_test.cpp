@@ -322,6 +322,79 @@ BOOST_AUTO_TEST_CASE(a_request_is_checked_under_the_key_that_it_names) {
   }
 }
 
+// In configuration 2, replica 3 votes on another host. Its first store only learns these slots.
+BOOST_AUTO_TEST_CASE(a_store_vouches_only_for_the_configurations_in_which_it_voted) {
+  for (const char* engine : kEngines) {
+    for (const bool was_away : {false, true}) {
+      ChangingGroup group(engine);
+      group.change_to(engine);
+      if (was_away) ChangingGroup::write(group[3], seat_record({group.chain.latest().name, false, SequenceNumber(1)}));
+      group.decide_up_to(3);
+      const Report meanwhile = group.examine();
+      BOOST_TEST(objections(meanwhile) == "");
+      BOOST_TEST(meanwhile.to.value == (was_away ? 1u : 3u));
+      group.change_to(engine);
+      group.decide();
+      const Report report = group.examine();
+      BOOST_TEST(objections(report) == "");
+      BOOST_TEST(report.from.value == (was_away ? 4u : 1u));
+      BOOST_TEST(report.unseen.size() == (was_away ? 1u : 0u));
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_stranger_to_a_raft_configuration_raises_only_a_doubt) {
+  for (const bool has_other_slots : {false, true}) {
+    ChangingGroup group("raft"), invented("raft");
+    group.decide(group.sale(kDesk, 11));
+    group.change_to("pbft");
+    group.decide();
+    if (has_other_slots) invented.decide(invented.sale(kOtherDesk, 12));
+    else invented[3].keep_root(2, Digest{{9}});
+    const Report report = examine_with(group, {ReplicaId(4), &invented[3].store});
+    BOOST_TEST(report.verdict == Verdict::indeterminate);
+    BOOST_TEST(objections(report).contains(invented[3].store.where()));
+    BOOST_TEST(examine_with(group, {ReplicaId(3), &invented[3].store}).violated());
+  }
+}
+
+// All slots are equal. Replica 3 gives up its state between two checkpoints, or after it has missed the end.
+BOOST_AUTO_TEST_CASE(a_wrong_raft_state_is_remembered_after_it_was_replaced) {
+  const struct {
+    bool is_wrong;
+    std::uint64_t slot, from;
+    Verdict verdict;
+  } cases[] = {{false, 2, 1, Verdict::safe}, {true, 2, 1, Verdict::violated}, {true, 4, 4, Verdict::safe}};
+  for (const auto& [is_wrong, slot, from, verdict] : cases) {
+    ChangingGroup group("raft");
+    group.decide(group.sale(kDesk, 11));
+    const GivenUpState state{group.first.group(), SequenceNumber(slot),
+                             is_wrong ? Digest{{9}} : group[3].application.root()};
+    group.up.erase(3);
+    group.decide();
+    group.change_to("raft");
+    ChangingGroup::write(group[3], give_up_state(group[3].store, state, SequenceNumber(1)).value());
+    group.take_over(3, 1);
+    group.decide_up_to(6);
+    const Report report = group.examine();
+    BOOST_TEST(report.verdict == verdict, objections(report));
+    if (!report.violated()) BOOST_TEST(report.from.value == from);
+  }
+}
+
+// The first store has dropped slot 1, so it cannot replay the rotation.
+BOOST_AUTO_TEST_CASE(a_request_that_one_store_leaves_unchecked_is_checked_by_the_next) {
+  const PublicKey new_key = SigningKey::from_seed(seed_of(9, 0)).public_key();
+  const Bytes rotation = encode(GroupCommand(Approve{RotateClient{"desk", KeyVersion(0), {new_key, {new_key.bytes}}}}));
+  ChangingGroup group("pbft");
+  group.decide(signed_batch(group.keys, kOperator, 2, rotation, seed_of(2, kOperator.value)));
+  group.decide(signed_batch(group.keys, kDesk, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1), 1));
+  ChangingGroup::write(group[0], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
+  const Report report = group.examine();
+  BOOST_TEST(report.violated());
+  BOOST_TEST((report.signatures.requests_forged == 1 && report.signatures.requests_unchecked == 0));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -145,6 +145,18 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
   BOOST_TEST(refusal(file, restored) != "");
 }
 
+BOOST_AUTO_TEST_CASE(a_border_that_the_readers_chain_refutes_is_refused) {
+  for (const std::uint64_t real_end : {1, 3}) {
+    ChangingGroup real("pbft"), forged("pbft");
+    real.decide_up_to(real_end);
+    real.change_to("raft");
+    forged.change_to("pbft");
+    const CheckpointFile file = read_checkpoint(forged[0].store, forged.first).value();
+    BOOST_TEST(refusal(file, real.first) == "");
+    BOOST_TEST(refusal(file, real.chain).starts_with("it carries another end of configuration 1"));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_restore_needs_the_operators_of_the_checkpoint) {
   ChangingGroup group("pbft");
   Border restore = break_at(group);
