@@ -49,6 +49,15 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
     if (border == nullptr || border->root == file.root) continue;
     return std::unexpected("configuration " + std::to_string(border->next.number) + " began with another state");
   }
+  // Leaked keys of an ended configuration can sign another end of it.
+  for (const Border& border : file.borders) {
+    const Era* const ending = trusted.named(border.previous);
+    const Border* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
+    if (real == nullptr || real->name() == border.name()) continue;
+    if (real->is_break && real->slot == border.slot && border.slot == file.sequence) continue;
+    return std::unexpected("it carries another end of configuration " + std::to_string(ending->configuration.number) +
+                           " than cluster.toml: a restore has given it up, or old keys have forged it");
+  }
   return carried;
 }
 
@@ -215,6 +224,14 @@ std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const
   return state.clients();
 }
 
+std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted) {
+  std::uint32_t needed = trusted.of_slot(file.sequence).configuration.protocol.operators_needed;
+  for (const Border* const border : {file.border(), border_at(file.sequence, trusted)}) {
+    if (border != nullptr) needed = std::max(needed, border->next.protocol.operators_needed);
+  }
+  return needed;
+}
+
 std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known) {
   const Border* const border = border_at(file.sequence, trusted);
   if (border == nullptr || !border->is_break) return std::nullopt;
@@ -225,7 +242,7 @@ std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Ch
     return signer != clients->end() && signer->second.role == ClientRole::operator_role && !signer->second.is_revoked &&
            ed25519_holds(signer->second.key, border->statement(vote.first).encode(), vote.second);
   });
-  const std::uint32_t needed = trusted.of_slot(file.sequence).configuration.protocol.operators_needed;
+  const std::uint32_t needed = operators_needed_at(file, trusted);
   if (signers >= needed) return std::nullopt;
   return "cluster.toml restores the group from it, but " + std::to_string(signers) +
          " of its operators signed that, and " + std::to_string(needed) + " must";

@@ -50,8 +50,10 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
 Chain chain_with(const CheckpointFile& file, Chain trusted);
 // Returns the clients in the checkpoint's state. `known` must have the founders.
 std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known);
-// If `trusted` has a break at this checkpoint, enough operators of that state must have signed it. Returns the reason
-// why they have not, or nothing.
+// Returns the largest operators_needed of the configuration that made this checkpoint, and of any that begins with it.
+std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted);
+// If `trusted` has a break at this checkpoint, that many operators of that state must have signed it. So they are also
+// enough to direct the restored group. Returns the reason why they have not, or nothing.
 std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known);
 
 // Makes an empty store a learner's, in transactions of a bounded size. The identity is written last, so a store that a

@@ -4,10 +4,12 @@
 
 #include "cli/commands.hpp"
 #include "cli/group_output.hpp"
+#include "crypto/digest.hpp"
 #include "harbor/client_change.hpp"
 #include "harbor/group_change.hpp"
 #include "harbor/homes.hpp"
 #include "harbor/key_request.hpp"
+#include "harbor/note.hpp"
 #include "harbor/proof_file.hpp"
 #include "harbor/restore.hpp"
 
@@ -69,27 +71,48 @@ Affairs affairs_of(Console& console) {
 void drop(const GlobalOptions& options, Console& console, const std::optional<PlannedChange>& plan) {
   if (!plan) throw refused("no change is under way");
   console.approve(DropPlan{plan->digest()});
+  if (console.chain().latest().name != plan->ends) {
+    console.save();
+    throw refused("it is too late: configuration " + std::to_string(console.harbor().config.number) +
+                  " has begun meanwhile; see 'breakwater group show'");
+  }
   stop_newcomers(console.harbor(), *plan);
   forget_change(console.harbor());
   if (options.json) print_json({{"outcome", "cancelled"}});
   else std::cout << "the change is dropped; configuration " << console.harbor().config.number << " goes on\n";
 }
 
+// Notes a plan, because the group forgets it once it is made, and the same command must then say so.
+Proposal proposal_named(const std::string& name, const Affairs& affairs, Console& console) {
+  std::optional<Proposal> open;
+  if (affairs.plan && short_name(*affairs.plan) == name) open = *affairs.plan;
+  for (const auto& [by, proposal] : affairs.approvals) {
+    if (short_name(proposal) == name) open = proposal;
+  }
+  const Note note(console.harbor().dir / "approval.last", hash("proposal's name", as_bytes(name)));
+  if (const auto* plan = open ? std::get_if<PlannedChange>(&*open) : nullptr) {
+    Writer out;
+    encode(out, *plan);
+    note.write(out.bytes());
+  }
+  if (open) return *open;
+  const Bytes noted = note.read();
+  Reader in(noted);
+  const PlannedChange plan = decode_plan(in);
+  const std::span<const Border> later = console.chain().after(plan.ends);
+  if (in.finished() && !later.empty() && later.front().next == plan.next) return plan;
+  throw refused("no proposal " + name + " is open: it has taken effect, or was dropped; see 'breakwater group show'");
+}
+
 int approve(const GlobalOptions& options, const GroupArguments& a) {
   return as_operator(options, a.as, [&](Console& console) {
     const Affairs affairs = affairs_of(console);
-    std::optional<Proposal> proposal;
-    if (affairs.plan && short_name(*affairs.plan) == a.proposal) proposal = *affairs.plan;
-    for (const auto& [by, open] : affairs.approvals) {
-      if (short_name(open) == a.proposal) proposal = open;
-    }
-    if (!proposal) throw refused("no proposal " + a.proposal + " is open; see 'breakwater group show'");
-    if (std::holds_alternative<DropPlan>(*proposal)) return drop(options, console, affairs.plan);
-    const auto* const plan = std::get_if<PlannedChange>(&*proposal);
-    if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(*proposal) << std::endl;
-    if (plan == nullptr) return print_client(options, approve_for_client(console, *proposal));
-    if (!options.json) print_checked_plan(console, *plan);
-    console.approve(*plan);
+    const Proposal proposal = proposal_named(a.proposal, affairs, console);
+    if (std::holds_alternative<DropPlan>(proposal)) return drop(options, console, affairs.plan);
+    const auto* const plan = std::get_if<PlannedChange>(&proposal);
+    if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(proposal) << std::endl;
+    if (plan == nullptr) return print_client(options, approve_for_client(console, proposal));
+    if (!options.json && plan->ends == console.chain().latest().name) print_checked_plan(console, *plan);
     print_changed(options, carry_out(console, *plan));
     forget_change(console.harbor());
   });
@@ -111,10 +134,37 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
+void print_restore(const GlobalOptions& options, const RestorePlan& plan, bool is_dry_run) {
+  std::set<ReplicaId> all;
+  for (const auto& [id, member] : plan.change.next.replicas) all.insert(id);
+  const std::uint32_t needed = plan.change.next.protocol.operators_needed;
+  if (needed < plan.given_up.protocol.operators_needed) {
+    std::cerr << "breakwater: WARNING: operators_needed falls to " << needed
+              << ", because the snapshot has too few of the present operators; add them, and raise it again\n";
+  }
+  if (!options.json) {
+    print_plan(plan.change, plan.given_up, all);
+    if (!plan.without_request.empty())
+      std::cout << "  without a request, so the first signer makes and holds their keys: "
+                << listed(plan.without_request) << "\n";
+    std::cout << "  operators that must sign: " << plan.signers << "; operators_needed will be " << needed << std::endl;
+  } else if (is_dry_run) {
+    Json json = {{"outcome", "dry_run"},
+                 {"change", plan_json(plan.change, plan.given_up, all)},
+                 {"signers", plan.signers},
+                 {"without_request", Json::array()}};
+    for (const ReplicaId id : plan.without_request) json["without_request"].push_back(id.value);
+    print_json(json);
+  }
+}
+
 int restore(const GlobalOptions& options, const GroupArguments& a) {
   return unless_not_done(options, [&] {
     const std::string as = operator_name(open_harbor(options.harbor()), a.as);
-    const Border border = restore_group(options.harbor(), a.file, a.wishes, as, std::cerr);
+    const auto shown = [&](const RestorePlan& plan) { print_restore(options, plan, a.dry_run); };
+    const auto restored = restore_group(options.harbor(), a.file, a.wishes, as, a.dry_run, shown, std::cerr);
+    if (!restored) return;
+    const Border& border = *restored;
     if (options.json)
       return print_json(
           {{"outcome", "restored"}, {"configuration", border.next.number}, {"sequence", border.slot.value}});
@@ -193,6 +243,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
                          "after a disaster: give up the present configuration, and begin from a checkpoint");
   command.add_option("FILE", a->file, "from 'store export'").required();
   add_places(command, a->wishes);
+  command.add_flag("--dry-run", a->dry_run, "only say what you would sign");
   command.runs([&options, a] { return restore(options, *a); });
 
   command = app.add_subcommand("rejoin", "another name for 'group change --replace'");

@@ -5,6 +5,7 @@
 #include "cli/commands.hpp"
 #include "cli/group_output.hpp"
 #include "harbor/group_status.hpp"
+#include "harbor/guest.hpp"
 #include "harbor/key_request.hpp"
 #include "node/key_files.hpp"
 
@@ -115,7 +116,11 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   GroupReports reports;
   const std::optional<GroupReport> believed = console.believed(console.timeout(), &reports);
   console.save();
-  if (!believed) std::cerr << "breakwater: too few replicas answered, so this is only what cluster.toml knows\n";
+  if (!believed) {
+    std::cerr << "breakwater: too few replicas answered, so this is only what cluster.toml knows\n";
+    if (const auto why = reports.empty() ? why_unheard(console) : std::nullopt)
+      std::cerr << "breakwater: " << *why << "\n";
+  }
   const GroupView view{console.chain(), console.harbor().config.clients, believed ? believed->affairs : Affairs(),
                        reports};
   if (options.json) {

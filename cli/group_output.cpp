@@ -3,6 +3,7 @@
 #include <iomanip>
 #include <iostream>
 
+#include "harbor/guest.hpp"
 #include "harbor/homes.hpp"
 #include "harbor/key_request.hpp"
 #include "node/key_files.hpp"
@@ -73,7 +74,13 @@ int as_operator(const GlobalOptions& options, const std::string& as, const std::
     if (harbor.config.client_named(name)->second.role != ClientRole::operator_role) {
       throw refused(name + " is no operator; name one with --as");
     }
-    work(console);
+    try {
+      work(console);
+    } catch (const NotDone& end) {
+      const auto why = end.because == NotDone::Because::no_quorum ? why_unheard(console) : std::nullopt;
+      if (!why) throw;
+      throw NotDone(end.because, std::string(end.what()) + ". Note that " + *why);
+    }
   });
 }
 

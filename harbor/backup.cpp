@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <thread>
 #include <utility>
@@ -81,15 +82,29 @@ Clients clients_in(const CheckpointFile& file, const Harbor& harbor) {
   return std::move(*clients);
 }
 
-std::string who_restores(const CheckpointFile& file, const Harbor& harbor) {
+RestoreAuthority authority_over(const CheckpointFile& file, const Harbor& harbor) {
   const Chain chain = audit::chain_with(file, harbor.config.chain());
-  std::string names;
-  for (const auto& [id, client] : clients_in(file, harbor)) {
-    if (client.role != ClientRole::operator_role || client.is_revoked) continue;
-    names += (names.empty() ? "" : ", ") + client.name + " (fingerprint " + fingerprint(client.keys()) + ")";
+  Clients operators = clients_in(file, harbor);
+  std::erase_if(operators, [](const auto& client) {
+    return client.second.role != ClientRole::operator_role || client.second.is_revoked;
+  });
+  std::set<ClientId> trusted;
+  for (const auto& [id, client] : operators) {
+    const auto now = harbor.config.clients.find(id);
+    if (now == harbor.config.clients.end() || !now->second.is_revoked) trusted.insert(id);
   }
-  return std::to_string(chain.of_slot(file.sequence).configuration.protocol.operators_needed) +
-         " of these operators: " + names;
+  const std::uint32_t then = audit::operators_needed_at(file, chain);
+  const std::uint32_t latest = chain.latest().configuration.protocol.operators_needed;
+  const std::uint32_t signers = std::max(then, std::min(latest, static_cast<std::uint32_t>(trusted.size())));
+  return {std::move(operators), std::move(trusted), signers, std::min(latest, signers)};
+}
+
+std::string who_restores(const CheckpointFile& file, const Harbor& harbor) {
+  const RestoreAuthority authority = authority_over(file, harbor);
+  std::string names;
+  for (const auto& [id, client] : authority.operators)
+    names += (names.empty() ? "" : ", ") + client.name + " (fingerprint " + fingerprint(client.keys()) + ")";
+  return std::to_string(authority.signers) + " of these operators: " + names;
 }
 
 void warn_of_later_operators(const CheckpointFile& file, const Harbor& harbor, std::ostream& advice) {

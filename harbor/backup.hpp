@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <ostream>
+#include <set>
 
 #include "audit/checkpoint_file.hpp"
 #include "harbor/harbor.hpp"
@@ -15,8 +16,16 @@ audit::CheckpointFile verified_checkpoint(const std::string& path, ByteView byte
 // Both steps at once.
 audit::CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor);
 
-// These four take a file that is verified. Returns the clients in its state, with those that were revoked.
+// These five take a file that is verified. Returns the clients in its state, with those that were revoked.
 Clients clients_in(const audit::CheckpointFile& file, const Harbor& harbor);
+struct RestoreAuthority {
+  Clients operators;           // of the checkpoint
+  std::set<ClientId> trusted;  // those of them that were not revoked since, as far as cluster.toml knows
+  std::uint32_t signers;       // how many must sign a restore
+  std::uint32_t afterwards;    // operators_needed of the restored group; never more than `signers`
+};
+// The latest operators_needed counts, as far as the checkpoint has trusted operators for it.
+RestoreAuthority authority_over(const audit::CheckpointFile& file, const Harbor& harbor);
 // Says which keys can restore the file: "1 of these operators: NAME (fingerprint ...), ...".
 std::string who_restores(const audit::CheckpointFile& file, const Harbor& harbor);
 // Writes a line if cluster.toml knows of a change of operators that came after the checkpoint.

@@ -5,10 +5,10 @@
 #include "harbor/backup.hpp"
 #include "harbor/console.hpp"
 #include "harbor/group_status.hpp"
+#include "harbor/guest.hpp"
 #include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/note.hpp"
-#include "net/inquiry.hpp"
 #include "node/former_stores.hpp"
 #include "node/key_files.hpp"
 #include "node/process_table.hpp"
@@ -17,24 +17,7 @@ namespace breakwater {
 
 namespace {
 
-// Asks as a guest, because a running group may no longer take the keys that are on this machine.
-bool answers_a_guest(const Harbor& harbor, std::chrono::milliseconds patience) {
-  Chain chain = harbor.config.chain();
-  Inquiry inquiry(chain, Inquiry::Asks::anybody, harbor.config.limits);
-  std::set<ReplicaId> voting;
-  for (const auto deadline = Inquiry::Clock::now() + patience; Inquiry::Clock::now() < deadline;) {
-    inquiry.poll(Inquiry::Clock::now(), std::chrono::milliseconds(20), [&](ReplicaId from, const ChainAnswer& answer) {
-      std::ignore = chain.follow(answer.borders);  // a false border changes nothing
-      if (answer.votes_in != 0) voting.insert(from);
-    });
-    if (chain.latest().configuration.number != harbor.config.number) {
-      std::ignore = update_cluster_config(harbor.cluster_file(), chain);  // the next attempt asks the later members
-      return true;
-    }
-    if (voting.size() >= harbor.quorums().quorum) return true;
-  }
-  return false;
-}
+constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
 // An older program knows no guests. It can be a member of the first configuration only.
 bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) {
@@ -58,10 +41,9 @@ void expect_standstill(const Harbor& harbor) {
 
 // The group forgets the requests after the checkpoint. A client must never use their numbers again.
 std::uint64_t next_lowest_request(std::uint64_t before) {
-  constexpr std::uint64_t kAtLeast = 1'000'000;  // more requests than a client can make in a second
   const auto now =
       std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
-  return std::max(before + kAtLeast, static_cast<std::uint64_t>(now.count()));
+  return std::max(before + kRequestsPerSecond, static_cast<std::uint64_t>(now.count()));
 }
 
 // The break as far as it is signed. The next operator takes this file along.
@@ -74,10 +56,32 @@ std::optional<Border> draft_in(const Note& note, const audit::CheckpointFile& ch
   return fits ? std::optional(border) : std::nullopt;
 }
 
-// Keys that were in a directory during the disaster may be known to others, so all are new.
-Border draw_break(const Harbor& harbor, const audit::CheckpointFile& file, const Wishes& wishes) {
+// A replica that began anew under keys that have voted would not remember its promises.
+void expect_unused_keys(const Harbor& harbor, const Configuration& next) {
+  const Chain chain = harbor.config.chain();
+  for (const auto& [id, member] : next.replicas) {
+    const Era* const era = member.is_vacant() ? nullptr : chain.era_with(member.curve_key);
+    if (era == nullptr) continue;
+    const bool is_done = era == &chain.latest() && !chain.borders().empty() && chain.borders().back().is_break;
+    throw refused(
+        "the keys for replica " + std::to_string(id.value) + " are those of configuration " +
+        std::to_string(era->configuration.number) +
+        (is_done ? ", so that restore is done already, and the hosts go on with 'breakwater store import'" : "") +
+        "; a new restore needs new requests, from 'breakwater group request --lost'");
+  }
+}
+
+// Returns the break that these wishes lead to. It has keys only for the members that sent a request.
+Border sketch_break(const Harbor& harbor, const audit::CheckpointFile& file, const Wishes& wishes) {
   Configuration next = sketch_of(harbor, wishes).next;
+  expect_unused_keys(harbor, next);
   next.protocol.lowest_request = next_lowest_request(next.protocol.lowest_request);
+  next.protocol.operators_needed = authority_over(file, harbor).afterwards;
+  return {harbor.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
+}
+
+// Keys that were in a directory during the disaster may be known to others, so all are new.
+void make_missing_keys(const Harbor& harbor, Configuration& next) {
   for (auto& [id, member] : next.replicas) {
     if (!member.is_vacant()) continue;
     const std::filesystem::path waiting = successor_keys_dir(harbor, id);
@@ -86,32 +90,75 @@ Border draw_break(const Harbor& harbor, const audit::CheckpointFile& file, const
     member.key = keys.key;
     member.curve_key = keys.curve_key;
   }
-  return {harbor.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
 }
 
-// Signs with the keys that the checkpoint names, because only those can direct the restored group.
-void sign(Border& border, const Harbor& harbor, const audit::CheckpointFile& file, const std::string& as) {
-  const Clients then = clients_in(file, harbor);
-  const auto could_sign = [](const Clients::value_type& client) {
-    return client.second.role == ClientRole::operator_role && !client.second.is_revoked;
-  };
-  const auto is_still_trusted = [&](const Clients::value_type& client) {
-    const auto now = harbor.config.clients.find(client.first);
-    return could_sign(client) && (now == harbor.config.clients.end() || !now->second.is_revoked);
-  };
+// The first signer chooses only the time, and the keys of the members without a request. Names any other difference.
+std::optional<std::string> difference(const Configuration& drafted, Configuration own, std::uint64_t lowest_before) {
+  constexpr std::uint64_t kOneDay = 24 * 3600 * kRequestsPerSecond;
+  const std::uint64_t lowest = drafted.protocol.lowest_request;
+  if (lowest < lowest_before + kRequestsPerSecond || lowest > own.protocol.lowest_request + kOneDay ||
+      lowest + kOneDay < own.protocol.lowest_request) {
+    return "lowest_request, which must be within a day of this machine's clock";
+  }
+  own.protocol.lowest_request = lowest;
+  for (const Setting& setting : all_settings()) {
+    if (setting.get(drafted.protocol) != setting.get(own.protocol)) return std::string(setting.name);
+  }
+  for (auto& [id, member] : own.replicas) {
+    const Member* const other = drafted.member(id);
+    if (other != nullptr && member.is_vacant()) {
+      member.key = other->key;
+      member.curve_key = other->curve_key;
+    }
+    if (other == nullptr || other->is_vacant() || *other != member)
+      return "the address or the keys of replica " + std::to_string(id.value);
+  }
+  if (drafted != own) return "the configuration's number, engine, rules or members";
+  return std::nullopt;
+}
+
+void expect_as_wished(const Harbor& harbor, const Note& note, const Border& draft, const Border& own) {
+  if (const auto what = difference(draft.next, own.next, harbor.config.protocol.lowest_request)) {
+    throw refused(note.file().string() + " differs from what your options and your cluster.toml lead to, in " + *what +
+                  ". Nothing was signed; to begin anew, remove that file");
+  }
+  expect_unused_keys(harbor, draft.next);
+}
+
+struct OperatorKey {
+  std::uint32_t id;
+  SecretKeys keys;
+
+  Signature on(const Border& border) const {
+    return SigningKey::from_seed(keys.seed).sign(border.statement(id).encode());
+  }
+  bool has_signed(const Border& border) const { return border.votes.contains(id) && border.votes.at(id) == on(border); }
+};
+
+// Returns the keys that the checkpoint names, because only those can direct the restored group.
+OperatorKey key_at(const Harbor& harbor, const audit::CheckpointFile& file, const std::string& as) {
+  const RestoreAuthority authority = authority_over(file, harbor);
   const auto refusal = [&](const std::string& why) {
     return refused(why + "; a restore from checkpoint " + std::to_string(file.sequence.value) + " needs " +
                    who_restores(file, harbor) + "; name one with --as");
   };
-  const auto signer = client_named(then, as);
-  if (signer == then.end() || !could_sign(*signer)) throw refusal(as + " was no operator at this checkpoint");
-  const std::uint32_t needed = harbor.config.chain().of_slot(file.sequence).configuration.protocol.operators_needed;
-  if (!is_still_trusted(*signer) && std::ranges::count_if(then, is_still_trusted) >= needed)
+  const auto signer = client_named(authority.operators, as);
+  if (signer == authority.operators.end()) throw refusal(as + " was no operator at this checkpoint");
+  if (!authority.trusted.contains(signer->first) && authority.trusted.size() >= authority.signers)
     throw refusal(as + " was revoked since, and enough others can sign");
   const std::optional<SecretKeys> keys = KeyFiles(harbor.client_dir(as)).find(signer->second.keys());
   if (!keys) throw refusal(harbor.client_dir(as).string() + " lacks the keys that " + as + " had at this checkpoint");
-  const std::uint32_t id = signer->first.value;
-  border.votes[id] = SigningKey::from_seed(keys->seed).sign(border.statement(id).encode());
+  return {signer->first.value, *keys};
+}
+
+RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
+  RestorePlan plan{{}, harbor.config.present(), {}, authority_over(file, harbor).signers};
+  plan.change.ends = border.previous;
+  plan.change.next = border.next;
+  for (const auto& [id, member] : own.next.replicas) {
+    if (member.is_vacant()) plan.without_request.insert(id);
+  }
+  return plan;
 }
 
 void tell_of_clients(const Clients& latest, const Clients& restored, std::ostream& advice) {
@@ -143,29 +190,42 @@ void restore_home(const Harbor& harbor, const Member& member, const audit::Check
 
 }  // namespace
 
-Border restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file, const Wishes& wishes,
-                     const std::string& as, std::ostream& advice) {
+std::optional<Border> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
+                                    const Wishes& wishes, const std::string& as, bool is_dry_run,
+                                    const std::function<void(const RestorePlan&)>& shown, std::ostream& advice) {
   Bytes bytes = read_checkpoint_bytes(checkpoint_file);  // perhaps only root may read it
   const HarborLock lock(dir);
   Harbor harbor = open_harbor(dir);
   const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
   harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
-  const Note draft(harbor.dir / "restore.pending", wishes);
+  const Note draft(harbor.dir / "restore.pending", wishes.digest());
   std::optional<Border> border = draft_in(draft, file);
   const bool is_recorded = border && border->name() == harbor.config.chain().latest().name;
+  if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
   if (!is_recorded) {
-    expect_standstill(harbor);
-    if (!border || border->next.number <= harbor.config.number) border = draw_break(harbor, file, wishes);
+    const Border own = sketch_break(harbor, file, wishes);
+    if (!is_dry_run) expect_standstill(harbor);
+    const OperatorKey signer = key_at(harbor, file, as);
+    if (!border || border->next.number <= harbor.config.number) {
+      if (std::filesystem::exists(draft.file()))
+        advice << "breakwater: " << draft.file().string() << " is about another restore; its signatures do not count\n";
+      border = own;
+      if (!is_dry_run) make_missing_keys(harbor, border->next);
+    } else if (!signer.has_signed(*border)) {
+      expect_as_wished(harbor, draft, *border, own);
+    }
+    shown(plan_of(harbor, file, *border, own));
+    if (is_dry_run) return std::nullopt;
     const Chain given_up = harbor.config.chain();
     Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
     Harbor restored = harbor;
     restored.config.clients = clients_in(file, harbor);
-    sign(*border, harbor, file, as);
+    border->votes[signer.id] = signer.on(*border);
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
     Writer signed_so_far;
     encode(signed_so_far, *border);
     draft.write(signed_so_far.bytes());
-    if (const auto lack = audit::refusal_of_break(file, chain, harbor.config.clients)) {
+    if (audit::refusal_of_break(file, chain, harbor.config.clients)) {
       throw NotDone(NotDone::Because::waits_for_operators,
                     "more operators must sign this restore; the next one takes " + draft.file().string() +
                         " along, and runs the same command with their own --as");
@@ -184,7 +244,7 @@ Border restore_group(const std::filesystem::path& dir, const std::string& checkp
     give_up_former_stores(harbor.replica_dir(id), file.sequence);
   }
   draft.remove();
-  return *border;
+  return border;
 }
 
 }  // namespace breakwater

@@ -80,6 +80,17 @@ class Clients(HarborTest):
             versions.append(self.ask("group", "approve", self.proposal()["id"], "--as", "second")["key_version"])
         self.assertEqual(versions, [1, 2, 3, 4])
 
+    def test_an_operator_whose_keys_no_longer_count_is_told_so(self):
+        self.start_with_two_operators()
+        office, stale = self.elsewhere("office", "operator"), self.elsewhere("stale", "operator")
+        self.ask("client", "rotate", "operator", harbor=office, expect=1)
+        self.ask("group", "approve", self.proposal()["id"], "--as", "second")
+        self.assertIn("client rotate operator", self.run_words("client", "list", harbor=office, expect=3)[1])
+        self.assertIn("revoked or given new keys",
+                      self.ask("client", "revoke", "desk-1", "--timeout", 2, harbor=stale, expect=3)["reason"])
+        self.ask("client", "rotate", "operator", harbor=office)
+        self.ask("client", "list", harbor=office)
+
     def test_a_request_counts_for_one_rotation(self):
         self.start("--engine", "raft")
         desk = self.elsewhere("desk")

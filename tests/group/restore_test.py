@@ -1,4 +1,4 @@
-"""Restores a group from snapshots that are older than a change of its operators."""
+"""Who may restore a group, what they sign, and snapshots that are older than a change of operators."""
 import itertools
 import shutil
 
@@ -56,6 +56,88 @@ class Restore(HarborTest):
         advice = self.run_words("group", "restore", self.home / "snapshot")[1]
         self.assertIn("operator was revoked after this checkpoint", advice)
         self.goes_on("--as", "bob")
+
+    def add_operators(self, *names):
+        for name in names:
+            self.ask("client", "add", name, "--role", "operator")
+
+    def lose_disks(self, *numbers):
+        self.run_words("stop")
+        for number in numbers:
+            self.ask("group", "request", self.home / f"{number}.request", "--id", number, "--lost")
+        return [word for number in numbers for word in ("--request", self.home / f"{number}.request")]
+
+    def test_nobody_signs_an_edited_draft(self):
+        self.start()
+        self.add_operators("bob")
+        self.change("--set", "operators_needed=2")
+        self.export("snapshot")
+        first = ("snapshot", *self.lose_disks(0, 1), "--as", "operator")
+        second = (*first[:-1], "bob")
+        pending = self.dir / "restore.pending"
+        self.assertEqual(self.restore(*first, "--dry-run")["signers"], 2)
+        self.assertEqual([*self.dir.glob("restore.*"), *self.dir.glob("*/successor")], [])
+        self.assertEqual(self.restore(*first, expect=1)["outcome"], "approvals_missing")
+        draft, plan = pending.read_bytes(), self.restore(*second, "--dry-run")
+        self.assertEqual(plan["without_request"], [2, 3])
+        members, lowest = plan["change"]["members"], plan["change"]["settings"]["lowest_request"]
+        order = "big" if lowest.to_bytes(8, "big") in draft else "little"
+
+        def settings(needed, lowest_request):
+            return needed.to_bytes(8, order) + lowest_request.to_bytes(8, order)
+
+        for what, old, new in (("operators_needed", settings(2, lowest), settings(1, lowest)),
+                               ("lowest_request", settings(2, lowest), settings(2, 2_000_000)),
+                               ("lowest_request", settings(2, lowest), settings(2, 2 * lowest)),
+                               ("replica 1", bytes.fromhex(members[1]["public_key"]), b"k" * 32),
+                               ("replica 2", bytes.fromhex(members[2]["public_key"]), bytes(32)),
+                               ("replica 0", b"127.0.0.1", b"127.0.0.2"),
+                               ("engine", b"pbft", b"raft")):
+            self.assertIn(old, draft)
+            pending.write_bytes(draft.replace(old, new))
+            for signer in (first, second):
+                self.assertIn(what, self.restore(*signer, expect=1)["reason"])
+        pending.write_bytes(draft)
+        shown = self.run_words("group", "restore", self.home / "snapshot", *second[1:])[0]
+        for member in members:
+            self.assertIn(member["fingerprint"], shown)
+        self.assertIn("begins from checkpoint", shown)
+
+    def test_a_restored_group_needs_no_more_operators_than_it_has(self):
+        self.start("--engine", "raft")
+        self.reserve(1)
+        self.change("--rotate", 1)
+        self.export("alone")
+        self.add_operators("bob", "carol")
+        self.change("--set", "operators_needed=2")
+        self.run_words("stop")
+        self.assertIn("operators_needed falls to 1", self.run_words("group", "restore", self.home / "alone")[1])
+        self.goes_on()
+
+    def test_an_older_snapshot_needs_as_many_signers(self):
+        self.start("--engine", "raft")
+        self.add_operators("bob")
+        self.change("--rotate", 1)
+        self.export("older")
+        stale = self.home / "stale"
+        shutil.copytree(self.dir, stale, ignore=shutil.ignore_patterns("replica-*"))
+        self.change("--set", "operators_needed=2")
+        self.export("border")
+        self.run_words("stop")
+        for name, harbor in (("border", stale), ("border", self.dir), ("older", self.dir)):
+            self.assertEqual(self.restore(name, harbor=harbor, expect=1)["outcome"], "approvals_missing")
+        self.assertEqual(self.restore("older", "--as", "bob")["outcome"], "restored")
+
+    def test_a_finished_restore_is_not_made_again(self):
+        self.start("--engine", "raft")
+        self.change("--rotate", 1)
+        self.export("snapshot")
+        requests = self.lose_disks(0, 1, 2)
+        self.restore("snapshot", *requests)
+        self.assertIn("done already", self.restore("snapshot", *requests, expect=1)["reason"])
+        for request in requests[1::2]:
+            request.unlink()
+        self.assertEqual(self.restore("snapshot", *self.lose_disks(0, 1, 2))["configuration"], 4)
 
     def test_a_learner_says_where_to_get_a_snapshot(self):
         self.start()

@@ -291,6 +291,11 @@ def several_operators(site):
     assert "another operator's change came first" in first.stderr.read() and first.wait() == 1
 
 
+def wait_until_learned(host, slot):
+    wait_until(lambda: '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot, "--json",
+                                                 expect=(0, 1, 2)), "the learner follows")
+
+
 def learner(site):
     host = site.machines.new("learn")
     site.new_client(host, "watcher", "reader")
@@ -302,8 +307,7 @@ def learner(site):
         host.start(LEARNER, learn=True)
         site.change("--rotate", 1)
         slot = max(r["executed"] for r in site.all_vote()["replicas"])
-        wait_until(lambda: '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot + 1, "--json",
-                                                     expect=(0, 1, 2)), "the learner follows")
+        wait_until_learned(host, slot + 1)
         host.stop()
 
 
@@ -352,21 +356,28 @@ def absent_member(site):
 def restore(site):
     """All but one host lose their disks. Two operators sign. Bookings before the snapshot stay."""
     kept, slot = set(site.desk.booked), max(r["executed"] for r in site.all_vote()["replicas"])
+    watcher = site.machines.new("learn")
+    site.new_client(watcher, "onlooker", "reader")
+    watcher.start(LEARNER, learn=True)
     second = site.second_operator()  # a change, so its last slot has a checkpoint
     site.all_vote()
-    assert site.snapshot("backup.bwc")["sequence"] >= slot
+    checkpoint = site.snapshot("backup.bwc")["sequence"]
+    assert checkpoint >= slot
     site.desk.books_again()
     site.desk.finish()
+    wait_until_learned(watcher, checkpoint + 1)
+    watcher.stop()
     site.audit()
     for number in sorted(site.hosts)[1:]:
         shutil.rmtree(site.hosts[number].files / f"replica-{number}")
     requests = [word for number, host in site.hosts.items() for word in site.request(host, number, "--lost")]
     assert "more operators" in site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *requests,
                                        expect=(1,))
-    second.take(site.office, CLUSTER)
     second.take(site.office, "restore.pending", move=True)
     requests = [word if word == "--request" else second.take(site.office, word.name) for word in requests]
-    site.do(second, "group", "restore", second.take(site.office, "backup.bwc"), *requests)
+    snapshot = second.take(site.office, "backup.bwc")
+    assert "operators_needed will be 2" in site.do(second, "group", "restore", snapshot, *requests, "--dry-run")
+    site.do(second, "group", "restore", snapshot, *requests)
     site.office.take(second, CLUSTER)
     for number, host in site.hosts.items():
         host.take(site.office, CLUSTER)
@@ -375,6 +386,13 @@ def restore(site):
     site.counter.take(site.office, CLUSTER)
     site.all_vote()
     assert kept <= site.bookings()
+    watcher.take(site.office, CLUSTER)
+    store = watcher.files / f"replica-{LEARNER}" / "store"
+    store.rename(store.with_name(f"store.given-up-at-{checkpoint}"))
+    site.do(watcher, "store", "import", "--replica", LEARNER, watcher.take(site.office, "backup.bwc"))
+    watcher.start(LEARNER, learn=True)
+    wait_until_learned(watcher, checkpoint + 1)
+    watcher.stop()
     site.desk = Desk(site.counter, site.desk.next)
     site.desk.booked |= kept
 
