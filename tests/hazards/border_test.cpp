@@ -1,6 +1,7 @@
 // What could go wrong where one configuration ends and the next begins.
 #include "crypto/batch.hpp"
 #include "raft/messages.hpp"
+#include "replica/past_seats.hpp"
 #include "sim/plan_changes.hpp"
 #include "sim/rosters.hpp"
 #include "tests/support/changing_world.hpp"
@@ -145,6 +146,15 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   world.crash(3);  // now it is needed
   world.reserve(1);
   BOOST_TEST(world.settles());
+
+  // Its store tells an audit that it voted in the Raft configuration, and which state it gave up there.
+  const Chain& chain = world.history();
+  const Store store = Store::open(world.disk(odd), {chain.group(), ReplicaId(odd)}).value();
+  const Seat without_a_past{chain.latest().name, false, SequenceNumber(0)};
+  BOOST_TEST((voted_in(store, without_a_past, chain).value() == std::set{chain.group()}));
+  const std::vector<GivenUpState> given_up = given_up_states(store).value();
+  BOOST_REQUIRE(!given_up.empty());
+  BOOST_TEST((given_up.back().era == chain.group() && given_up.back().root != chain.borders().front().root));
 }
 
 BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
