@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <array>
 
+#include "replication/shares.hpp"
+
 namespace breakwater {
 
 namespace {
 
 constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
+constexpr std::size_t kMostAnswerBytes = kMaxUnreadByGuest - 1024;  // of borders; the frame adds a little
 constexpr std::size_t kMaxComplaintBytes = 1024;
 
 Writer& flag(Writer& out, bool value) { return out.u8(value ? 1 : 0); }
@@ -122,9 +125,15 @@ std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes) {
 }
 
 ChainAnswer answer_from(const Chain& chain, const Digest& known) {
-  const std::span<const Border> later = chain.after(known);
-  const std::span<const Border> part = later.first(std::min(later.size(), kMaxBordersPerAnswer));
-  return {{part.begin(), part.end()}};
+  ChainAnswer answer;
+  Writer size;
+  for (const Border& border : chain.after(known)) {
+    encode(size, border);
+    const bool is_full = answer.borders.size() == kMaxBordersPerAnswer || size.bytes().size() > kMostAnswerBytes;
+    if (is_full && !answer.borders.empty()) break;
+    answer.borders.push_back(border);
+  }
+  return answer;
 }
 
 }  // namespace breakwater

@@ -12,21 +12,25 @@ namespace breakwater {
 
 namespace {
 
-// Such a program would execute the command as a booking, and its state would differ from then on. It can be a member
-// of the first configuration only, so a liar that says so is passed by any change of the group.
-void expect_no_old_program(const Harbor& harbor) {
-  if (harbor.config.number > 1) return;
-  const GroupStatus group = ask_group(harbor, std::chrono::seconds(1), false);
-  for (const auto& [id, report] : group.reports) {
-    if (report.configuration != 0 || group.later) continue;
-    throw refused("replica " + std::to_string(id.value) +
-                  " runs a program that knows no changes; upgrade it first, or run 'breakwater group change --remove " +
-                  std::to_string(id.value) + "'");
+// Such a program would execute the command as a booking, also if it is down now, and its state would differ from then
+// on. It can be a member of the first configuration only, so a liar that says so is passed by any change of the group.
+void expect_no_old_program(const Harbor& harbor, std::chrono::milliseconds patience) {
+  if (!harbor.config.may_have_older_programs()) return;
+  const GroupStatus group =
+      ask_group(harbor, std::min<std::chrono::milliseconds>(patience, std::chrono::seconds(5)), false);
+  for (const auto& [id, member] : harbor.config.replicas) {
+    const bool answers = group.reports.contains(id);
+    if (group.later || (answers && group.reports.at(id).configuration != 0)) continue;
+    const std::string number = std::to_string(id.value);
+    throw refused("replica " + number + (answers ? " runs" : " does not answer, and may run") +
+                  " a program that knows no changes; start it with this program, or stop it and run 'breakwater group "
+                  "change --rotate " +
+                  number + " --absent " + number + "'. Nothing was changed");
   }
 }
 
 void catch_up(Console& console) {
-  expect_no_old_program(console.harbor());
+  expect_no_old_program(console.harbor(), console.timeout());
   if (console.believed(console.timeout())) return console.save();
   throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }

@@ -12,7 +12,6 @@ namespace {
 std::string in_words(GroupReason reason) {
   switch (reason) {
     case GroupReason::not_permitted: return "only an operator may do that; name one with --as";
-    case GroupReason::configuration_ended:
     case GroupReason::superseded: return kAnotherCameFirst;
     case GroupReason::cannot_start: return "that configuration cannot start";
     case GroupReason::key_taken: return "a replica or a client has these keys already; make new ones";
@@ -68,8 +67,13 @@ Console::Ordered Console::order(const GroupCommand& command) {
 }
 
 void Console::approve(const Proposal& proposal) {
+  if (!approve_unless_ended(proposal)) throw refused(describe(proposal) + ": " + kAnotherCameFirst);
+}
+
+bool Console::approve_unless_ended(const Proposal& proposal) {
   const GroupResult result = order(Approve{proposal}).result;
-  if (result.reason == GroupReason::none) return;
+  if (result.reason == GroupReason::none) return true;
+  if (result.reason == GroupReason::configuration_ended) return false;
   if (result.reason != GroupReason::approvals_missing)
     throw refused(describe(proposal) + ": " + in_words(result.reason));
   throw NotDone(NotDone::Because::waits_for_operators,

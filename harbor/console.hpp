@@ -40,6 +40,8 @@ class Console {
   Ordered order(const GroupCommand& command);
   // Returns once the proposal is in effect.
   void approve(const Proposal& proposal);
+  // The same, but returns false if the configuration ends before that.
+  bool approve_unless_ended(const Proposal& proposal);
 
   // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
   // a quorum has, or after `patience`.

@@ -3,7 +3,6 @@
 #include <thread>
 
 #include "harbor/group_change.hpp"
-#include "harbor/homes.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/process.hpp"
 #include "node/key_files.hpp"
@@ -33,19 +32,6 @@ std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
       newcomers.insert(id);
   }
   return newcomers;
-}
-
-void start_successors(Console& console) {
-  const Harbor& harbor = console.harbor();
-  for (const auto& [id, member] : harbor.config.replicas) {
-    if (!has_successor_keys(harbor, member)) continue;
-    if (const auto place = clear_home(harbor, id))
-      console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
-    move_successor_keys_in(harbor, id);
-    const pid_t pid = spawn_replica(harbor, id, "");
-    // Otherwise the next question would take it for gone.
-    while (!running_replica(harbor.dir, id.value) && !has_ended(pid)) console.wait(milliseconds(2));
-  }
 }
 
 class Crossing {
@@ -193,8 +179,9 @@ class Crossing {
     }
     if (excuse(missing) || Clock::now() < deadline_) return;
     throw refused("not ready: " + who +
-                  ". The present configuration goes on; mend that and run the same command again, if need be with "
-                  "--absent ID, or run 'breakwater group cancel'");
+                  ". The present configuration goes on; mend that and run the same command again, or run 'breakwater "
+                  "group change' with --absent ID, "
+                  "or 'breakwater group cancel'");
   }
 
   // A member that stays may lie, and must not hold up the change. It keeps its place, and comes when it can. But one
@@ -232,11 +219,16 @@ class Crossing {
 }  // namespace
 
 Changed carry_out(Console& console, PlannedChange plan, std::optional<std::set<ReplicaId>> newcomers) {
-  if (!newcomers) newcomers = newcomers_of(console, plan);
-  Crossing crossing(console, std::move(plan), std::move(*newcomers));
-  const std::optional<Clock::time_point> ordered = crossing.cross();
-  const Changed changed = wait_until_begun(console, crossing.plan().ends, ordered);
-  if (changed.era.configuration != crossing.plan().next) crossing.give_way();
+  const auto has_ended = [&] { return console.chain().latest().name != plan.ends; };
+  std::optional<Clock::time_point> ordered;
+  // If the configuration has ended, only the next one can tell whether it was by this plan.
+  if (!has_ended() && console.approve_unless_ended(plan) && !has_ended()) {
+    Crossing crossing(console, plan, newcomers ? *newcomers : newcomers_of(console, plan));
+    ordered = crossing.cross();
+    plan = crossing.plan();
+  }
+  const Changed changed = wait_until_begun(console, plan.ends, ordered);
+  if (changed.era.configuration != plan.next) throw refused(kAnotherCameFirst);
   return changed;
 }
 
@@ -250,7 +242,6 @@ Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Cl
   };
   for (; console.chain().after(ended).empty(); console.wait(milliseconds(2))) expect_time();
   console.save();
-  start_successors(console);
   console.order(RollCall{});
   const milliseconds took = ordered ? std::chrono::ceil<milliseconds>(Clock::now() - *ordered) : milliseconds(0);
   Changed changed{*console.chain().named(console.chain().after(ended).front().name()), {}, {}, took};
@@ -266,8 +257,9 @@ Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Cl
     if (changed.voting.size() >= quorums.n - quorums.f && !may_wait) break;
     expect_time();
   }
+  std::erase_if(changed.voting, [&](ReplicaId id) { return changed.era.configuration.member(id) == nullptr; });
   for (const auto& [id, member] : console.chain().named(ended)->configuration.replicas) {
-    const Member* const next = changed.era.configuration.member(id);
+    const Member* const next = console.chain().latest().configuration.member(id);
     if (next != nullptr && (next->host == member.host || (is_local(next->host) && is_local(member.host)))) continue;
     changed.left.push_back(member);
     // It ends by itself. A script may want its ports or its store next.

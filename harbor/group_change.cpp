@@ -10,7 +10,6 @@
 #include "harbor/key_request.hpp"
 #include "harbor/note.hpp"
 #include "node/key_files.hpp"
-#include "node/process_table.hpp"
 
 namespace breakwater {
 
@@ -32,32 +31,51 @@ void keep(const Sketch& sketch, const Note& note) {
   note.write(out.bytes());
 }
 
+bool has_same_place(const Member* a, const Member* b) {
+  return a == nullptr || b == nullptr ? a == b : a->host == b->host && a->replica_port == b->replica_port;
+}
+
 // Whether the configuration after the sketch's end is the one that it drew.
-bool has_happened(const Sketch& sketch, const Chain& chain) {
+bool has_happened(const Sketch& sketch, const Wishes& wishes, const Chain& chain) {
   const std::span<const Border> later = chain.after(sketch.ends);
   if (later.empty()) return false;
   const Configuration& began = later.front().next;
   const auto is_as_drawn = [](const auto& drawn, const auto& real) {
     const Member &a = drawn.second, &b = real.second;
-    return a.id == b.id && a.host == b.host && a.replica_port == b.replica_port &&
-           (a.is_vacant() || a.keys() == b.keys());
+    return a.id == b.id && has_same_place(&a, &b) && (a.is_vacant() || a.keys() == b.keys());
   };
   return began.engine == sketch.next.engine && began.protocol == sketch.next.protocol &&
-         std::ranges::equal(sketch.next.replicas, began.replicas, is_as_drawn);
+         std::ranges::equal(sketch.next.replicas, began.replicas, is_as_drawn) &&
+         (!wishes.lead || began.first == sketch.next.first) &&
+         (wishes.rules.empty() || began.rules > sketch.next.rules);
+}
+
+// Whether a later change has undone some of what the sketch changed.
+bool is_undone(const Sketch& sketch, const Chain& chain) {
+  const Configuration &before = chain.named(sketch.ends)->configuration, &drawn = sketch.next;
+  const Configuration& now = chain.latest().configuration;
+  for (ReplicaId id; id.value < kMostReplicas; id = id.next()) {
+    if (!has_same_place(before.member(id), drawn.member(id)) && !has_same_place(now.member(id), drawn.member(id)))
+      return true;
+  }
+  return drawn.engine != before.engine && drawn.engine != now.engine;
 }
 
 // The note outlives a change that another operator finished, or whose command was killed at the very end. Later, the
 // same words may mean a new need: the disk is lost again, or the keys are stolen again.
-bool is_needed_again(const Harbor& harbor, const Wishes& wishes, const Note& note, const GroupReports& reports) {
+bool is_needed_again(const Console& console, const Wishes& wishes, const Note& note, const GroupReports& reports) {
+  const Sketch sketch = sketch_in(note).value();
+  if (is_undone(sketch, console.chain())) return true;
+  const Harbor& harbor = console.harbor();
   const auto is_lost = [&](std::uint32_t number) {
     const ReplicaId id(number);
     const Member* const member = harbor.config.member(id);
-    if (member == nullptr || reports.contains(id)) return false;
-    return !has_successor_keys(harbor, *member) && !KeyFiles(harbor.replica_dir(id)).has_spare(member->keys());
+    return member != nullptr && !reports.contains(id) && !KeyFiles(harbor.replica_dir(id)).has_spare(member->keys());
   };
   const bool may_be_repeated = wishes.add.empty() && wishes.remove.empty() && wishes.move.empty() &&
                                wishes.replace.empty() && wishes.requests.empty();
-  return may_be_repeated ? note.age() > kOldNote : std::ranges::any_of(wishes.replace, is_lost) && wishes.add.empty();
+  if (may_be_repeated) return note.age() > kOldNote || console.chain().after(sketch.ends).size() > 1;
+  return wishes.add.empty() && std::ranges::any_of(wishes.replace, is_lost);
 }
 
 std::string replicas(const std::set<ReplicaId>& ids) {
@@ -78,7 +96,7 @@ class Planner {
     for (const std::uint32_t id : wishes_.absent) plan_.absent.insert(ReplicaId(id));
     ask_members();
     if (console_.chain().latest().name != sketch_.ends) throw refused(kAnotherCameFirst);
-    find_successors();
+    expect_no_healthy_one_to_stop(status);
     expect_few_moves();
     expect_new_programs(status);
     expect_quorum();
@@ -95,9 +113,6 @@ class Planner {
     choose_first(status);
     return plan_;
   }
-
-  // The members that are replaced though they work. They vote until the border, and their successors start after it.
-  const std::set<ReplicaId>& succeeded() const { return succeeded_; }
 
  private:
   // It brings its own keys for the next configuration, over its present connection.
@@ -123,48 +138,53 @@ class Planner {
     }
   }
 
-  // If it stopped before the border, it would be one more fault, and one silent liar could stop the group for good.
-  void find_successors() {
+  // A replica of this machine that is replaced has to stop before the change. If it was not faulty already, it would be
+  // one more fault, and one silent liar could then stop the group for good.
+  void expect_no_healthy_one_to_stop(const GroupStatus& status) const {
     for (const ReplicaId id : sketch_.fresh) {
       const Member* const present = harbor_.config.member(id);
-      if (present == nullptr || !lives_here(harbor_, *present)) continue;
-      const std::optional<SecretKeys> keys = KeyFiles(harbor_.replica_dir(id)).current();
-      const bool works = reports_.contains(id)
-                             ? reports_.at(id).votes
-                             : keys && keys->public_keys() == present->keys() && running_replica(harbor_.dir, id.value);
-      if (!works) continue;
+      if (present == nullptr || !lives_here(harbor_, *present) || !reports_.contains(id)) continue;
+      const std::string number = std::to_string(id.value);
       if (!is_local(sketch_.next.member(id)->host)) {
         throw refused(replicas({id}) +
                       " works, and would have to stop before the change; run 'breakwater group request' on its new "
                       "host, and use --request");
       }
-      succeeded_.insert(id);
+      const bool lies = status.liars(harbor_.quorums()).contains(id) ||
+                        (status.reports.contains(id) && !status.reports.at(id).byzantine.empty());
+      const bool takes_part = !status.reports.contains(id) || status.voting().contains(id);
+      if (!reports_.at(id).votes || !takes_part || lies ||
+          !std::filesystem::exists(harbor_.replica_dir(id) / "store" / "data.mdb"))
+        continue;
+      throw refused(replicas({id}) + " works, and the group may need its vote; 'breakwater group change --rotate " +
+                    number + "' gives it new keys. If its store must go, stop it first. Nothing was changed");
     }
-    plan_.absent.insert(succeeded_.begin(), succeeded_.end());
   }
 
   // Nobody can ask the old process of a moved id for the last slot.
   void expect_few_moves() const {
-    std::set<ReplicaId> moved = moved_members(harbor_.config.present(), plan_.next);
-    moved.insert(succeeded_.begin(), succeeded_.end());
-    if (moved.size() > harbor_.quorums().f) {
-      throw refused("one change may move or replace " + std::to_string(harbor_.quorums().f) +
-                    " replicas that work, not " + replicas(moved) + "; do the others afterwards");
+    if (moved_members(harbor_.config.present(), plan_.next).size() > harbor_.quorums().f) {
+      throw refused("one change may move " + std::to_string(harbor_.quorums().f) +
+                    " of these replicas; move the others afterwards");
     }
   }
 
+  // Such a program does not know where its configuration ends. As a leader, it would answer bookings that are void.
   void expect_new_programs(const GroupStatus& status) const {
     for (const auto& [id, report] : status.reports) {
-      if (report.configuration != 0 || plan_.absent.contains(id) || plan_.next.member(id) == nullptr) continue;
-      throw refused(replicas({id}) +
-                    " runs a program that knows no changes; upgrade it first, or name it with --absent");
+      if (report.configuration != 0 || !harbor_.config.may_have_older_programs()) continue;
+      const bool may_fail = harbor_.config.kind().signs;
+      if (may_fail && (plan_.absent.contains(id) || plan_.next.member(id) == nullptr)) continue;
+      throw refused(replicas({id}) + " runs a program that knows no changes; upgrade it first, or " +
+                    (may_fail ? "" : "stop it and ") + "name it with --absent");
     }
   }
 
   void expect_quorum() const {
     std::set<ReplicaId> missing;
     for (const auto& [id, member] : harbor_.config.replicas) {
-      if (!reports_.contains(id) || !reports_.at(id).votes) missing.insert(id);
+      const bool stops = sketch_.fresh.contains(id) && lives_here(harbor_, member);
+      if (stops || !reports_.contains(id) || !reports_.at(id).votes) missing.insert(id);
     }
     const Quorums quorums = harbor_.quorums();
     if (quorums.n - missing.size() >= quorums.quorum) return;
@@ -264,32 +284,26 @@ class Planner {
   const Sketch& sketch_;
   PlannedChange plan_;
   GroupReports reports_;
-  std::set<ReplicaId> succeeded_;
 };
 
 // Gives each fresh member a directory with keys. An interrupted run may have done that already.
-void prepare_homes(Console& console, Sketch& sketch, const std::set<ReplicaId>& succeeded) {
+void prepare_homes(Console& console, Sketch& sketch) {
   const Harbor& harbor = console.harbor();
   for (const ReplicaId id : sketch.fresh) {
     Member& member = sketch.next.replicas.at(id);
-    const auto take_keys_in = [&](const std::filesystem::path& directory) {
-      const PublicKeys keys = next_keys_in(harbor, directory);
-      member.key = keys.key;
-      member.curve_key = keys.curve_key;
-    };
-    if (succeeded.contains(id)) {
-      take_keys_in(successor_keys_dir(harbor, id));
-      continue;
-    }
-    std::filesystem::remove_all(successor_keys_dir(harbor, id));
     const bool has_keys = KeyFiles(harbor.replica_dir(id)).has_spare(member.keys());
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
     const bool was_used = std::ranges::any_of(console.chain().eras(),
                                               [&](const Era& era) { return era.configuration.member(id) != nullptr; });
+    // A liar may say that it votes. Erase nothing before the group has shown that it decides.
+    if (was_used) console.order(RollCall{});
+    if (console.chain().latest().name != sketch.ends) throw refused(kAnotherCameFirst);
     if (const auto place = was_used ? clear_home(harbor, id) : std::nullopt) {
       console.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
     }
-    take_keys_in(harbor.replica_dir(id));
+    const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
+    member.key = keys.key;
+    member.curve_key = keys.curve_key;
   }
 }
 
@@ -300,41 +314,56 @@ void expect_to_fit_in_a_command(PlannedChange plan) {
   throw refused("that configuration does not fit in one command; take fewer replicas, or shorter names of hosts");
 }
 
+// Returns nothing if `shown` says no.
+std::optional<Changed> make(Console& console, const Wishes& wishes, Sketch sketch, const Note& note,
+                            const std::function<bool(const PlannedChange&)>& shown) {
+  const Harbor& harbor = console.harbor();
+  constexpr std::chrono::seconds kForStatus{2};
+  PlannedChange plan = Planner(console, wishes, sketch).plan(ask_group(harbor, kForStatus, false));
+  expect_to_fit_in_a_command(plan);
+  if (!shown(plan)) return std::nullopt;
+  prepare_homes(console, sketch);
+  keep(sketch, note);
+  for (const ReplicaId id : sketch.fresh) {
+    const Member& member = plan.next.replicas[id] = sketch.next.replicas.at(id);
+    if (is_local(member.host) || !std::filesystem::exists(harbor.replica_dir(id))) continue;
+    console.progress() << "move " << harbor.replica_dir(id).string() << " to " << member.host
+                       << ", copy cluster.toml beside it, and start replica " << id.value << " there" << std::endl;
+  }
+  console.save();
+  std::set<ReplicaId> newcomers = sketch.fresh;
+  for (const std::string& file : wishes.requests) newcomers.insert(read_member_request(file, harbor).id);
+  return carry_out(console, plan, newcomers);
+}
+
 }  // namespace
 
 void forget_change(const Harbor& harbor) { std::filesystem::remove(harbor.dir / kNote); }
 
 std::optional<Changed> change_group(Console& console, const Wishes& wishes,
                                     const std::function<bool(const PlannedChange&)>& shown) {
-  const Harbor& harbor = console.harbor();
-  const Note note(harbor.dir / kNote, wishes);
+  const Note note(console.harbor().dir / kNote, wishes.digest());
   const GroupReports reports = console.ask({}, console.timeout());  // the group may have moved on
-  std::optional<Sketch> sketch = sketch_in(note);
+  const Digest present = console.chain().latest().name;
+  std::optional<Sketch> noted = sketch_in(note);
   std::optional<Changed> changed;
-  if (sketch && has_happened(*sketch, console.chain()) && !is_needed_again(harbor, wishes, note, reports)) {
-    if (!shown({sketch->ends, console.chain().after(sketch->ends).front().next, {}})) return std::nullopt;
-    console.progress() << "an earlier run of this command has ordered that already" << std::endl;
-    changed = wait_until_begun(console, sketch->ends, std::nullopt);
+  if (noted && has_happened(*noted, wishes, console.chain()) && !is_needed_again(console, wishes, note, reports)) {
+    if (!shown({noted->ends, console.chain().after(noted->ends).front().next, {}})) return std::nullopt;
   } else {
-    if (!sketch || sketch->ends != console.chain().latest().name) sketch = sketch_of(harbor, wishes);
-    constexpr std::chrono::seconds kForStatus{2};
-    Planner planner(console, wishes, *sketch);
-    PlannedChange plan = planner.plan(ask_group(harbor, kForStatus, false));
-    expect_to_fit_in_a_command(plan);
-    if (!shown(plan)) return std::nullopt;
-    prepare_homes(console, *sketch, planner.succeeded());
-    keep(*sketch, note);
-    for (const ReplicaId id : sketch->fresh) {
-      const Member& member = plan.next.replicas[id] = sketch->next.replicas.at(id);
-      if (is_local(member.host) || !std::filesystem::exists(harbor.replica_dir(id))) continue;
-      console.progress() << "move " << harbor.replica_dir(id).string() << " to " << member.host
-                         << ", copy cluster.toml beside it, and start replica " << id.value << " there" << std::endl;
+    try {
+      changed = make(console, wishes, noted && noted->ends == present ? *noted : sketch_of(console.harbor(), wishes),
+                     note, shown);
+      if (!changed) return std::nullopt;
+    } catch (const NotDone& not_done) {
+      // The change that came first may be this one: the order of an earlier run took effect meanwhile.
+      noted = sketch_in(note);
+      const bool is_this = noted && noted->ends == present && has_happened(*noted, wishes, console.chain());
+      if (not_done.because != NotDone::Because::refused || !is_this) throw;
     }
-    console.save();
-    console.approve(plan);
-    std::set<ReplicaId> newcomers = sketch->fresh;
-    for (const std::string& file : wishes.requests) newcomers.insert(read_member_request(file, harbor).id);
-    changed = carry_out(console, plan, newcomers);
+  }
+  if (!changed) {
+    console.progress() << "an earlier run of this command has ordered that already" << std::endl;
+    changed = wait_until_begun(console, noted->ends, std::nullopt);
   }
   note.remove();
   return changed;

@@ -21,10 +21,10 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
 // After this, the same wishes mean a new change.
 void forget_change(const Harbor& harbor);
 
-// The second half of a change: it takes an approved plan across the border. `newcomers` are the members that
+// The second half of a change: it approves a plan, and takes it across the border. `newcomers` are the members that
 // begin with a new process. Without them, it takes those that do not answer with the plan's keys.
 Changed carry_out(Console& console, PlannedChange plan, std::optional<std::set<ReplicaId>> newcomers = std::nullopt);
-// Waits until the configuration after the one named `ended` works. It starts the successors on this machine.
+// Waits until the configuration after the one named `ended` works.
 Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Console::Clock::time_point> ordered);
 
 // Stops the processes on this machine that only wait to become members by this plan.

@@ -12,7 +12,7 @@ PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& direc
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
 std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place = {});
 
-// A replica keeps its directory until its configuration has ended. The keys of its successor wait here.
+// A replica keeps its directory until a restore is signed. The keys of its successor wait here.
 std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id);
 bool has_successor_keys(const Harbor& harbor, const Member& member);
 // The caller has cleared the directory.

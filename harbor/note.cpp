@@ -1,5 +1,6 @@
 #include "harbor/note.hpp"
 
+#include "harbor/harbor.hpp"
 #include "harbor/proof_file.hpp"
 
 namespace breakwater {

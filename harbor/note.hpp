@@ -2,13 +2,16 @@
 // and keys, and never a second time.
 #pragma once
 
-#include "harbor/wishes.hpp"
+#include <filesystem>
+
+#include "replication/bytes.hpp"
 
 namespace breakwater {
 
 class Note {
  public:
-  Note(std::filesystem::path file, const Wishes& wishes) : file_(std::move(file)), wishes_(wishes.digest()) {}
+  // `wishes` is the digest of what the command was asked to do.
+  Note(std::filesystem::path file, const Digest& wishes) : file_(std::move(file)), wishes_(wishes) {}
   const std::filesystem::path& file() const { return file_; }
 
   // Empty if there is no note, or if it is about other wishes.

@@ -19,10 +19,10 @@ namespace {
 
 constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
-// An older program knows no guests. It can be a member of the first configuration only.
+// An older program knows no guests, and strangers may crowd a guest out.
 bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) {
   const std::optional<std::string> name = client_here(harbor.dir, harbor.config.clients);
-  if (harbor.config.number > 1 || !name) return false;
+  if (!name) return false;
   const std::optional<SecretKeys> keys = KeyFiles(harbor.client_dir(*name)).current();
   if (!keys || keys->public_keys() != harbor.config.client_named(*name)->second.keys()) return false;
   return ask_group(harbor, patience, false).voting().size() >= harbor.quorums().quorum;

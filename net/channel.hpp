@@ -40,6 +40,7 @@ class Channel {
   // The peer's key, which is authenticated once the channel is open.
   const CurvePublicKey& peer() const { return peer_; }
 
+  void limit_messages(std::size_t most_bytes) { most_bytes_ = most_bytes; }
   // Decrypts the next complete message into `room`, aligned to 8 bytes. Call it until it returns nothing.
   std::optional<ByteView> next_message(Bytes& room);
   // The caller guarantees that the channel is open, and sends sealed messages in this order.

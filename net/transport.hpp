@@ -88,8 +88,8 @@ struct ReplicaTransportConfig {
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
   // A key pair that everybody knows. The client door admits it as client kGuest. A guest that knows no current key of
-  // this replica may also use it as the server's key; such a connection proves nothing about either side. All guests
-  // share the limits of one client, and are the first to lose a connection when room is short.
+  // this replica may also use it as the server's key; such a connection proves nothing about either side. Each guest
+  // has small limits of its own (replication/shares.hpp). Guests are the first to lose a connection when room is short.
   std::optional<CurveKeyPair> guest;
 };
 

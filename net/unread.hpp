@@ -20,7 +20,7 @@ struct Unread {
 // The unread bytes of one receiver, over all of its connections.
 class Receiver {
  public:
-  explicit Receiver(std::shared_ptr<Unread> all) : all_(std::move(all)) {}
+  explicit Receiver(std::shared_ptr<Unread> all, std::size_t most = SIZE_MAX) : all_(std::move(all)), most_(most) {}
   bool has_room(std::size_t bytes) const;
   void add(std::size_t bytes) {
     bytes_ += bytes;
@@ -33,6 +33,7 @@ class Receiver {
 
  private:
   const std::shared_ptr<Unread> all_;
+  const std::size_t most_;
   std::atomic<std::size_t> bytes_ = 0;
 };
 

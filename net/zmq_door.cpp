@@ -75,7 +75,9 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
       Connection& connection = by_id_.at(*reading_);
       if (const auto message = connection.channel.next_message(room_)) {
         connection.short_reads = 0;
-        return {{*reading_, *connection.owner, *message}};
+        if (!connection.is_guest() || !is_early(connection)) return {{*reading_, *connection.owner, *message}};
+        if (connection.early_messages > kMostEarlyGuestMessages) displace(reading_);
+        continue;
       }
       if (connection.channel.is_broken()) {
         ++counters_.malformed_frames;
@@ -94,6 +96,17 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
   }
 }
 
+bool Door::is_early(Connection& guest) {
+  const Clock::time_point now = Clock::now();
+  if (now < guest.next_message) {
+    ++guest.early_messages;
+    return true;
+  }
+  guest.next_message = now + std::chrono::milliseconds(kBetweenGuestMessagesMs);
+  guest.early_messages = 0;
+  return false;
+}
+
 void Door::on_piece(const StreamSocket::Piece& piece) {
   const auto known = ids_.find(piece.route);
   if (piece.bytes.empty()) {
@@ -110,8 +123,10 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
     arrived_[*connection.owner] += std::max(piece.bytes.size(), kLeastReadBytes);
-    if (piece.bytes.size() < kShortReadBytes && ++connection.short_reads > kShortReadsPerMessage)
+    if (piece.bytes.size() < kShortReadBytes && ++connection.short_reads > kShortReadsPerMessage) {
+      if (connection.is_guest()) return displace(id);
       wasted(*connection.owner);
+    }
     backlog_.piece_of_owner();
     reading_ = id;
   } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
@@ -162,9 +177,26 @@ void Door::shake_hands(Id id) {
 void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
   if (buffers_grow()) connection.tcp.let_buffer_grow();
-  if (!receivers_.contains(owner)) receivers_.emplace(owner, std::make_shared<Receiver>(unread_));
   keep_pace(connection);
+  if (connection.is_guest()) {
+    let_guest_in(connection);
+  } else {
+    std::shared_ptr<Receiver>& receiver = receivers_[owner];
+    if (receiver == nullptr)
+      receiver = std::make_shared<Receiver>(unread_, Connections::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
+    connection.receiver = receiver;
+  }
   displace(connections_.belongs_to(id, owner));
+}
+
+void Door::let_guest_in(Connection& connection) {
+  connection.receiver = std::make_shared<Receiver>(std::make_shared<Unread>(SIZE_MAX, kMaxUnreadByGuest));
+  connection.channel.limit_messages(kMostGuestMessageBytes);
+  std::vector<Id> of_address;
+  for (const auto& [id, other] : by_id_) {
+    if (other.is_guest() && other.address == connection.address && &other != &connection) of_address.push_back(id);
+  }
+  if (of_address.size() >= kMostGuestsOfAddress) displace(of_address.front());
 }
 
 // --- slowing and closing connections
@@ -276,14 +308,14 @@ std::vector<Door::Id> Door::open_connections() const {
 
 const Receiver* Door::receiver_at(Id id) const {
   const auto found = by_id_.find(id);
-  return found == by_id_.end() || !found->second.is_in_use() ? nullptr : receivers_.at(*found->second.owner).get();
+  return found == by_id_.end() || !found->second.is_in_use() ? nullptr : found->second.receiver.get();
 }
 
 bool Door::send(Id id, ByteView message) {
   const auto found = by_id_.find(id);
   if (found == by_id_.end() || !found->second.is_in_use() || !found->second.channel.is_open()) return false;
   Connection& connection = found->second;
-  return socket_.send(connection.route, connection.channel.seal(message), receivers_.at(*connection.owner));
+  return socket_.send(connection.route, connection.channel.seal(message), connection.receiver);
 }
 
 }  // namespace breakwater

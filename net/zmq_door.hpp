@@ -47,8 +47,10 @@ class Door {
   void tend(Clock::time_point now);
   // The time at which receive() or tend() next has work, if nothing more arrives.
   Clock::time_point due() const;
-  // Reports that `owner` sent a useless frame. A long one counts as several.
-  void wasted(std::uint32_t owner, std::size_t bytes = 0) { pace_.wasted(owner, 1 + bytes / kLeastReadBytes); }
+  // Reports that `owner` sent a useless frame. A long one counts as several. Guests never wait for each other's waste.
+  void wasted(std::uint32_t owner, std::size_t bytes = 0) {
+    if (owner != Connections::kGuests) pace_.wasted(owner, 1 + bytes / kLeastReadBytes);
+  }
   bool has_to_wait(std::uint32_t owner) const { return pace_.has_to_wait(owner); }
 
   // Null when the connection is gone or retired.
@@ -68,7 +70,11 @@ class Door {
     std::size_t short_reads = 0;  // since its last message
     int handshake_reads = 0;
     bool is_retired = false;
+    std::shared_ptr<Receiver> receiver = {};  // its owner's, or a guest's own
+    Clock::time_point next_message = {};      // of a guest
+    int early_messages = 0;
 
+    bool is_guest() const { return owner == Connections::kGuests; }
     bool is_in_use() const { return owner && !is_retired; }
     HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
   };
@@ -79,6 +85,8 @@ class Door {
   void limit_stranger(Id id, const TcpConnection& tcp);
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
+  void let_guest_in(Connection& connection);
+  bool is_early(Connection& guest);
   void retire(Id id, Connection& connection);
   void pace_newcomers();
   void keep_pace(Connection& connection);

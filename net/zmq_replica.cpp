@@ -370,6 +370,7 @@ std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, c
       if (renewals != renewals_ && door.receiver_at(arrival->connection) == nullptr) break;
       ++handed_over;
       deliver(*arrival, frame);
+      if (arrival->owner == kGuest.value) break;  // the rest repeats its question
     }
   }
   return handed_over;

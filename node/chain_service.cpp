@@ -51,8 +51,10 @@ ChainService::Taken ChainService::take_from_learner(const FromClient& from,
   Replica& replica = parts_.succession.replica();
   const auto admitted = replica.admit(message(as));
   if (!admitted) return refuse(admitted.error());
+  const std::uint64_t& dropped = replica.counters().rejected[static_cast<std::size_t>(RejectReason::throttled)];
+  const std::uint64_t before = dropped;
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
-  return Taken::useful;
+  return dropped == before ? Taken::useful : Taken::wasted;
 }
 
 ChainService::Taken ChainService::refuse(RejectReason reason) {

@@ -251,6 +251,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
+    config.began_with_changes = s.flag("began_with_changes", false);
     if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
   }
   read_bench(table("bench"), config, fault);
@@ -353,6 +354,7 @@ std::string to_toml(const ClusterConfig& config) {
       << "\"\nreplicas = " << config.replicas.size() << "\n"
       << "# Allows `start --byzantine`: for experiments only.\nfault_injection = "
       << (config.fault_injection ? "true" : "false") << "\n";
+  if (config.began_with_changes) out << "began_with_changes = true\n";
   if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";
   if (config.rules > 1) out << "rules = " << config.rules << "\n";
   write_bench(out, config.bench);

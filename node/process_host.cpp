@@ -46,17 +46,17 @@ std::expected<Equipment, std::string> ProcessHost::equip(const Station& station)
   const bool begins_restored =
       before == Duty::learns && station.duty == Duty::votes && station.chain.borders().back().is_break;
   if (begins_restored) give_up_former_stores(options_.home, latest.base);
-  announce(station, before);
+  announce(station, before, has_crossed);
   if (on_equipped) on_equipped();
   return equipment;
 }
 
-void ProcessHost::announce(const Station& station, std::optional<Duty> before) const {
+void ProcessHost::announce(const Station& station, std::optional<Duty> before, bool has_crossed) const {
   const Configuration& c = latest_.configuration;
   if (station.duty == Duty::votes && before) {
     log_.info("configuration {} begins after slot {}: {}, {}", c.number, latest_.base.value, c.engine,
               survives(c.kind(), c.quorums()));
-  } else if (station.duty == Duty::learns && before != Duty::learns) {
+  } else if (station.duty == Duty::learns && (before != Duty::learns || has_crossed)) {
     log_.info("following configuration {} as a learner, without a vote", c.number);
   } else if (station.duty == Duty::leaves && before != Duty::leaves) {
     log_.info("this process has no keys of configuration {}; it serves its store until that one has begun", c.number);

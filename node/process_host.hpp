@@ -6,12 +6,14 @@
 #include "node/client_routes.hpp"
 #include "node/outlet.hpp"
 #include "replica/succession.hpp"
+#include "replication/connections.hpp"
 
 namespace breakwater {
 
 // The transport knows learners that are no clients by these ids, plus the id of their replica.
-inline constexpr ClientId kFirstLateMember{0xFFFF'0000}, kFirstNewcomer{0xFFFF'0100};
-inline bool is_learner_only(ClientId id) { return id >= kFirstLateMember && id != kGuest; }
+inline constexpr ClientId kFirstLateMember{Connections::kFirstLearner},
+    kFirstNewcomer{Connections::kFirstLearner + 256};
+inline bool is_learner_only(ClientId id) { return Connections::is_learner(id.value); }
 
 // One thread. `cluster` and `log` must outlive it.
 class ProcessHost final : public Host {
@@ -52,7 +54,7 @@ class ProcessHost final : public Host {
   ReplicaTransportConfig transport_config() const;
   std::map<ClientId, CurvePublicKey> admitted() const;
   std::expected<void, std::string> connect(ByteView farewell);
-  void announce(const Station& station, std::optional<Duty> before) const;
+  void announce(const Station& station, std::optional<Duty> before, bool has_crossed) const;
 
   const ClusterConfig& cluster_;
   const Options options_;

@@ -127,6 +127,7 @@ void Learner::tick(AgreedTime) {
   }
   if (asked_ && ticks_ - asked_at_ >= kAnswerTicks) {
     sources_.at(*asked_).heard.reset();
+    sources_.at(*asked_).passed_over_until = ticks_ + kStuckTicks;
     asked_.reset();
   }
   if (!asked_) ask_for_slots();
@@ -157,6 +158,10 @@ std::optional<ReplicaId> Learner::next_source() const {
     awake.push_back(id);
   }
   if (awake.empty()) return std::nullopt;
+  // A liar may answer the polls, and no question for slots. It must not cost a wait in every turn.
+  const auto was_silent = [&](ReplicaId id) { return sources_.at(id).passed_over_until > ticks_; };
+  if (!std::ranges::all_of(awake, was_silent) && ticks_ - progress_at_ < 2 * kAnswerTicks)
+    std::erase_if(awake, was_silent);
   const auto next = std::ranges::upper_bound(awake, last_asked_);
   return next == awake.end() ? awake.front() : *next;
 }

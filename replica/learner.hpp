@@ -54,7 +54,8 @@ class Learner final : public Engine {
  private:
   struct Source {
     SequenceNumber executed;
-    std::optional<std::uint64_t> heard;  // the tick; absent if it left a question unanswered
+    std::optional<std::uint64_t> heard;   // the tick; absent if it left a question unanswered
+    std::uint64_t passed_over_until = 0;  // after that, while the others give slots
     bool leads = false;
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named

@@ -24,7 +24,7 @@ std::optional<Connections::Id> Connections::belongs_to(Id id, std::uint32_t owne
   left(id);
   add(id, owner);
   const auto held = held_.find(owner);
-  const std::size_t most = owner == kGuests ? room_.of_guests : room_.of_one;
+  const std::size_t most = owner == kGuests ? room_.of_guests : is_learner(owner) ? room_.of_learner : room_.of_one;
   if (held->second.size() <= most || !bounds_connections_of_a_key()) return std::nullopt;
   return drop_oldest_of(held);
 }

@@ -19,8 +19,10 @@ namespace breakwater {
 // Uses no sockets and no clock. One thread.
 class Connections {
  public:
-  using Id = std::uint64_t;                              // rises with each connection
-  static constexpr std::uint32_t kGuests = 0xFFFF'FFFF;  // the owner of all guests' connections
+  using Id = std::uint64_t;                                    // rises with each connection
+  static constexpr std::uint32_t kGuests = 0xFFFF'FFFF;        // the owner of all guests' connections
+  static constexpr std::uint32_t kFirstLearner = 0xFFFF'0000;  // the owners up to kGuests are members or newcomers
+  static bool is_learner(std::uint32_t owner) { return owner >= kFirstLearner && owner != kGuests; }
   explicit Connections(ConnectionRoom room) : room_(room) {}
 
   // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.

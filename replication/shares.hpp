@@ -103,6 +103,9 @@ inline constexpr std::size_t kMaxRepeatedRequests = 1024;
 // Bytes that wait in this process for all clients together: an answer has up to 4 MiB, and one client may have many
 // under way.
 inline constexpr std::size_t kMaxUnreadByClients = std::size_t{128} << 20;
+// For a member or newcomer that learns at the clients' port: the largest leaf, and the usual answers beside it. A liar
+// has two such keys, besides all that it can hold at the replicas' port.
+inline constexpr std::size_t kMaxUnreadByLearner = std::size_t{8} << 20;
 // The kernel's buffer for each connection of a client, in each direction. Linux doubles this, so all connections of one
 // key hold up to 64 MiB.
 inline constexpr int kKernelBufferOfClient = 256 * 1024;
@@ -150,6 +153,17 @@ inline constexpr std::uint64_t kReadAhead = std::uint64_t{128} << 20;
 // others.
 inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
 
+// --- guests (net/zmq_door.hpp)
+
+// Everybody has the guests' key. If guests shared a limit, one stranger could use it up for all, and late members and
+// clients would never learn the chain. So each connection has small limits of its own.
+inline constexpr std::size_t kMostGuestMessageBytes = 2048;  // the questions that a guest queues while it connects
+inline constexpr std::size_t kMaxUnreadByGuest = std::size_t{64} << 10;  // one answer
+// A guest asks four times a second. What comes sooner than this is dropped, and too much of that ends the connection.
+inline constexpr int kBetweenGuestMessagesMs = 100, kMostEarlyGuestMessages = 20;
+// One address may hold only half of the guests' connections, so it cannot push the others out.
+inline constexpr std::size_t kMostGuestsOfAddress = 128;
+
 // --- what a client reads (net/answer_pace.hpp)
 
 // How many bytes one replica may send ahead of the others, to all clients of a process together and at least to each.
@@ -162,12 +176,13 @@ inline constexpr std::size_t kAnswerFrameBytes = 2048;
 
 struct ConnectionRoom {
   std::size_t all;
-  std::size_t strangers;      // those whose handshake is not done
-  std::size_t of_one;         // per key
-  std::size_t of_guests = 0;  // for all guests together
+  std::size_t strangers;       // those whose handshake is not done
+  std::size_t of_one;          // per key
+  std::size_t of_guests = 0;   // for all guests together
+  std::size_t of_learner = 0;  // per key of a member or newcomer
 };
 // A client's processes share its key. A connection takes some 50 KB.
-inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64, 256};
+inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64, 256, 4};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
 // Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps. Each takes up to 0.1 ms,

@@ -70,30 +70,60 @@ class Changes(HarborTest):
         self.assertIsNotNone(self.ask("group", "show")["pending"])
         self.ask("group", "cancel")
         self.kill(3)
-        self.assertIn("replicas 2, 3", self.change("--replace", 2, expect=1)["reason"])
+        self.assertIn("replica 2 works", self.change("--replace", 2, expect=1)["reason"])
+        self.assertIn("replicas 1, 3", self.change("--rotate", 0, "--absent", 1, expect=1)["reason"])
         self.reserve(1)
         shown = self.ask("group", "show")
         self.assertEqual((len(shown["configurations"]), shown["pending"]), (1, None))
 
-    def test_a_replica_that_works_is_replaced_only_after_the_border(self):
+    def test_only_a_faulty_replica_is_replaced_while_it_runs(self):
         self.start("--fault-injection", start=["--byzantine", "3=silent"])  # so the group needs every other member
         self.start_load()
-        key = (self.dir / "replica-2" / "key").read_text()
-        self.assertIn(2, self.change("--replace", 2)["voting"])
-        self.assertNotEqual((self.dir / "replica-2" / "key").read_text(), key)
-        self.assertTrue((self.dir / "replica-2" / "store.former").exists())
+        self.assertIn("replica 2 works", self.change("--replace", 2, expect=1)["reason"])
+        self.books_on()
+        self.assertIn(3, self.change("--replace", 3)["voting"])
         self.expect_sound()
 
-    def test_one_of_two_operators_cannot_take_a_replica_out(self):
-        self.start()
+    def test_no_key_is_erased_while_the_group_cannot_decide(self):
+        self.start("--fault-injection", start=["--byzantine", "3=silent"])
+        self.kill(2)
+        self.change("--replace", 2, "--timeout", 4, expect=3)
+        self.run_words("start", "--detach")
+        self.reserve(1)
+
+    def propose(self, *words):
+        """Returns the name of the proposal."""
+        said = self.ask("group", *words, "--as", "operator", expect=1)["reason"].split()
+        return said[said.index("approve") + 1]
+
+    def start_with_two_operators(self, *init):
+        """Returns the second operator's directory."""
+        self.start(*init)
         self.ask("client", "add", "second", "--role", "operator")
         self.change("--set", "operators_needed=2")
-        key = (self.dir / "replica-2" / "key").read_text()
-        said = self.change("--replace", 2, "--as", "operator", expect=None)["reason"].split()
-        self.assertEqual((self.dir / "replica-2" / "key").read_text(), key)
-        self.assertTrue(self.replicas()[2]["votes"])
-        self.assertIn(2, self.ask("group", "approve", said[said.index("approve") + 1], "--as", "second")["voting"])
-        self.expect_sound()
+        other = self.home / "other"
+        shutil.copytree(self.dir, other, ignore=shutil.ignore_patterns("replica-*"))
+        return other
+
+    def test_a_note_does_not_stand_for_a_change_that_was_undone_or_lost(self):
+        other = self.start_with_two_operators("--replicas", 5)
+        note = self.dir / "change.pending"
+        removal = self.propose("change", "--remove", 4)
+        for _ in range(2):  # as after an interruption
+            self.assertEqual(self.ask("group", "approve", removal, "--as", "second", harbor=other)["configuration"], 3)
+        kept = note.read_bytes()
+        self.run_words("group", "request", self.home / "request", "--id", 4, "--host", "127.0.0.1", "--lost")
+        self.begin_replica("--id", 4)
+        self.ask("group", "approve", self.propose("change", "--request", self.home / "request"), "--as", "second", harbor=other)
+        note.write_bytes(kept)
+        self.propose("change", "--remove", 4)
+        first = self.propose("lead", 1)
+        self.propose("lead", 3)
+        kept = note.read_bytes()
+        self.assertEqual(self.propose("lead", 1), first)
+        self.ask("group", "approve", first, "--as", "second", harbor=other)
+        note.write_bytes(kept)
+        self.propose("lead", 3)
 
     def test_a_liar_that_forgets_its_next_keys_does_not_hold_up_a_change(self):
         self.start()
@@ -105,15 +135,12 @@ class Changes(HarborTest):
         self.assertEqual((command.communicate()[1].count("not ready"), command.returncode), (0, 0))
 
     def test_the_note_of_an_old_change_does_not_stand_for_a_new_one(self):
-        self.start()
-        self.ask("client", "add", "second", "--role", "operator")
-        self.change("--set", "operators_needed=2")
+        self.start_with_two_operators()
         note = self.dir / "change.pending"
 
         def with_two_operators(*words):
-            said = self.change(*words, "--as", "operator", expect=None)["reason"].split()
-            kept = note.read_bytes()
-            self.ask("group", "approve", said[said.index("approve") + 1], "--as", "second")
+            proposal, kept = self.propose("change", *words), note.read_bytes()
+            self.ask("group", "approve", proposal, "--as", "second")
             note.write_bytes(kept)  # as if the second operator had another machine
 
         for _ in range(2):

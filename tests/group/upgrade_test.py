@@ -51,6 +51,10 @@ class Upgrade(HarborTest):
             each.close()
         self.run_words("start", "--detach")
         self.assertIn("the store now has format 7", (self.dir / "replica-0" / "log").read_text())
+        self.kill(2)  # for all that the operator knows, it may come back with the older program
+        self.assertIn("replica 2 does not answer", self.ask("client", "add", "night", "--role", "desk", expect=1)["reason"])
+        self.run_words("start", "--detach")
+        self.ask("client", "add", "night", "--role", "desk")
         self.change("--add", "127.0.0.1")
         sold = self.ask("book", "reserve", "--voyage", "V1", "--class", "C", "--booking", 6)
         self.assertEqual(sold["result"]["suite"], "C-6")

@@ -217,10 +217,62 @@ BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Border) {
   plan_new_keys();
   renew(zero);
   zero.transport->admit_clients({});
-  lost.say("chain?");
-  BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
+  auto next = std::chrono::steady_clock::now();
+  BOOST_REQUIRE(soon([&] {
+    if (std::chrono::steady_clock::now() >= next) {  // as a guest does; a question that comes too soon is dropped
+      lost.say("chain?");
+      next += 250ms;
+    }
+    return zero.heard_client("chain?");
+  }));
   zero.transport->reply(zero.from_clients.back().route, as_bytes("chain"));
   BOOST_TEST(soon([&] { return lost.has_heard("chain"); }));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_guests, Border) {
+  Caller deaf = std::move(connected(guest, guest.public_key));
+  callers.clear();  // so it is never polled again
+  deaf.say("deaf");
+  let_go(*deaf.transport);
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("deaf"); }));
+  const ClientRoute jammed = zero.from_clients.back().route;
+  const Bytes answer(kMaxUnreadByGuest / 4);
+  std::size_t sent = 0;
+  for (int round = 0; round < 6000; ++round, zero.transport->flush()) {
+    if (!zero.transport->takes(jammed, answer.size())) continue;
+    zero.transport->reply(jammed, answer);
+    sent += answer.size();
+  }
+  BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the guest's own ZeroMQ hold
+  Caller& late = connected(guest, guest.public_key);
+  late.say("chain?");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
+  BOOST_TEST(zero.transport->takes(zero.from_clients.back().route, kMaxUnreadByGuest - 1024));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_connection, Border) {
+  Caller &flooder = connected(guest, guest.public_key), &quiet = connected(guest, guest.public_key);
+  BOOST_TEST(soon([&] {
+    for (int i = 0; i < 2 * kMostEarlyGuestMessages; ++i) {
+      flooder.say("again");
+      let_go(*flooder.transport);
+    }
+    zero.transport->wasted(kGuest);
+    return zero.transport->counters().displaced_connections > 0;
+  }));
+  connected(guest, guest.public_key).say(std::string(kMostGuestMessageBytes + 1, 'x'));
+  BOOST_TEST(soon([&] { return zero.transport->counters().malformed_frames > 0; }));
+  quiet.say("chain?");
+  BOOST_TEST(soon([&] { return zero.heard_client("chain?"); }));
+  BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_door) {
+  Connections connections(kRoomForClients);
+  Connections::Id id = 0;
+  while (!connections.belongs_to(++id, Connections::kFirstLearner + 3)) {
+  }
+  BOOST_TEST(id == kRoomForClients.of_learner + 1);
 }
 
 BOOST_FIXTURE_TEST_CASE(the_guest_key_opens_nothing_else, Border) {
