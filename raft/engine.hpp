@@ -52,6 +52,7 @@ class RaftEngine final : public Engine {
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override;
   void archive_begins(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
+  SequenceNumber oldest_archived_;  // may be earlier: a learner keeps the slots before a state that it installs
   bool serves_reads() const override { return true; }
   bool read(const Verified<RequestPtr>& request) override;
   void snapshot_loaded(SnapshotPtr snapshot) override;

@@ -55,6 +55,7 @@ std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
   }
   commit_ = delivered_ = executed_ = archived_ = recovered.delivered;
   archived_from_ = recovered.archived_from;
+  oldest_archived_ = recovered.oldest_archived;
   if (log_.base() > delivered_ || log_.last() < delivered_) {
     return "the journal holds entries " + std::to_string(log_.base().value + 1) + " to " +
            std::to_string(log_.last().value) + ", but slot " + std::to_string(delivered_.value) + " was executed";

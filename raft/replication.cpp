@@ -312,11 +312,13 @@ void RaftEngine::deliver() {
     outbox_.ready().execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
     deferred_.push_back({Table::archive, archive_key(delivered_), encode_archived({delivered_, entry})});
     if (archived_from_.value == 0) archived_from_ = delivered_;
-    for (int i = 0; i < kMostExpiredAtOnce && delivered_.value - archived_from_.value >= config_.archive_retention;
+    if (oldest_archived_.value == 0) oldest_archived_ = delivered_;
+    for (int i = 0; i < kMostExpiredAtOnce && delivered_.value - oldest_archived_.value >= config_.archive_retention;
          ++i) {
-      deferred_.push_back({Table::archive, archive_key(archived_from_), std::nullopt});
-      archived_from_ = archived_from_.next();
+      deferred_.push_back({Table::archive, archive_key(oldest_archived_), std::nullopt});
+      oldest_archived_ = oldest_archived_.next();
     }
+    archived_from_ = std::max(archived_from_, oldest_archived_);
   }
 }
 

@@ -100,7 +100,7 @@ void RaftEngine::installed(bool ok) {
   }
   deferred_.clear();  // the snapshot covers these slots
   durable_ = log_.last();
-  commit_ = delivered_ = executed_ = checkpoint_ = archived_ = archived_from_ = done.sequence;
+  commit_ = delivered_ = executed_ = checkpoint_ = archived_ = archived_from_ = oldest_archived_ = done.sequence;
   tell_installed(done.sequence);
 }
 

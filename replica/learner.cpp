@@ -99,7 +99,6 @@ bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
 
 // A liar can show valid certificates for slots beyond the end of a configuration. So the learner waits as engines do.
 void Learner::deliver() {
-  const std::uint64_t retention = parts_.chain.latest().configuration.protocol.archive_retention;
   for (; !waiting_.empty() && executed_ >= may_end_ && delivered_ < last_ && !fetching_; waiting_.pop_front()) {
     Taken& next = waiting_.front();
     delivered_ = next.slot.sequence;
@@ -107,7 +106,7 @@ void Learner::deliver() {
     outbox_.put(Table::archive, sequence_key(delivered_), std::move(next.record));
     outbox_.ready().execute.push_back(std::move(next.slot));
     if (oldest_archived_ == SequenceNumber(0)) oldest_archived_ = delivered_;
-    for (int i = 0; i < kMostExpiredAtOnce && oldest_archived_.plus(retention) <= delivered_; ++i) {
+    for (int i = 0; i < kMostExpiredAtOnce && oldest_archived_ < first_kept_at(delivered_); ++i) {
       outbox_.erase(Table::archive, sequence_key(oldest_archived_));
       oldest_archived_ = oldest_archived_.next();
     }
@@ -216,9 +215,12 @@ void Learner::fetched(SequenceNumber sequence, bool whole) {
   if (!whole) return installed(false);
   Seat seat = parts_.seat;
   seat.era = parts_.chain.latest().name;
+  outbox_.ready().install = Install{*fetching_, {seat_record(seat)}, first_kept_at(sequence)};
+}
+
+SequenceNumber Learner::first_kept_at(SequenceNumber last) const {
   const std::uint64_t retention = parts_.chain.latest().configuration.protocol.archive_retention;
-  const SequenceNumber first_kept(sequence.value - std::min(sequence.value, retention) + 1);
-  outbox_.ready().install = Install{*fetching_, {seat_record(seat)}, first_kept};
+  return SequenceNumber(last.value - std::min(last.value, retention) + 1);
 }
 
 void Learner::installed(bool ok) {
@@ -228,6 +230,9 @@ void Learner::installed(bool ok) {
   progress_at_ = ticks_;
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
+  // A checkpoint of Raft brings its slot along, and that must expire like any other.
+  const bool has_older = oldest_archived_ != SequenceNumber(0) && oldest_archived_ < n;
+  oldest_archived_ = has_older ? std::max(oldest_archived_, first_kept_at(n)) : n;
   has_moved_ = parts_.joins_latest || parts_.seat.era != parts_.chain.latest().name;
   parts_.seat.era = parts_.chain.latest().name;
 }

@@ -74,6 +74,7 @@ class Learner final : public Engine {
   void take_slots(ReplicaId from, const Followed& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
   void deliver();
+  SequenceNumber first_kept_at(SequenceNumber last) const;
   SequenceNumber group_executed() const;
   std::optional<Snapshot> best_checkpoint() const;
   bool is_astray() const;

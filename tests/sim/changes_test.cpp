@@ -30,6 +30,15 @@ BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
   }
 }
 
+// A Raft member had installed a state as a learner, and its slots from before that never expired.
+BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
+  PlanOptions options;
+  options.engine = Engines::raft;
+  options.profile = Profile::changes;
+  FaultCounts faults;
+  for (const std::uint64_t seed : {102, 1286, 1862}) expect_clean(seed, options, faults);
+}
+
 BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_border) {
   constexpr std::uint64_t kSchedules = 16'384, kStride = 163;  // a prime, so that every digit varies
   PlanOptions options;
