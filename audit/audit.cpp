@@ -313,7 +313,12 @@ class Examination {
                                  " fetched a state during the audit; audit again");
       }
       source.story->installed = taken_over(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
+      // What a store took over beyond a break belongs to the history that was given up.
+      const Border* const ahead = border_ahead_of(group_, *source.store);
+      const auto is_void = [&](SequenceNumber n) { return ahead != nullptr && ahead->is_break && n > ahead->slot; };
+      std::erase_if(source.story->installed, is_void);
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
+        if (is_void(n)) continue;
         note_state(n, root, source);
         source.story->installed.insert(n);
       }

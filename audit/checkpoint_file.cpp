@@ -35,7 +35,10 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
   Chain carried = trusted.up_to(trusted.eras().front());
   for (const Border& border : file.borders) {
     if (border.slot > file.sequence) return std::unexpected("it carries a border after its checkpoint");
-    const bool is_confirmed = border.votes.empty() && trusted.named(border.name()) != nullptr;
+    // A second restore from this checkpoint has taken the place of the first one.
+    const Border* const again = border.slot == file.sequence ? border_at(file.sequence, trusted) : nullptr;
+    const bool is_restored_again = again != nullptr && again->is_break && again->previous == border.previous;
+    const bool is_confirmed = border.votes.empty() && (trusted.named(border.name()) != nullptr || is_restored_again);
     const auto added = carried.add(border, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused);
     if (!added) return std::unexpected("its " + added.error());
   }
@@ -64,6 +67,7 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
 std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Period& period) {
   const std::optional<SignedGroup>& signers = period.signatures;
   if (!file.slot.empty()) {
+    if (!signers && file.border() != nullptr) return "it carries a last slot that its border does not vouch for";
     const std::optional<DecidedSlot> slot = period.reading.decode(file.slot);
     if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
     if (signers && !certifies(*signers, *slot))

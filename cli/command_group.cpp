@@ -108,7 +108,10 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
   return as_operator(options, a.as, [&](Console& console) {
     const Affairs affairs = affairs_of(console);
     const Proposal proposal = proposal_named(a.proposal, affairs, console);
-    if (std::holds_alternative<DropPlan>(proposal)) return drop(options, console, affairs.plan);
+    if (const auto* dropping = std::get_if<DropPlan>(&proposal)) {
+      if (affairs.plan && affairs.plan->digest() != dropping->plan) throw refused(kAnotherCameFirst);
+      return drop(options, console, affairs.plan);
+    }
     const auto* const plan = std::get_if<PlannedChange>(&proposal);
     if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(proposal) << std::endl;
     if (plan == nullptr) return print_client(options, approve_for_client(console, proposal));

@@ -188,6 +188,11 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   expect_no_member_key(harbor, id, chain.latest().configuration);
   if (const auto refusal = audit::refusal_of_break(file, chain, harbor.config.clients))
     throw UserError(path + ": " + *refusal);
+  if (const std::vector<Border>& borders = chain.borders();
+      !borders.empty() && borders.back().is_break && borders.back().slot > file.sequence) {
+    advice << "breakwater: the group was restored from the later checkpoint " << borders.back().slot.value
+           << "; this replica can begin only if others have imported that one\n";
+  }
   fill_store(harbor, id, file);
   return file;
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "chain/possession.hpp"
 #include "harbor/group_change.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/process.hpp"
@@ -23,21 +24,25 @@ bool waits_here(const Harbor& harbor, const Member& member) {
 
 // A process of the present configuration that answers at its next address is no newcomer, whatever keys it names.
 std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
-  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
+  const CurveKeyPair challenge = new_curve_key_pair();
+  const GroupReports reports =
+      console.ask({.with_next_keys = true, .challenge = challenge.public_key}, console.timeout());
   const std::set<ReplicaId> moved = moved_members(console.harbor().config.present(), plan.next);
   std::set<ReplicaId> newcomers;
   for (const auto& [id, member] : plan.next.replicas) {
     const auto report = reports.find(id);
-    if (report == reports.end() || (moved.contains(id) && report->second.next_keys != member.keys()))
-      newcomers.insert(id);
+    const auto has_keys = [&](const GroupReport& r) {
+      return r.possession && proves_possession(*r.possession, id, member.keys(), challenge);
+    };
+    if (report == reports.end() || (moved.contains(id) && !has_keys(report->second))) newcomers.insert(id);
   }
   return newcomers;
 }
 
 class Crossing {
  public:
-  Crossing(Console& console, PlannedChange plan, std::set<ReplicaId> newcomers)
-      : console_(console), plan_(std::move(plan)), newcomers_(std::move(newcomers)) {
+  Crossing(Console& console, PlannedChange plan, std::set<ReplicaId> newcomers, bool names_leader)
+      : console_(console), plan_(std::move(plan)), newcomers_(std::move(newcomers)), names_leader_(names_leader) {
     std::erase_if(newcomers_, [&](ReplicaId id) { return plan_.absent.contains(id); });
     auto servers = servers_of(plan_.next);
     std::erase_if(servers, [&](const auto& server) { return !newcomers_.contains(server.first); });
@@ -81,12 +86,21 @@ class Crossing {
   }
 
   const PlannedChange& plan() const { return plan_; }
-  [[noreturn]] void give_way() const {
-    if (!has_ended()) stop_newcomers(console_.harbor(), plan_);
+
+ private:
+  // The other operator's plan may have the same newcomers.
+  [[noreturn]] void give_way() {
+    const std::optional<GroupReport> group = console_.believed(console_.timeout());
+    PlannedChange unused = plan_;
+    std::erase_if(unused.next.replicas, [&](const auto& entry) {
+      const bool has_plan = group && group->affairs.plan;
+      const Member* const other = has_plan ? group->affairs.plan->next.member(entry.first) : nullptr;
+      return other != nullptr && other->keys() == entry.second.keys();
+    });
+    if (group && !has_ended()) stop_newcomers(console_.harbor(), unused);
     throw refused(kAnotherCameFirst);
   }
 
- private:
   static constexpr GroupQuestion kQuestion{.with_next_keys = true};
 
   bool has_ended() const { return console_.chain().latest().name != plan_.ends; }
@@ -192,7 +206,7 @@ class Crossing {
       const Member *const present = console_.harbor().config.member(id), &next = *plan_.next.member(id);
       const bool keeps_address =
           present != nullptr && present->host == next.host && present->replica_port == next.replica_port;
-      if (newcomers_.contains(id) || !keeps_address) return false;
+      if (newcomers_.contains(id) || !keeps_address || (names_leader_ && id == plan_.next.first)) return false;
       without.absent.insert(id);
     }
     const bool has_waited = Clock::now() >= deadline_ - console_.timeout() +
@@ -209,6 +223,7 @@ class Crossing {
   Console& console_;
   PlannedChange plan_;
   std::set<ReplicaId> newcomers_;  // they have no connection of the present configuration
+  const bool names_leader_;
   std::map<ReplicaId, pid_t> started_;
   std::unique_ptr<ClientTransport> to_newcomers_;
   GroupReports reports_;
@@ -218,12 +233,13 @@ class Crossing {
 
 }  // namespace
 
-Changed carry_out(Console& console, PlannedChange plan, std::optional<std::set<ReplicaId>> newcomers) {
+Changed carry_out(Console& console, PlannedChange plan, const Intent& intent) {
   const auto has_ended = [&] { return console.chain().latest().name != plan.ends; };
   std::optional<Clock::time_point> ordered;
   // If the configuration has ended, only the next one can tell whether it was by this plan.
   if (!has_ended() && console.approve_unless_ended(plan) && !has_ended()) {
-    Crossing crossing(console, plan, newcomers ? *newcomers : newcomers_of(console, plan));
+    Crossing crossing(console, plan, intent.newcomers ? *intent.newcomers : newcomers_of(console, plan),
+                      intent.names_leader);
     ordered = crossing.cross();
     plan = crossing.plan();
   }

@@ -31,6 +31,10 @@ void keep(const Sketch& sketch, const Note& note) {
   note.write(out.bytes());
 }
 
+bool has_store(const Harbor& harbor, ReplicaId id) {
+  return std::filesystem::exists(harbor.replica_dir(id) / "store" / "data.mdb");
+}
+
 bool has_same_place(const Member* a, const Member* b) {
   return a == nullptr || b == nullptr ? a == b : a->host == b->host && a->replica_port == b->replica_port;
 }
@@ -67,15 +71,18 @@ bool is_needed_again(const Console& console, const Wishes& wishes, const Note& n
   const Sketch sketch = sketch_in(note).value();
   if (is_undone(sketch, console.chain())) return true;
   const Harbor& harbor = console.harbor();
+  // Silence shows nothing: a replica may be slow, and must not lose its keys for that.
   const auto is_lost = [&](std::uint32_t number) {
-    const ReplicaId id(number);
-    const Member* const member = harbor.config.member(id);
-    return member != nullptr && !reports.contains(id) && !KeyFiles(harbor.replica_dir(id)).has_spare(member->keys());
+    const Member* const member = harbor.config.member(ReplicaId(number));
+    if (member == nullptr || !is_local(member->host) || is_listening(*member)) return false;
+    const KeyFiles keys(harbor.replica_dir(member->id));
+    return !keys.has_spare(member->keys()) && !(keys.current() && has_store(harbor, member->id));
   };
-  const bool may_be_repeated = wishes.add.empty() && wishes.remove.empty() && wishes.move.empty() &&
-                               wishes.replace.empty() && wishes.requests.empty();
-  if (may_be_repeated) return note.age() > kOldNote || console.chain().after(sketch.ends).size() > 1;
-  return wishes.add.empty() && std::ranges::any_of(wishes.replace, is_lost);
+  const auto knows_later_rules = [&](const auto& report) { return report.second.latest_rules > harbor.config.rules; };
+  if (!wishes.add.empty() || !wishes.remove.empty() || !wishes.move.empty() || !wishes.requests.empty()) return false;
+  if (!wishes.replace.empty()) return std::ranges::any_of(wishes.replace, is_lost);
+  if (!wishes.rules.empty() && std::ranges::none_of(reports, knows_later_rules)) return false;
+  return note.age() > kOldNote || console.chain().after(sketch.ends).size() > 1;
 }
 
 std::string replicas(const std::set<ReplicaId>& ids) {
@@ -98,6 +105,7 @@ class Planner {
     if (console_.chain().latest().name != sketch_.ends) throw refused(kAnotherCameFirst);
     expect_no_healthy_one_to_stop(status);
     expect_few_moves();
+    expect_enough_operators();
     expect_new_programs(status);
     expect_quorum();
     forget_taken_keys();
@@ -118,6 +126,13 @@ class Planner {
   // It brings its own keys for the next configuration, over its present connection.
   bool stays(ReplicaId id) const { return !sketch_.fresh.contains(id) && sketch_.next.member(id)->is_vacant(); }
 
+  // Only it can make its next keys, and it may be well. That holds on this machine too, if it has another directory.
+  bool is_out_of_reach(const Member& member) const {
+    if (member.is_vacant() || lives_here(harbor_, member)) return false;
+    const auto is_here = [&](const auto& other) { return lives_here(harbor_, other.second); };
+    return !is_local(member.host) || is_listening(member) || std::ranges::none_of(harbor_.config.replicas, is_here);
+  }
+
   // One silent member on another host stops the change. Two lost packets delay a new connection by three seconds, so a
   // member gets longer than that.
   void ask_members() {
@@ -126,7 +141,7 @@ class Planner {
     const auto is_awaited = [&](const auto& entry) {
       const auto& [id, member] = entry;
       return plan_.next.member(id) != nullptr && stays(id) && !plan_.absent.contains(id) && !reports_.contains(id) &&
-             !member.is_vacant() && !is_local(member.host);
+             is_out_of_reach(member);
     };
     const CurveKeyPair challenge = new_curve_key_pair();
     do {
@@ -153,9 +168,7 @@ class Planner {
       const bool lies = status.liars(harbor_.quorums()).contains(id) ||
                         (status.reports.contains(id) && !status.reports.at(id).byzantine.empty());
       const bool takes_part = !status.reports.contains(id) || status.voting().contains(id);
-      if (!reports_.at(id).votes || !takes_part || lies ||
-          !std::filesystem::exists(harbor_.replica_dir(id) / "store" / "data.mdb"))
-        continue;
+      if (!reports_.at(id).votes || !takes_part || lies || !has_store(harbor_, id)) continue;
       throw refused(replicas({id}) + " works, and the group may need its vote; 'breakwater group change --rotate " +
                     number + "' gives it new keys. If its store must go, stop it first. Nothing was changed");
     }
@@ -167,6 +180,17 @@ class Planner {
       throw refused("one change may move " + std::to_string(harbor_.quorums().f) +
                     " of these replicas; move the others afterwards");
     }
+  }
+
+  // The group would refuse that too, but only after a replaced member's keys are erased.
+  void expect_enough_operators() {
+    const std::uint32_t needed = plan_.next.protocol.operators_needed;
+    if (needed <= harbor_.config.protocol.operators_needed || !console_.believed(console_.timeout())) return;
+    const auto operators = std::ranges::count_if(harbor_.config.clients, [](const auto& client) {
+      return client.second.role == ClientRole::operator_role && !client.second.is_revoked;
+    });
+    if (operators >= needed) return;
+    throw refused("the group has fewer operators than operators_needed would be; add one first. Nothing was changed");
   }
 
   // Such a program does not know where its configuration ends. As a leader, it would answer bookings that are void.
@@ -224,7 +248,7 @@ class Planner {
     const auto report = reports_.find(member.id);
     std::optional<PublicKeys> keys = report == reports_.end() ? std::nullopt : report->second.next_keys;
     if (!keys) {
-      if (!is_local(present.host) && !present.is_vacant() && !plan_.absent.contains(member.id)) {
+      if (is_out_of_reach(present) && !plan_.absent.contains(member.id)) {
         const std::string id = std::to_string(member.id.value);
         throw refused("replica " + id + " on " + present.host +
                       " gives no keys for the next configuration; start it, or name it "
@@ -333,7 +357,7 @@ std::optional<Changed> make(Console& console, const Wishes& wishes, Sketch sketc
   console.save();
   std::set<ReplicaId> newcomers = sketch.fresh;
   for (const std::string& file : wishes.requests) newcomers.insert(read_member_request(file, harbor).id);
-  return carry_out(console, plan, newcomers);
+  return carry_out(console, plan, {newcomers, wishes.lead.has_value()});
 }
 
 }  // namespace

@@ -21,9 +21,15 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
 // After this, the same wishes mean a new change.
 void forget_change(const Harbor& harbor);
 
-// The second half of a change: it approves a plan, and takes it across the border. `newcomers` are the members that
-// begin with a new process. Without them, it takes those that do not answer with the plan's keys.
-Changed carry_out(Console& console, PlannedChange plan, std::optional<std::set<ReplicaId>> newcomers = std::nullopt);
+// What only the maker of a plan knows about it.
+struct Intent {
+  // The members that begin with a new process. If unknown: those that do not answer at their next address.
+  std::optional<std::set<ReplicaId>> newcomers;
+  bool names_leader = false;  // so the plan's first member must not be left out
+};
+
+// The second half of a change: it approves a plan, and takes it across the border.
+Changed carry_out(Console& console, PlannedChange plan, const Intent& intent = {});
 // Waits until the configuration after the one named `ended` works.
 Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Console::Clock::time_point> ordered);
 

@@ -48,8 +48,18 @@ std::chrono::milliseconds now_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
 }
 
-// Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
-// another container, or have started before the harbor was moved.
+}  // namespace
+
+std::string asking_client(const Harbor& harbor) {
+  if (const auto name = client_here(harbor.dir, harbor.config.clients)) return *name;
+  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
+}
+
+std::uint64_t counter(const StatusReport& report, std::string_view name) {
+  const auto found = std::ranges::find(report.counters, name, &std::pair<std::string, std::uint64_t>::first);
+  return found == report.counters.end() ? 0 : found->second;
+}
+
 bool is_listening(const Member& replica) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -65,18 +75,6 @@ bool is_listening(const Member& replica) {
     if (connected) return true;
   }
   return false;
-}
-
-}  // namespace
-
-std::string asking_client(const Harbor& harbor) {
-  if (const auto name = client_here(harbor.dir, harbor.config.clients)) return *name;
-  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
-}
-
-std::uint64_t counter(const StatusReport& report, std::string_view name) {
-  const auto found = std::ranges::find(report.counters, name, &std::pair<std::string, std::uint64_t>::first);
-  return found == report.counters.end() ? 0 : found->second;
 }
 
 // We cannot tell whether a replica runs if it lives in another directory.

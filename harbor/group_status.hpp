@@ -15,6 +15,10 @@ namespace breakwater {
 enum class ReplicaProcess { runs, suspended, hidden, gone, elsewhere };
 ReplicaProcess process_of(const Harbor& harbor, const Member& replica);
 
+// Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
+// another container, or have started before the harbor was moved.
+bool is_listening(const Member& replica);
+
 // True if every replica lives on this machine and none of them runs.
 bool is_stopped(const Harbor& harbor);
 

@@ -151,6 +151,15 @@ OperatorKey key_at(const Harbor& harbor, const audit::CheckpointFile& file, cons
   return {signer->first.value, *keys};
 }
 
+// An earlier signer may have used a cluster.toml from before its own revocation.
+void drop_untrusted_votes(Border& border, const RestoreAuthority& authority, std::ostream& advice) {
+  if (authority.trusted.size() < authority.signers) return;
+  for (const auto& [id, client] : authority.operators) {
+    if (!authority.trusted.contains(id) && border.votes.erase(id.value) > 0)
+      advice << "breakwater: " << client.name << " has signed this restore, but was revoked; that does not count\n";
+  }
+}
+
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
   RestorePlan plan{{}, harbor.config.present(), {}, authority_over(file, harbor).signers};
   plan.change.ends = border.previous;
@@ -164,8 +173,9 @@ RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, con
 void tell_of_clients(const Clients& latest, const Clients& restored, std::ostream& advice) {
   for (const auto& [id, client] : latest) {
     const auto then = restored.find(id);
-    const bool is_later = then == restored.end() || client.version > then->second.version ||
-                          (client.is_revoked && !then->second.is_revoked);
+    const bool is_later = then == restored.end() ? !client.is_revoked
+                                                 : client.version > then->second.version ||
+                                                       (client.is_revoked && !then->second.is_revoked);
     if (!is_later) continue;
     const char* const what = then == restored.end() ? "added" : client.is_revoked ? "revoked" : "given new keys";
     advice << "breakwater: the client " << client.name << " was " << what << " after this checkpoint; do that again\n";
@@ -220,8 +230,11 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
     Harbor restored = harbor;
     restored.config.clients = clients_in(file, harbor);
+    drop_untrusted_votes(*border, authority_over(file, harbor), advice);
     border->votes[signer.id] = signer.on(*border);
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
+    if (const auto refusal = audit::refusal_of(file, chain))
+      throw refused("the hosts could not import " + checkpoint_file + ": " + *refusal + ". Nothing was changed");
     Writer signed_so_far;
     encode(signed_so_far, *border);
     draft.write(signed_so_far.bytes());

@@ -57,6 +57,7 @@ void Learner::step(Verified<MessagePtr> verified) {
     if (source.checkpoints.size() > kCheckpointsPerSource) source.checkpoints.pop_front();
   }
   const SequenceNumber before = taken();
+  if (m.slots) source.lacks_slots = m.slots->empty() && m.executed > m.after;
   if (m.slots) take_slots(message.sender(), m);
   const bool was_asked = m.slots && asked_ == message.sender();
   if (was_asked) asked_.reset();
@@ -80,10 +81,17 @@ void Learner::take_slots(ReplicaId from, const Followed& m) {
       break;
     }
     waiting_.push_back({std::move(*slot), record});
-    progress_at_ = ticks_;
+    if (!may_depend_on_liars()) progress_at_ = ticks_;
   }
   witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
   deliver();
+}
+
+// If at most f members have the next slot, they may be liars that give one slot a second. That is no progress: a
+// checkpoint is quicker.
+bool Learner::may_depend_on_liars() const {
+  const auto may_have = [](const auto& source) { return !source.second.has_left && !source.second.lacks_slots; };
+  return weak_ > 1 && std::ranges::count_if(sources_, may_have) < weak_;
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {

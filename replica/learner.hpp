@@ -57,6 +57,7 @@ class Learner final : public Engine {
     std::optional<std::uint64_t> heard;   // the tick; absent if it left a question unanswered
     std::uint64_t passed_over_until = 0;  // after that, while the others give slots
     bool leads = false;
+    bool lacks_slots = false;          // it is further, but did not have the slots that it was last asked for
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
@@ -73,6 +74,7 @@ class Learner final : public Engine {
   std::optional<ReplicaId> next_source() const;
   void take_slots(ReplicaId from, const Followed& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
+  bool may_depend_on_liars() const;
   void deliver();
   SequenceNumber first_kept_at(SequenceNumber last) const;
   SequenceNumber group_executed() const;

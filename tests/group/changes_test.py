@@ -1,6 +1,8 @@
 """Changes the members, the engine and the settings of a running group."""
+import contextlib
 import os
 import shutil
+import signal
 import socket
 
 from rig import HarborTest, wait_until
@@ -88,8 +90,30 @@ class Changes(HarborTest):
         self.start("--fault-injection", start=["--byzantine", "3=silent"])
         self.kill(2)
         self.change("--replace", 2, "--timeout", 4, expect=3)
+        self.assertIn("fewer operators", self.change("--replace", 2, "--set", "operators_needed=2", expect=1)["reason"])
         self.run_words("start", "--detach")
         self.reserve(1)
+
+    @contextlib.contextmanager
+    def paused(self, number):
+        pid = int((self.dir / f"replica-{number}" / "pid").read_text())
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(pid, signal.SIGCONT)
+
+    def test_a_slow_member_keeps_its_keys(self):
+        other = self.start_with_two_operators()
+        self.kill(2)
+        proposal, note = self.propose("change", "--replace", 2), (self.dir / "change.pending").read_bytes()
+        self.ask("group", "approve", proposal, "--as", "second")
+        (self.dir / "change.pending").write_bytes(note)  # as if the command had been killed at the very end
+        with self.paused(2):
+            self.assertEqual(self.change("--replace", 2, "--as", "operator")["configuration"], 3)
+            refusal = self.change("--rotate", 1, "--as", "second", "--timeout", 4, harbor=other, expect=1)["reason"]
+        self.assertIn("--absent 2", refusal)
+        self.wait_for_votes(2)
 
     def propose(self, *words):
         """Returns the name of the proposal."""

@@ -38,6 +38,19 @@ class Restore(HarborTest):
         self.change("--rotate", 2)
         self.assertNotIn("operators changed", self.export("later"))
 
+    def test_a_snapshot_of_a_restored_group_can_be_restored_and_imported(self):
+        self.start()
+        self.reserve(1)
+        self.change("--rotate", 1)
+        for name in ("first", "second", "third"):
+            self.export(name)
+            self.run_words("stop")
+            self.restore(name)
+            self.run_words("store", "import", "--replica", 60, self.home / name)
+            shutil.rmtree(self.dir / "replica-60")
+            self.run_words("start", "--detach")
+        self.goes_on()
+
     def test_a_refusal_names_the_keys_that_can_restore(self):
         self.start()
         self.reserve(1)

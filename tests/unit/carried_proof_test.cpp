@@ -113,6 +113,9 @@ BOOST_AUTO_TEST_CASE(a_border_certifies_the_checkpoint_at_its_slot) {
   BOOST_TEST((file.format() == 2 && file.border() != nullptr && file.engine == "raft"));
   BOOST_TEST(refusal(file, group.first) == "");
   BOOST_TEST(read_store(group.group(group.first), group[1].store).checkpoint_is_certified);
+  file.slot = to_bytes("invented");
+  BOOST_TEST(refusal(file, group.first) == "it carries a last slot that its border does not vouch for");
+  file.slot.clear();
   file.root.bytes[0] ^= 1;
   BOOST_TEST(refusal(file, group.first) == "configuration 2 began with another state");
   file.borders[0].root = file.root;
