@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <thread>
 
-#include "chain/possession.hpp"
 #include "harbor/group_change.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/process.hpp"
@@ -24,17 +23,13 @@ bool waits_here(const Harbor& harbor, const Member& member) {
 
 // A process of the present configuration that answers at its next address is no newcomer, whatever keys it names.
 std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
-  const CurveKeyPair challenge = new_curve_key_pair();
-  const GroupReports reports =
-      console.ask({.with_next_keys = true, .challenge = challenge.public_key}, console.timeout());
+  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
   const std::set<ReplicaId> moved = moved_members(console.harbor().config.present(), plan.next);
   std::set<ReplicaId> newcomers;
   for (const auto& [id, member] : plan.next.replicas) {
     const auto report = reports.find(id);
-    const auto has_keys = [&](const GroupReport& r) {
-      return r.possession && proves_possession(*r.possession, id, member.keys(), challenge);
-    };
-    if (report == reports.end() || (moved.contains(id) && !has_keys(report->second))) newcomers.insert(id);
+    if (report == reports.end() || (moved.contains(id) && report->second.next_keys != member.keys()))
+      newcomers.insert(id);
   }
   return newcomers;
 }

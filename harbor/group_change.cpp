@@ -257,7 +257,9 @@ class Planner {
       }
       plan_.absent.insert(member.id);
       if (!lives_here(harbor_, present) || present.is_vacant()) return;
-      keys = next_keys_in(harbor_, harbor_.replica_dir(member.id));  // so that it can follow when it is back
+      // So that it can follow when it is back. See Succession::keys_to_offer.
+      const std::filesystem::path home = harbor_.replica_dir(member.id);
+      keys = harbor_.config.protocol.operators_needed > 1 ? next_keys_in(harbor_, home) : new_keys_in(home);
     }
     member.key = keys->key;
     member.curve_key = keys->curve_key;
@@ -386,7 +388,9 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
     }
   }
   if (!changed) {
-    console.progress() << "an earlier run of this command has ordered that already" << std::endl;
+    console.progress()
+        << "an earlier run of this command has ordered that already; for a second change, run it once more"
+        << std::endl;
     changed = wait_until_begun(console, noted->ends, std::nullopt);
   }
   note.remove();

@@ -19,6 +19,12 @@ PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& direc
   return keys->public_keys();
 }
 
+PublicKeys new_keys_in(const std::filesystem::path& directory) {
+  const auto keys = KeyFiles(directory).fresh();
+  if (!keys) throw UserError(keys.error());
+  return keys->public_keys();
+}
+
 // The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
 std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place) {
   if (const auto pid = running_replica(harbor.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
@@ -76,6 +82,10 @@ Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& ad
     }
     if (harbor.config.chain().era_with(current->public_keys().curve_key) == nullptr) {
       throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
+    }
+    for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
+      if (present != nullptr && present->keys() == spare.public_keys()) continue;
+      if (const auto erased = files.erase(spare); !erased) throw UserError(erased.error());
     }
     if (const auto erased = files.erase_current(); !erased)
       throw UserError(erased.error());  // of an ended configuration

@@ -67,7 +67,7 @@ GroupReport Succession::answer(const GroupQuestion& question) {
   report.affairs = group.affairs();
   if (question.with_clients) report.clients = group.clients();
   if (!question.with_next_keys || parts_.reader || duty_ == Duty::leaves || move_) return report;
-  const auto keys = parts_.keys.next_or_new(chain_);
+  const auto keys = keys_to_offer(question);
   if (!keys) {
     report.why_not_ready = keys.error();
     return report;
@@ -76,6 +76,35 @@ GroupReport Succession::answer(const GroupQuestion& question) {
   if (question.challenge) report.possession = prove_possession(parts_.self, *keys, *question.challenge);
   say_if_ready(report);
   return report;
+}
+
+// A new plan gets new keys: an old spare may have been stolen from the disk long ago. But where several operators must
+// agree, the same command must lead each of them to the same plan.
+std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQuestion& question) {
+  if (!question.challenge || chain_.latest().configuration.protocol.operators_needed > 1) {
+    if (const std::optional<SecretKeys> planned = planned_keys()) return *planned;
+  }
+  if (!question.challenge) return parts_.keys.next_or_new(chain_);
+  if (const auto made = made_for_.find(*question.challenge); made != made_for_.end()) return made->second;
+  auto keys = parts_.keys.fresh();
+  if (keys) made_for_.emplace(*question.challenge, *keys);
+  return keys;
+}
+
+// Returns the spare that an open proposal or the approved plan names.
+std::optional<SecretKeys> Succession::planned_keys() const {
+  const Affairs affairs = replica_->group().affairs();
+  std::vector<const PlannedChange*> plans;
+  for (const auto& [by, proposal] : affairs.approvals) plans.push_back(std::get_if<PlannedChange>(&proposal));
+  if (affairs.plan) plans.push_back(&*affairs.plan);
+  for (const PlannedChange* const plan : plans) {
+    const Member* const self = plan == nullptr ? nullptr : plan->next.member(parts_.self);
+    if (self == nullptr || chain_.era_with(self->curve_key) != nullptr) continue;
+    const std::vector<SecretKeys> spares = parts_.keys.spares();
+    const auto keys = std::ranges::find(spares, self->keys(), &SecretKeys::public_keys);
+    if (keys != spares.end()) return *keys;
+  }
+  return std::nullopt;
 }
 
 void Succession::say_if_ready(GroupReport& report) {

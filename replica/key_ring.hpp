@@ -1,6 +1,7 @@
 // A replica's secret keys. Each configuration has its own (docs/protocol.md, "Configurations").
 #pragma once
 
+#include <algorithm>
 #include <expected>
 
 #include "chain/chain.hpp"
@@ -32,11 +33,19 @@ class KeyRing {
     }
     return std::nullopt;
   }
-  // The same, but makes one if there is none.
+  // Makes a spare, and returns it.
+  std::expected<SecretKeys, std::string> fresh() {
+    const std::vector<SecretKeys> before = spares();
+    if (const Changed made = make_spare(); !made) return std::unexpected(made.error());
+    for (const SecretKeys& keys : spares()) {
+      if (std::ranges::count(before, keys) == 0) return keys;
+    }
+    return std::unexpected(where() + ": a new spare cannot be read");
+  }
+  // Like next(), but makes one if there is none.
   std::expected<SecretKeys, std::string> next_or_new(const Chain& chain) {
     if (const auto keys = next(chain)) return *keys;
-    if (const Changed made = make_spare(); !made) return std::unexpected(made.error());
-    return next(chain).value();
+    return fresh();
   }
 };
 

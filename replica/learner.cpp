@@ -10,6 +10,9 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kCheckpointsPerSource = 4;
+// A liar may be the only one that has the old slots, and give one a second. So a replica that the group waits for takes
+// a checkpoint unless it gets this many in kStuckTicks.
+constexpr std::uint64_t kLeastSlots = 128;
 constexpr std::uint64_t kFetchPauseTicks = 20;  // after a fetch that found no donor
 
 bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
@@ -57,7 +60,6 @@ void Learner::step(Verified<MessagePtr> verified) {
     if (source.checkpoints.size() > kCheckpointsPerSource) source.checkpoints.pop_front();
   }
   const SequenceNumber before = taken();
-  if (m.slots) source.lacks_slots = m.slots->empty() && m.executed > m.after;
   if (m.slots) take_slots(message.sender(), m);
   const bool was_asked = m.slots && asked_ == message.sender();
   if (was_asked) asked_.reset();
@@ -81,17 +83,11 @@ void Learner::take_slots(ReplicaId from, const Followed& m) {
       break;
     }
     waiting_.push_back({std::move(*slot), record});
-    if (!may_depend_on_liars()) progress_at_ = ticks_;
+    progress_at_ = ticks_;
+    if (parts_.wants_every_slot || n.value % kLeastSlots == 0) kept_pace_at_ = ticks_;
   }
   witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
   deliver();
-}
-
-// If at most f members have the next slot, they may be liars that give one slot a second. That is no progress: a
-// checkpoint is quicker.
-bool Learner::may_depend_on_liars() const {
-  const auto may_have = [](const auto& source) { return !source.second.has_left && !source.second.lacks_slots; };
-  return weak_ > 1 && std::ranges::count_if(sources_, may_have) < weak_;
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
@@ -210,8 +206,11 @@ void Learner::consider_fetch() {
   if (fetching_ || has_moved_ || sources_.empty() || ticks_ < next_fetch_at_ || executed_ < delivered_) return;
   const std::optional<Snapshot> best = best_checkpoint();
   if (!best) return;
-  if (best->sequence <= taken()) progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kAnswerTicks));
-  const bool is_stuck = best->sequence > taken() && ticks_ - progress_at_ >= kStuckTicks;
+  if (best->sequence <= taken()) {
+    progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kAnswerTicks));
+    kept_pace_at_ = std::max(kept_pace_at_, progress_at_);
+  }
+  const bool is_stuck = best->sequence > taken() && ticks_ - kept_pace_at_ >= kStuckTicks;
   if (!is_astray() && !is_stuck && best->sequence <= taken().plus(parts_.far_behind)) return;
   fetching_ = best;
   waiting_.clear();
@@ -235,7 +234,7 @@ void Learner::installed(bool ok) {
   const SequenceNumber n = fetching_->sequence;
   fetching_.reset();
   next_fetch_at_ = ticks_ + kFetchPauseTicks;
-  progress_at_ = ticks_;
+  progress_at_ = kept_pace_at_ = ticks_;
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
   // A checkpoint of Raft brings its slot along, and that must expire like any other.

@@ -27,8 +27,9 @@ class Learner final : public Engine {
     const EngineFactory& archive;                 // of the seat's era
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that era has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
-    bool joins_latest;         // it will vote in the latest era, so it must not execute that era's slots
-    std::uint64_t far_behind;  // in slots; beyond this it takes a checkpoint
+    bool joins_latest;              // it will vote in the latest era, so it must not execute that era's slots
+    std::uint64_t far_behind;       // in slots; beyond this it takes a checkpoint
+    bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
   };
   Learner(Parts parts, const Recovered& recovered);
 
@@ -57,7 +58,6 @@ class Learner final : public Engine {
     std::optional<std::uint64_t> heard;   // the tick; absent if it left a question unanswered
     std::uint64_t passed_over_until = 0;  // after that, while the others give slots
     bool leads = false;
-    bool lacks_slots = false;          // it is further, but did not have the slots that it was last asked for
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
@@ -74,7 +74,6 @@ class Learner final : public Engine {
   std::optional<ReplicaId> next_source() const;
   void take_slots(ReplicaId from, const Followed& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
-  bool may_depend_on_liars() const;
   void deliver();
   SequenceNumber first_kept_at(SequenceNumber last) const;
   SequenceNumber group_executed() const;
@@ -94,7 +93,7 @@ class Learner final : public Engine {
   std::map<SequenceNumber, std::map<ReplicaId, Digest>> witnesses_;
   std::optional<ReplicaId> asked_;  // for slots; it has not answered yet
   ReplicaId last_asked_;
-  std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, next_fetch_at_ = 0;
+  std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, kept_pace_at_ = 0, next_fetch_at_ = 0;
   std::optional<Snapshot> fetching_;
   bool has_moved_ = false, was_useful_ = false;
   bool has_run_ = false;  // its owner has had the chance to replace it

@@ -183,7 +183,10 @@ std::expected<void, StoreError> Succession::finish_move() {
   const Move move = *std::exchange(move_, std::nullopt);
   replica_->leave();
   learner_ = nullptr;
-  if (chain_.latest().name != heard_.latest().name) begun_.clear();
+  if (chain_.latest().name != heard_.latest().name) {
+    begun_.clear();
+    if (auto erased = erase_unused_offers(); !erased) return erased;
+  }
   chain_ = heard_;
   ending_.reset();
   end_votes_.clear();
@@ -192,6 +195,15 @@ std::expected<void, StoreError> Succession::finish_move() {
   if (!equipped) return std::unexpected(equipped.error());
   if (auto entered = replica_->enter(*equipped); !entered) return entered;
   if (wall_clock_ != AgreedTime(0)) replica_->tick(wall_clock_);  // an engine needs the time before it can lead
+  return {};
+}
+
+// Their plans can no longer be made. An operator reaches a member only under the keys of the plan's configuration.
+std::expected<void, StoreError> Succession::erase_unused_offers() {
+  for (const auto& [challenge, keys] : std::exchange(made_for_, {})) {
+    if (heard_.era_with(keys.public_keys().curve_key) != nullptr) continue;
+    if (const auto erased = parts_.keys.erase(keys); !erased) return cannot_go_on(erased.error());
+  }
   return {};
 }
 
@@ -241,10 +253,10 @@ std::expected<ReplicaParts, StoreError> Succession::equip(const Move& move) {
   }
   for (const Member& leaver : leavers) others.push_back(leaver.id);
   if (duty_ != Duty::votes) {
-    learner_factory_ =
-        std::make_unique<LearnerFactory>(Learner::Parts{parts_.self, chain_, seat_, equipment->factory,
-                                                        equipment->proves, others, is_member_, parts_.far_behind},
-                                         learner_);
+    learner_factory_ = std::make_unique<LearnerFactory>(
+        Learner::Parts{parts_.self, chain_, seat_, equipment->factory, equipment->proves, others, is_member_,
+                       parts_.far_behind, parts_.reader.has_value()},
+        learner_);
   }
   const ProtocolSettings& protocol = era().configuration.protocol;
   return ReplicaParts{.self = parts_.self,

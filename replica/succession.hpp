@@ -106,10 +106,13 @@ class Succession {
   bool may_have_to_move() const;
   std::expected<void, StoreError> begin_move();
   std::expected<void, StoreError> finish_move();
+  std::expected<void, StoreError> erase_unused_offers();
   std::expected<void, StoreError> retire_keys(const Move& move);
   std::expected<ReplicaParts, StoreError> equip(const Move& move);
   void vote_for_end();
   void count_end_votes();
+  std::expected<SecretKeys, std::string> keys_to_offer(const GroupQuestion& question);
+  std::optional<SecretKeys> planned_keys() const;
   void say_if_ready(GroupReport& report);
   std::expected<void, StoreError> release();
 
@@ -145,8 +148,9 @@ class Succession {
   std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
   AgreedTime wall_clock_;
   std::optional<Readiness> ready_;
-  std::set<PublicKey> offered_;  // the keys that signed readiness since this process started
-  std::set<ReplicaId> begun_;    // members that said that they vote in the latest configuration
+  std::map<CurvePublicKey, SecretKeys> made_for_;  // by challenge: spares for plans that would end the latest era
+  std::set<PublicKey> offered_;                    // the keys that signed readiness since this process started
+  std::set<ReplicaId> begun_;                      // members that said that they vote in the latest configuration
   bool is_released_ = false;
 };
 

@@ -78,6 +78,15 @@ std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std:
   return world_.call(*call_).group_result;
 }
 
+// A newcomer has the keys of its request. A member makes keys for each challenge.
+GroupQuestion Operator::question_for_keys(const Era& era, ReplicaId id) const {
+  const bool is_member = era.configuration.member(id) != nullptr && world_.key_ring(id.value).current() &&
+                         world_.key_ring(id.value).current()->public_keys() == era.configuration.member(id)->keys();
+  if (!is_member) return {.with_next_keys = true};
+  const Digest attempt = hash("simulated challenge", Writer().u32(change_.by).u64(since_ms_).bytes());
+  return {.with_next_keys = true, .challenge = CurvePublicKey{attempt.bytes}};
+}
+
 void Operator::collect_keys() {
   const Era& era = world_.chain_of(change_.by).latest();
   if (keys_.empty()) {
@@ -95,7 +104,7 @@ void Operator::collect_keys() {
       if (!change_.replaces_lost && !change_.add.contains(id.value)) continue;
       world_.add_newcomer(change_.by, id.value);
     }
-    if (const auto report = world_.ask(change_.by, id.value, {.with_next_keys = true})) keys = report->next_keys;
+    if (const auto report = world_.ask(change_.by, id.value, question_for_keys(era, id))) keys = report->next_keys;
     has_all = has_all && keys;
   }
   if (!has_all && world_.now_ms() - since_ms_ < kAnswerMs) return;

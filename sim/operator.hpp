@@ -43,6 +43,7 @@ class Operator {
   void go_to(Step step);
   void fail(std::string why);
   bool changes_group() const { return !proposal_ || std::holds_alternative<PlannedChange>(*proposal_); }
+  GroupQuestion question_for_keys(const Era& era, ReplicaId id) const;
   void collect_keys();
   PlannedChange make_plan(const Era& era) const;
   void approve();

@@ -34,9 +34,11 @@ class Changes(HarborTest):
         old = self.home / "old"
         shutil.copytree(self.dir, old, ignore=shutil.ignore_patterns("replica-*"))
         self.start_load()
-        key = (self.dir / "replica-1" / "key").read_text()
+        self.change("--rotate", 1, "--dry-run")
+        stolen = [file.read_text() for file in (self.dir / "replica-1").glob("key*")]
         self.change("--rotate", 1)
-        self.assertNotEqual((self.dir / "replica-1" / "key").read_text(), key)
+        wait_until(lambda: not list((self.dir / "replica-1").glob("key.next-*")), "its unused keys are erased")
+        self.assertNotIn((self.dir / "replica-1" / "key").read_text(), stolen)
         self.change("--move", "2=127.0.0.2", "--set", "checkpoint_interval=8", "--set", "log_window=32")
         self.ask("group", "lead", 2)
         self.assertIn(self.replicas()[2]["role"], ("primary", "leader"))
