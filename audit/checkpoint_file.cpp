@@ -213,6 +213,13 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   return file;
 }
 
+void forget_unproven_break(CheckpointFile& file, const Chain& trusted) {
+  const Border* const own = file.border();
+  if (own == nullptr || !own->is_break || trusted.named(own->name()) != nullptr) return;
+  file.borders.back() = *border_at(file.sequence, trusted);
+  file.borders.back().votes.clear();
+}
+
 Chain chain_with(const CheckpointFile& file, Chain trusted) {
   static_cast<void>(trusted.follow(file.borders));  // where they differ, `trusted` holds
   return trusted;
@@ -260,7 +267,9 @@ std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, c
   records.push_back(installed_states_record({{file.sequence, file.root}}));
   records.push_back(seat_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));
   for (const Border& border : chain.borders()) records.push_back(border_record(border));
-  if (!file.slot.empty()) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
+  // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.
+  const bool is_needed = border_at(file.sequence, chain) == nullptr || file.certificate;
+  if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
   const std::span<const Record> all(records);
   for (std::size_t done = 0; done < all.size(); done += kRecordsPerTransaction) {

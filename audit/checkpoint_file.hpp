@@ -39,6 +39,9 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
 // its slot is not the checkpoint's, or it has too few valid signatures. Between its borders, a group that signs nothing
 // has to take the file's content on trust.
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted);
+// Call this after refusal_of() has found nothing. Nothing proves a break that a second restore from the same checkpoint
+// has replaced, so the file gets the reader's own break instead.
+void forget_unproven_break(CheckpointFile& file, const Chain& trusted);
 
 // Reads the checkpoint from a sound store, whose replica may be running. Returns an error if the store has no
 // checkpoint yet, or if its state is not at the checkpoint that the group certified last.

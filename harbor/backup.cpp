@@ -69,6 +69,7 @@ CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, cons
   auto file = audit::decode_checkpoint_file(bytes);
   if (!file) throw UserError(path + ": " + file.error());
   if (const auto refusal = audit::refusal_of(*file, harbor.config.chain())) throw UserError(path + ": " + *refusal);
+  audit::forget_unproven_break(*file, harbor.config.chain());
   return std::move(*file);
 }
 

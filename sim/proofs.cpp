@@ -48,7 +48,11 @@ std::optional<Violation> ProofJudge::run_across_borders() const {
   std::string problem = objection(report, std::nullopt);
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
-  if (problem.empty() && report.missing.empty() && !report.doubts.empty())
+  // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.
+  const bool liar_is_behind = std::ranges::any_of(report.short_stores, [&](const audit::ShortStore& store) {
+    return world_.is_byzantine(store.replica.value) && store.end < report.from;
+  });
+  if (problem.empty() && report.missing.empty() && report.doubts.size() > (liar_is_behind ? 1u : 0u))
     problem = "the audit doubts a sound group: " + report.doubts.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }

@@ -148,6 +148,21 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
   BOOST_TEST(refusal(file, restored) != "");
 }
 
+BOOST_AUTO_TEST_CASE(nothing_is_believed_of_a_break_that_another_has_replaced) {
+  ChangingGroup group("pbft");
+  Chain restored = group.first;
+  Border real = break_at(group);
+  BOOST_REQUIRE(restored.add(real, Chain::Breaks::trusted));
+  group.change_to("pbft");
+  CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
+  real.votes.clear();
+  file.borders = {real};
+  file.borders[0].next.protocol.operators_needed = 64;
+  BOOST_TEST(refusal(file, restored) == "");
+  forget_unproven_break(file, restored);
+  BOOST_TEST((file.border()->name() == real.name()));
+}
+
 BOOST_AUTO_TEST_CASE(a_border_that_the_readers_chain_refutes_is_refused) {
   for (const std::uint64_t real_end : {1, 3}) {
     ChangingGroup real("pbft"), forged("pbft");
