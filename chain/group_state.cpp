@@ -20,6 +20,17 @@ bool has_key(const Configuration& configuration, const PublicKeys& keys) {
 
 }  // namespace
 
+std::vector<PublicKeys> Affairs::planned_keys_of(ReplicaId member) const {
+  std::vector<PublicKeys> keys;
+  const auto add = [&](const PlannedChange* change) {
+    const Member* const planned = change == nullptr ? nullptr : change->next.member(member);
+    if (planned != nullptr && !planned->is_vacant()) keys.push_back(planned->keys());
+  };
+  for (const auto& [by, proposal] : approvals) add(std::get_if<PlannedChange>(&proposal));
+  if (plan) add(&*plan);
+  return keys;
+}
+
 void encode(Writer& out, const Affairs& affairs) {
   out.u32(static_cast<std::uint32_t>(affairs.approvals.size()));
   for (const auto& [by, proposal] : affairs.approvals) encode(out.u32(by.value), proposal);

@@ -15,6 +15,9 @@ inline constexpr std::uint64_t kRollCallLastsUs = 30'000'000;
 struct Affairs {
   std::map<ClientId, Proposal> approvals;  // each operator's open approval
   std::optional<PlannedChange> plan;       // approved
+
+  // The keys that the open proposals and the plan name for this member.
+  std::vector<PublicKeys> planned_keys_of(ReplicaId member) const;
   bool operator==(const Affairs&) const = default;
 };
 void encode(Writer& out, const Affairs& affairs);

@@ -35,7 +35,7 @@ std::string described(const CheckpointFile& file) {
     text += ", with which configuration " + std::to_string(border->next.number) + " began";
     if (border->is_break) return text + " after a restore";
   } else if (!file.certificate) {
-    return text + "; unsigned: this group's replicas sign nothing, so nothing proves it";
+    return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
   }
   text += ", certified by";
   for (const std::uint32_t id : signers_of(file)) text += " " + std::to_string(id);

@@ -257,12 +257,25 @@ class Planner {
       }
       plan_.absent.insert(member.id);
       if (!lives_here(harbor_, present) || present.is_vacant()) return;
-      // So that it can follow when it is back. See Succession::keys_to_offer.
-      const std::filesystem::path home = harbor_.replica_dir(member.id);
-      keys = harbor_.config.protocol.operators_needed > 1 ? next_keys_in(harbor_, home) : new_keys_in(home);
+      keys = keys_for_absent(member.id);
     }
     member.key = keys->key;
     member.curve_key = keys->curve_key;
+  }
+
+  // With these, it can follow when it is back. They are new for the reasons in Succession::keys_to_offer, and because
+  // the replica erases its own earlier offers when it catches up.
+  PublicKeys keys_for_absent(ReplicaId id) {
+    const std::filesystem::path home = harbor_.replica_dir(id);
+    const KeyFiles files(home);
+    if (!files.current()) return next_keys_in(harbor_, home);  // a newcomer, which connects with its only spare
+    const bool must_repeat = harbor_.config.protocol.operators_needed > 1;
+    if (const auto group = must_repeat ? console_.believed(console_.timeout()) : std::nullopt) {
+      for (const PublicKeys& keys : group->affairs.planned_keys_of(id)) {
+        if (files.has_spare(keys)) return keys;
+      }
+    }
+    return new_keys_in(home);
   }
 
   // The highest version that all but f can run. A liar can neither raise that nor lower it.

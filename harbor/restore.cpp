@@ -170,6 +170,16 @@ RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, con
   return plan;
 }
 
+// Whoever makes an unsigned snapshot can put any bookings and any operators into it.
+void warn_if_unsigned(const Harbor& harbor, const audit::CheckpointFile& file, std::ostream& advice) {
+  if (file.certificate || file.border() != nullptr) return;
+  advice << "breakwater: nobody has signed this snapshot, so take it only from a host that you trust\n";
+  for (const auto& [id, client] : clients_in(file, harbor)) {
+    if (!client.is_revoked && !harbor.config.clients.contains(id))
+      advice << "breakwater: it has a client " << client.name << " that cluster.toml does not know\n";
+  }
+}
+
 void tell_of_clients(const Clients& latest, const Clients& restored, std::ostream& advice) {
   for (const auto& [id, client] : latest) {
     const auto then = restored.find(id);
@@ -224,6 +234,7 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     } else if (!signer.has_signed(*border)) {
       expect_as_wished(harbor, draft, *border, own);
     }
+    warn_if_unsigned(harbor, file, advice);
     shown(plan_of(harbor, file, *border, own));
     if (is_dry_run) return std::nullopt;
     const Chain given_up = harbor.config.chain();

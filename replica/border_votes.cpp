@@ -81,30 +81,30 @@ GroupReport Succession::answer(const GroupQuestion& question) {
 // A new plan gets new keys: an old spare may have been stolen from the disk long ago. But where several operators must
 // agree, the same command must lead each of them to the same plan.
 std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQuestion& question) {
+  const std::vector<PublicKeys> planned = replica_->group().affairs().planned_keys_of(parts_.self);
   if (!question.challenge || chain_.latest().configuration.protocol.operators_needed > 1) {
-    if (const std::optional<SecretKeys> planned = planned_keys()) return *planned;
+    const std::vector<SecretKeys> spares = planned.empty() ? std::vector<SecretKeys>{} : parts_.keys.spares();
+    for (const PublicKeys& keys : planned) {
+      const auto spare = std::ranges::find(spares, keys, &SecretKeys::public_keys);
+      if (spare != spares.end() && chain_.era_with(keys.curve_key) == nullptr) return *spare;
+    }
   }
   if (!question.challenge) return parts_.keys.next_or_new(chain_);
-  if (const auto made = made_for_.find(*question.challenge); made != made_for_.end()) return made->second;
-  auto keys = parts_.keys.fresh();
-  if (keys) made_for_.emplace(*question.challenge, *keys);
-  return keys;
-}
-
-// Returns the spare that an open proposal or the approved plan names.
-std::optional<SecretKeys> Succession::planned_keys() const {
-  const Affairs affairs = replica_->group().affairs();
-  std::vector<const PlannedChange*> plans;
-  for (const auto& [by, proposal] : affairs.approvals) plans.push_back(std::get_if<PlannedChange>(&proposal));
-  if (affairs.plan) plans.push_back(&*affairs.plan);
-  for (const PlannedChange* const plan : plans) {
-    const Member* const self = plan == nullptr ? nullptr : plan->next.member(parts_.self);
-    if (self == nullptr || chain_.era_with(self->curve_key) != nullptr) continue;
-    const std::vector<SecretKeys> spares = parts_.keys.spares();
-    const auto keys = std::ranges::find(spares, self->keys(), &SecretKeys::public_keys);
-    if (keys != spares.end()) return *keys;
+  const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
+  if (known != offers_.end()) return known->keys;
+  if (offers_.size() >= kMostOffers) {
+    // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
+    const auto is_unused = [&](const Offer& offer) {
+      return std::ranges::count(planned, offer.keys.public_keys()) == 0;
+    };
+    const auto oldest = std::ranges::find_if(offers_, is_unused);
+    if (oldest == offers_.end() || wall_clock_ < oldest->made.plus(kOfferLastsUs)) return offers_.back().keys;
+    if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());
+    offers_.erase(oldest);
   }
-  return std::nullopt;
+  auto keys = parts_.keys.fresh();
+  if (keys) offers_.push_back({*question.challenge, *keys, wall_clock_});
+  return keys;
 }
 
 void Succession::say_if_ready(GroupReport& report) {

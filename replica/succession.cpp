@@ -200,7 +200,7 @@ std::expected<void, StoreError> Succession::finish_move() {
 
 // Their plans can no longer be made. An operator reaches a member only under the keys of the plan's configuration.
 std::expected<void, StoreError> Succession::erase_unused_offers() {
-  for (const auto& [challenge, keys] : std::exchange(made_for_, {})) {
+  for (const auto& [challenge, keys, made] : std::exchange(offers_, {})) {
     if (heard_.era_with(keys.public_keys().curve_key) != nullptr) continue;
     if (const auto erased = parts_.keys.erase(keys); !erased) return cannot_go_on(erased.error());
   }

@@ -99,6 +99,15 @@ class Succession {
     SecretKeys keys;
   };
 
+  // A spare for a plan that would end the latest era.
+  struct Offer {
+    CurvePublicKey challenge;
+    SecretKeys keys;
+    AgreedTime made;
+  };
+  static constexpr std::size_t kMostOffers = 8;
+  static constexpr std::uint64_t kOfferLastsUs = 30'000'000;
+
   Succession(Parts parts, Chain chain) : parts_(std::move(parts)), chain_(std::move(chain)), heard_(chain_) {}
   std::expected<void, StoreError> read_store();
   std::expected<Move, StoreError> choose(Seat seat) const;
@@ -112,7 +121,6 @@ class Succession {
   void vote_for_end();
   void count_end_votes();
   std::expected<SecretKeys, std::string> keys_to_offer(const GroupQuestion& question);
-  std::optional<SecretKeys> planned_keys() const;
   void say_if_ready(GroupReport& report);
   std::expected<void, StoreError> release();
 
@@ -148,9 +156,9 @@ class Succession {
   std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
   AgreedTime wall_clock_;
   std::optional<Readiness> ready_;
-  std::map<CurvePublicKey, SecretKeys> made_for_;  // by challenge: spares for plans that would end the latest era
-  std::set<PublicKey> offered_;                    // the keys that signed readiness since this process started
-  std::set<ReplicaId> begun_;                      // members that said that they vote in the latest configuration
+  std::vector<Offer> offers_;    // the oldest first
+  std::set<PublicKey> offered_;  // the keys that signed readiness since this process started
+  std::set<ReplicaId> begun_;    // members that said that they vote in the latest configuration
   bool is_released_ = false;
 };
 

@@ -58,6 +58,13 @@ class Changes(HarborTest):
     def test_keys_ports_settings_and_the_lead_of_raft(self):
         self.keys_ports_settings_and_the_lead("raft")
 
+    def test_a_member_holds_few_offers(self):
+        self.start()
+        for _ in range(12):
+            self.change("--rotate", 1, "--dry-run")
+        self.assertEqual(len(list((self.dir / "replica-1").glob("key.next-*"))), 8)
+        self.assertEqual(self.change("--rotate", 1)["voting"], [0, 1, 2, 3])
+
     def test_what_cannot_start_is_refused(self):
         self.start()
         self.assertIn("at least 4", self.change("--remove", 3, expect=1)["reason"])
