@@ -98,7 +98,7 @@ Proposal proposal_named(const std::string& name, const Affairs& affairs, Console
   if (open) return *open;
   const Bytes noted = note.read();
   Reader in(noted);
-  const PlannedChange plan = decode_plan(in);
+  PlannedChange plan = decode_plan(in);
   const std::span<const Border> later = console.chain().after(plan.ends);
   if (in.finished() && !later.empty() && later.front().next == plan.next) return plan;
   throw refused("no proposal " + name + " is open: it has taken effect, or was dropped; see 'breakwater group show'");

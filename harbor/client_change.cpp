@@ -1,6 +1,7 @@
 #include "harbor/client_change.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 #include "harbor/group_status.hpp"
 #include "harbor/homes.hpp"
@@ -21,11 +22,11 @@ void expect_no_old_program(const Harbor& harbor, std::chrono::milliseconds patie
   for (const auto& [id, member] : harbor.config.replicas) {
     const bool answers = group.reports.contains(id);
     if (group.later || (answers && group.reports.at(id).configuration != 0)) continue;
-    const std::string number = std::to_string(id.value);
-    throw refused("replica " + number + (answers ? " runs" : " does not answer, and may run") +
-                  " a program that knows no changes; start it with this program, or stop it and run 'breakwater group "
-                  "change --rotate " +
-                  number + " --absent " + number + "'. Nothing was changed");
+    std::ostringstream line;
+    line << "replica " << id.value << (answers ? " runs" : " does not answer, and may run")
+         << " a program that knows no changes; start it with this program, or stop it and run 'breakwater group change "
+         << "--rotate " << id.value << " --absent " << id.value << "'. Nothing was changed";
+    throw refused(line.str());
   }
 }
 
