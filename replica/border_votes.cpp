@@ -1,5 +1,6 @@
 // What a replica signs about a border: that it is ready for the next configuration, and that its own has ended.
 #include <algorithm>
+#include <utility>
 
 #include "chain/possession.hpp"
 #include "replica/succession.hpp"
@@ -92,13 +93,15 @@ std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQues
   if (!question.challenge) return parts_.keys.next_or_new(chain_);
   const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
   if (known != offers_.end()) return known->keys;
-  if (offers_.size() >= kMostOffers) {
+  // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the border.
+  const auto is_unused = [&](const Offer& offer) {
+    const PublicKeys keys = offer.keys.public_keys();
+    return std::ranges::count(planned, keys) == 0 && !offered_.contains(keys.key);
+  };
+  if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMostOffers)) {
     // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
-    const auto is_unused = [&](const Offer& offer) {
-      return std::ranges::count(planned, offer.keys.public_keys()) == 0;
-    };
     const auto oldest = std::ranges::find_if(offers_, is_unused);
-    if (oldest == offers_.end() || wall_clock_ < oldest->made.plus(kOfferLastsUs)) return offers_.back().keys;
+    if (wall_clock_ < oldest->made.plus(kOfferLastsUs)) return offers_.back().keys;
     if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());
     offers_.erase(oldest);
   }

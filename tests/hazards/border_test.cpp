@@ -157,6 +157,22 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   BOOST_TEST((given_up.back().era == chain.group() && given_up.back().root != chain.borders().front().root));
 }
 
+// Whoever kept the signatures could order that plan later, and nobody would have its keys.
+BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
+  ChangingWorld world(changing(Engines::pbft));
+  const Reconfigure order = world.prepare({});
+  const PublicKeys planned = world.replica(1).group().plan()->next.member(ReplicaId(1))->keys();
+  BOOST_TEST((world.ask_group(Approve{DropPlan{order.plan}}) == GroupResult{}));
+  for (int round = 0; round < 2; ++round) {
+    world.run_for(31'000);
+    for (int i = 0; i < 20; ++i)
+      world.ask(0, 1, {.with_next_keys = true, .challenge = new_curve_key_pair().public_key});
+  }
+  const std::vector<SecretKeys> spares = world.key_ring(1).spares();
+  BOOST_TEST(spares.size() == 9u);
+  BOOST_TEST(std::ranges::count(spares, planned, &SecretKeys::public_keys) == 1);
+}
+
 BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
   sim::ClusterOptions options = changing(Engines::pbft);
   options.operators_needed = 2;
