@@ -148,11 +148,6 @@ std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   const auto in = read_inputs(options);
   if (!in) return std::unexpected(in.error());
   const std::shared_ptr<spdlog::logger> log = make_log(options.id);
-  // A learner can catch up later, but a member that waits for a processor delays every booking.
-  const auto runs_here = [&](const auto& member) {
-    return running_replica(options.harbor, member.first.value).has_value();
-  };
-  if (options.reader && std::ranges::any_of(in->cluster.replicas, runs_here)) give_way_to_others();
 
   wait_for_predecessor(options.harbor, options.id.value);
   return in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)

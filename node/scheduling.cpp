@@ -12,11 +12,6 @@ static void choose_class(int policy) {
 
 void prefer_throughput() { choose_class(SCHED_BATCH); }
 
-void give_way_to_others() {
-  constexpr int kNice = 10;  // a tenth of the usual share
-  ::setpriority(PRIO_PROCESS, 0, kNice);
-}
-
 void allow_many_connections() {
   rlimit descriptors{};
   if (::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return;

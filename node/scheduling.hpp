@@ -8,9 +8,6 @@ namespace breakwater {
 // Does nothing if the system does not allow it.
 void prefer_throughput();
 
-// Lets other processes go first when the processors are busy. Call this before starting any thread.
-void give_way_to_others();
-
 // Raises the open-file limit as far as allowed, because each connection takes a descriptor. The usual limit of 1,024 is
 // for programs that call select(), which this one does not.
 void allow_many_connections();
