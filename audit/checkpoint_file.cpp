@@ -250,7 +250,7 @@ std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Ch
   if (!clients) return clients.error();
   const auto signers = std::ranges::count_if(border->votes, [&](const auto& vote) {
     const auto signer = clients->find(ClientId(vote.first));
-    return signer != clients->end() && signer->second.role == ClientRole::operator_role && !signer->second.is_revoked &&
+    return signer != clients->end() && signer->second.is_live_operator() &&
            ed25519_holds(signer->second.key, border->statement(vote.first).encode(), vote.second);
   });
   const std::uint32_t needed = operators_needed_at(file, trusted);

@@ -254,9 +254,8 @@ bool GroupState::is_taken(const PublicKeys& keys) const {
 }
 
 std::size_t GroupState::operators() const {
-  return static_cast<std::size_t>(std::ranges::count_if(clients_, [](const auto& client) {
-    return client.second.role == ClientRole::operator_role && !client.second.is_revoked;
-  }));
+  return static_cast<std::size_t>(
+      std::ranges::count_if(clients_, [](const auto& client) { return client.second.is_live_operator(); }));
 }
 
 void GroupState::put(ClientId id, const ClientEntry& entry) {

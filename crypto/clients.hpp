@@ -38,6 +38,7 @@ struct ClientEntry {
   std::vector<PublicKeys> earlier = {};  // the versions just before this one, oldest first; they verify old requests
 
   PublicKeys keys() const { return {key, curve_key}; }
+  bool is_live_operator() const { return role == ClientRole::operator_role && !is_revoked; }
   KeyVersion first_version() const { return KeyVersion(version.value - static_cast<std::uint32_t>(earlier.size())); }
   bool operator==(const ClientEntry&) const = default;
 };

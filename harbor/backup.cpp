@@ -86,9 +86,7 @@ Clients clients_in(const CheckpointFile& file, const Harbor& harbor) {
 RestoreAuthority authority_over(const CheckpointFile& file, const Harbor& harbor) {
   const Chain chain = audit::chain_with(file, harbor.config.chain());
   Clients operators = clients_in(file, harbor);
-  std::erase_if(operators, [](const auto& client) {
-    return client.second.role != ClientRole::operator_role || client.second.is_revoked;
-  });
+  std::erase_if(operators, [](const auto& client) { return !client.second.is_live_operator(); });
   std::set<ClientId> trusted;
   for (const auto& [id, client] : operators) {
     const auto now = harbor.config.clients.find(id);

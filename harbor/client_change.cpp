@@ -13,8 +13,9 @@ namespace breakwater {
 
 namespace {
 
-// Such a program would execute the command as a booking, also if it is down now, and its state would differ from then
-// on. It can be a member of the first configuration only, so a liar that says so is passed by any change of the group.
+// A program from before configurations would execute the command as a booking, and its state would then differ. That
+// holds also for one that is down now. Only the first configuration can have such a member. So if a liar claims to be
+// one, any change of the group ends this refusal.
 void expect_no_old_program(const Harbor& harbor, std::chrono::milliseconds patience) {
   if (!harbor.config.may_have_older_programs()) return;
   const GroupStatus group =
@@ -85,10 +86,8 @@ void expect_client_name(const std::string& name) {
 
 PublicKeys unused_client_keys(const Harbor& harbor, const std::string& name) {
   if (const auto* const known = harbor.config.client_named(name)) use_new_keys(harbor, known->second);
-  if (!unused_spare(harbor, name)) {
-    if (const auto made = KeyFiles(harbor.client_dir(name)).make_spare(); !made) throw UserError(made.error());
-  }
-  return unused_spare(harbor, name).value().public_keys();
+  const std::optional<SecretKeys> spare = unused_spare(harbor, name);
+  return spare ? spare->public_keys() : new_keys_in(harbor.client_dir(name));
 }
 
 // An operator that changed itself can ask nothing afterwards. So only the id of a new client is asked for.

@@ -31,10 +31,6 @@ void keep(const Sketch& sketch, const Note& note) {
   note.write(out.bytes());
 }
 
-bool has_store(const Harbor& harbor, ReplicaId id) {
-  return std::filesystem::exists(harbor.replica_dir(id) / "store" / "data.mdb");
-}
-
 bool has_same_place(const Member* a, const Member* b) {
   return a == nullptr || b == nullptr ? a == b : a->host == b->host && a->replica_port == b->replica_port;
 }
@@ -76,7 +72,7 @@ bool is_needed_again(const Console& console, const Wishes& wishes, const Note& n
     const Member* const member = harbor.config.member(ReplicaId(number));
     if (member == nullptr || !is_local(member->host) || is_listening(*member)) return false;
     const KeyFiles keys(harbor.replica_dir(member->id));
-    return !keys.has_spare(member->keys()) && !(keys.current() && has_store(harbor, member->id));
+    return !keys.has_spare(member->keys()) && !(keys.current() && harbor.has_store(member->id));
   };
   const auto knows_later_rules = [&](const auto& report) { return report.second.latest_rules > harbor.config.rules; };
   if (!wishes.add.empty() || !wishes.remove.empty() || !wishes.move.empty() || !wishes.requests.empty()) return false;
@@ -168,7 +164,7 @@ class Planner {
       const bool lies = status.liars(harbor_.quorums()).contains(id) ||
                         (status.reports.contains(id) && !status.reports.at(id).byzantine.empty());
       const bool takes_part = !status.reports.contains(id) || status.voting().contains(id);
-      if (!reports_.at(id).votes || !takes_part || lies || !has_store(harbor_, id)) continue;
+      if (!reports_.at(id).votes || !takes_part || lies || !harbor_.has_store(id)) continue;
       throw refused(replicas({id}) + " works, and the group may need its vote; 'breakwater group change --rotate " +
                     number + "' gives it new keys. If its store must go, stop it first. Nothing was changed");
     }
@@ -186,9 +182,8 @@ class Planner {
   void expect_enough_operators() {
     const std::uint32_t needed = plan_.next.protocol.operators_needed;
     if (needed <= harbor_.config.protocol.operators_needed || !console_.believed(console_.timeout())) return;
-    const auto operators = std::ranges::count_if(harbor_.config.clients, [](const auto& client) {
-      return client.second.role == ClientRole::operator_role && !client.second.is_revoked;
-    });
+    const auto operators = std::ranges::count_if(harbor_.config.clients,
+                                                 [](const auto& client) { return client.second.is_live_operator(); });
     if (operators >= needed) return;
     throw refused("the group has fewer operators than operators_needed would be; add one first. Nothing was changed");
   }

@@ -19,6 +19,7 @@ struct Harbor {
   std::filesystem::path cluster_file() const { return dir / "cluster.toml"; }
   std::filesystem::path replica_dir(ReplicaId id) const { return dir / ("replica-" + std::to_string(id.value)); }
   std::filesystem::path client_dir(const std::string& name) const { return dir / "clients" / name; }
+  bool has_store(ReplicaId id) const { return std::filesystem::exists(replica_dir(id) / "store" / "data.mdb"); }
   Quorums quorums() const { return config.quorums(); }
   // The members, and all others that have a directory here: newcomers, learners, and those that have left.
   std::set<ReplicaId> homes() const;

@@ -127,12 +127,21 @@ Chain latest_chain(Chain chain, const std::vector<Place>& places) {
   return chain;
 }
 
+// The part of `present` that the operators confirmed when they restored the group from `checkpoint`. The keys of those
+// configurations may have leaked since, so no store may offer other borders for them.
+Chain before_restore(const Chain& present, SequenceNumber checkpoint) {
+  const auto restore = std::ranges::find_if(
+      present.borders(), [&](const Border& border) { return border.is_break && border.slot == checkpoint; });
+  return present.up_to(restore == present.borders().end() ? present.eras().front() : *present.named(restore->previous));
+}
+
 // Judges the stores of a history that a restore gave up. Returns a report only if it proves a violation.
-std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, const Harbor& harbor,
+std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, SequenceNumber checkpoint,
+                                          const Harbor& harbor,
                                           const std::function<void(ReplicaId, SequenceNumber)>& progress,
                                           const Program& program) {
   const Chain present = harbor.config.chain();
-  Chain chain = present.up_to(present.eras().front());
+  Chain chain = before_restore(present, checkpoint);
   for (const audit::FormerStore& former : given_up) audit::follow_borders_in(*former.store, chain, &present);
   // That history may have had other later client keys than the present one.
   audit::Group group(std::move(chain), founders_among(harbor.config.clients));
@@ -201,7 +210,7 @@ std::optional<audit::Report> audit_once(const Harbor& harbor, Chain& chain,
   for (const auto& [checkpoint, stores] : given_up) {
     report.given_up += stores.size();
     std::optional<audit::Report> violation =
-        report.violated() ? std::nullopt : violation_in(stores, harbor, progress, program);
+        report.violated() ? std::nullopt : violation_in(stores, checkpoint, harbor, progress, program);
     if (!violation) continue;
     audit::Report& before = *violation;
     before.given_up_chain = std::exchange(before.chain, report.chain);

@@ -20,7 +20,7 @@ PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& direc
 }
 
 PublicKeys new_keys_in(const std::filesystem::path& directory) {
-  const auto keys = KeyFiles(directory).fresh();
+  const auto keys = KeyFiles(directory).make_spare();
   if (!keys) throw UserError(keys.error());
   return keys->public_keys();
 }
@@ -49,22 +49,6 @@ std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId 
   sync_directory(home);
   end_doubt(store);
   return place;
-}
-
-std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id) {
-  return harbor.replica_dir(id) / "successor";
-}
-
-bool has_successor_keys(const Harbor& harbor, const Member& member) {
-  return KeyFiles(successor_keys_dir(harbor, member.id)).has_spare(member.keys());
-}
-
-void move_successor_keys_in(const Harbor& harbor, ReplicaId id) {
-  const std::filesystem::path home = harbor.replica_dir(id), waiting = successor_keys_dir(harbor, id);
-  for (const auto& entry : std::filesystem::directory_iterator(waiting))
-    std::filesystem::rename(entry.path(), home / entry.path().filename());
-  std::filesystem::remove(waiting);
-  sync_directory(home);
 }
 
 Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost) {

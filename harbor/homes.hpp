@@ -14,12 +14,6 @@ PublicKeys new_keys_in(const std::filesystem::path& directory);
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
 std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place = {});
 
-// A replica keeps its directory until a restore is signed. The keys of its successor wait here.
-std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id);
-bool has_successor_keys(const Harbor& harbor, const Member& member);
-// The caller has cleared the directory.
-void move_successor_keys_in(const Harbor& harbor, ReplicaId id);
-
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
 Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost);
 

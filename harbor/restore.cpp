@@ -19,6 +19,24 @@ namespace {
 
 constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
+// A replica keeps its directory until a restore is signed. The keys of its successor wait here.
+std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id) {
+  return harbor.replica_dir(id) / "successor";
+}
+
+bool has_successor_keys(const Harbor& harbor, const Member& member) {
+  return KeyFiles(successor_keys_dir(harbor, member.id)).has_spare(member.keys());
+}
+
+// The caller has cleared the directory.
+void move_successor_keys_in(const Harbor& harbor, ReplicaId id) {
+  const std::filesystem::path home = harbor.replica_dir(id), waiting = successor_keys_dir(harbor, id);
+  for (const auto& entry : std::filesystem::directory_iterator(waiting))
+    std::filesystem::rename(entry.path(), home / entry.path().filename());
+  std::filesystem::remove(waiting);
+  sync_directory(home);
+}
+
 // An older program knows no guests, and strangers may crowd a guest out.
 bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) {
   const std::optional<std::string> name = client_here(harbor.dir, harbor.config.clients);

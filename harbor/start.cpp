@@ -31,7 +31,7 @@ std::set<ReplicaId> stopped_leavers(const Harbor& harbor) {
     });
     const std::optional<SecretKeys> keys = KeyFiles(harbor.replica_dir(id)).current();
     if (is_succeeded || !keys || keys->public_keys().curve_key != leaver.curve_key) continue;
-    const bool has_store = std::filesystem::exists(harbor.replica_dir(id) / "store" / "data.mdb");
+    const bool has_store = harbor.has_store(id);
     if (has_store && is_local(leaver.host) && process_of(harbor, leaver) == ReplicaProcess::gone) ids.insert(id);
   }
   return ids;

@@ -56,6 +56,7 @@ struct TransportCounters {
   std::uint64_t displaced_connections = 0;    // closed to make room for a newer connection
   std::uint64_t slowed_clients = 0;           // how often a client sent too fast and had to wait
   std::uint64_t slowed_peers = 0;             // how often a peer sent too many useless bytes and had to wait
+  std::uint64_t early_guest_messages = 0;     // dropped because a guest asked too often
   std::uint64_t parts_under_other_rules = 0;  // see under_other_rules()
 };
 

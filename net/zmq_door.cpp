@@ -100,6 +100,7 @@ bool Door::is_early(Connection& guest) {
   const Clock::time_point now = Clock::now();
   if (now < guest.next_message) {
     ++guest.early_messages;
+    ++counters_.early_guest_messages;
     return true;
   }
   guest.next_message = now + std::chrono::milliseconds(kBetweenGuestMessagesMs);

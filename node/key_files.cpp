@@ -59,11 +59,12 @@ std::optional<SecretKeys> KeyFiles::find(const PublicKeys& keys) const {
   return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
-KeyRing::Changed KeyFiles::make_spare() {
+std::expected<SecretKeys, std::string> KeyFiles::make_spare() {
   const SecretKeys keys = SecretKeys::random();
   std::error_code reported_below;
   std::filesystem::create_directories(home_, reported_below);
-  return write(file_of_spare(keys), keys);
+  if (const Changed written = write(file_of_spare(keys), keys); !written) return std::unexpected(written.error());
+  return keys;
 }
 
 KeyRing::Changed KeyFiles::make_current(const SecretKeys& keys) {

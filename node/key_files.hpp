@@ -16,7 +16,7 @@ class KeyFiles final : public KeyRing {
 
   std::optional<SecretKeys> current() const override;
   std::vector<SecretKeys> spares() const override;
-  Changed make_spare() override;
+  std::expected<SecretKeys, std::string> make_spare() override;
   Changed make_current(const SecretKeys& keys) override;
   Changed erase(const SecretKeys& keys) override;
   std::string where() const override { return (home_ / "key").string(); }

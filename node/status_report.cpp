@@ -33,6 +33,7 @@ void add_transport(Counters& out, const TransportCounters& c) {
   out.emplace_back("displaced_connections", c.displaced_connections);
   out.emplace_back("slowed_clients", c.slowed_clients);
   out.emplace_back("slowed_peers", c.slowed_peers);
+  out.emplace_back("early_guest_messages", c.early_guest_messages);
   out.emplace_back("parts_under_other_rules", c.parts_under_other_rules);
 }
 

@@ -15,6 +15,7 @@
 #include "pbft/journal_records.hpp"
 #include "pbft/limits.hpp"
 #include "replication/mutant.hpp"
+#include "replication/retention.hpp"
 
 namespace breakwater::pbft {
 
@@ -131,17 +132,14 @@ void PbftEngine::journal_stable() { outbox_.persist(stable_record(*stable_certif
 void PbftEngine::archive(const Certificate& commits, const BatchPtr& batch) {
   const auto key = [](SequenceNumber n) { return Writer().ordered_u64(n.value).take(); };
   deferred_.push_back({delivered_, {Table::archive, key(delivered_), encode_archived(commits, batch)}});
-  if (oldest_archived_.value == 0) oldest_archived_ = delivered_;
   if (archived_from_.value == 0) archived_from_ = delivered_;
-  for (int i = 0; i < kMostExpiredAtOnce && oldest_archived_ < first_to_keep(delivered_); ++i) {
-    deferred_.push_back({delivered_, {Table::archive, key(oldest_archived_), std::nullopt}});
-    oldest_archived_ = oldest_archived_.next();
-  }
+  expire_slots(oldest_archived_, delivered_, first_to_keep(delivered_),
+               [&](SequenceNumber n) { deferred_.push_back({delivered_, {Table::archive, key(n), std::nullopt}}); });
   archive_begins(oldest_archived_);
 }
 
 SequenceNumber PbftEngine::first_to_keep(SequenceNumber last) const {
-  return SequenceNumber(last.value - std::min(last.value, config_.archive_retention) + 1);
+  return first_kept(last, config_.archive_retention);
 }
 
 // Garbage collection: erases all records of slots at or below the stable checkpoint.

@@ -52,7 +52,6 @@ class RaftEngine final : public Engine {
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override;
   void archive_begins(SequenceNumber first) override { archived_from_ = std::max(archived_from_, first); }
-  SequenceNumber oldest_archived_;  // may be earlier: a learner keeps the slots before a state that it installs
   bool serves_reads() const override { return true; }
   bool read(const Verified<RequestPtr>& request) override;
   void snapshot_loaded(SnapshotPtr snapshot) override;
@@ -191,7 +190,8 @@ class RaftEngine final : public Engine {
   std::optional<SequenceNumber> last_;  // of the configuration, once that is known
   SequenceNumber checkpoint_;
   SequenceNumber archived_from_;
-  SequenceNumber archived_;  // every slot up to here is in the archive, or in a transaction under way
+  SequenceNumber oldest_archived_;  // may be earlier: a learner keeps the slots before a state that it installs
+  SequenceNumber archived_;         // every slot up to here is in the archive, or in a transaction under way
 
   // Leader state.
   RequestQueue requests_;

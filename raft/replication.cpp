@@ -4,6 +4,7 @@
 #include "raft/engine.hpp"
 #include "replication/assert.hpp"
 #include "replication/mutant.hpp"
+#include "replication/retention.hpp"
 
 namespace breakwater::raft {
 
@@ -312,12 +313,8 @@ void RaftEngine::deliver() {
     outbox_.ready().execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
     deferred_.push_back({Table::archive, archive_key(delivered_), encode_archived({delivered_, entry})});
     if (archived_from_.value == 0) archived_from_ = delivered_;
-    if (oldest_archived_.value == 0) oldest_archived_ = delivered_;
-    for (int i = 0; i < kMostExpiredAtOnce && delivered_.value - oldest_archived_.value >= config_.archive_retention;
-         ++i) {
-      deferred_.push_back({Table::archive, archive_key(oldest_archived_), std::nullopt});
-      oldest_archived_ = oldest_archived_.next();
-    }
+    expire_slots(oldest_archived_, delivered_, first_kept(delivered_, config_.archive_retention),
+                 [&](SequenceNumber n) { deferred_.push_back({Table::archive, archive_key(n), std::nullopt}); });
     archived_from_ = std::max(archived_from_, oldest_archived_);
   }
 }

@@ -96,7 +96,7 @@ std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQues
   // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the border.
   const auto is_unused = [&](const Offer& offer) {
     const PublicKeys keys = offer.keys.public_keys();
-    return std::ranges::count(planned, keys) == 0 && !offered_.contains(keys.key);
+    return std::ranges::count(planned, keys) == 0 && !ready_keys_.contains(keys.key);
   };
   if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMostOffers)) {
     // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
@@ -105,7 +105,7 @@ std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQues
     if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());
     offers_.erase(oldest);
   }
-  auto keys = parts_.keys.fresh();
+  auto keys = parts_.keys.make_spare();
   if (keys) offers_.push_back({*question.challenge, *keys, wall_clock_});
   return keys;
 }
@@ -131,7 +131,7 @@ void Succession::say_if_ready(GroupReport& report) {
     const Statement statement = ready_statement(*plan, parts_.self, called->sequence, called->root);
     ready_ = {plan->digest(), called->sequence, called->root,
               SigningKey::from_seed(keys->seed).sign(statement.encode())};
-    offered_.insert(self->key);
+    ready_keys_.insert(self->key);
   }
   report.ready = ready_;
 }

@@ -1,7 +1,6 @@
 // A replica's secret keys. Each configuration has its own (docs/protocol.md, "Configurations").
 #pragma once
 
-#include <algorithm>
 #include <expected>
 
 #include "chain/chain.hpp"
@@ -19,7 +18,7 @@ class KeyRing {
 
   virtual std::optional<SecretKeys> current() const = 0;
   virtual std::vector<SecretKeys> spares() const = 0;  // always in the same order
-  virtual Changed make_spare() = 0;
+  virtual std::expected<SecretKeys, std::string> make_spare() = 0;
   // Erases the current keys. If `keys` were a spare, they are none afterwards.
   virtual Changed make_current(const SecretKeys& keys) = 0;
   virtual Changed erase(const SecretKeys& keys) = 0;
@@ -33,19 +32,10 @@ class KeyRing {
     }
     return std::nullopt;
   }
-  // Makes a spare, and returns it.
-  std::expected<SecretKeys, std::string> fresh() {
-    const std::vector<SecretKeys> before = spares();
-    if (const Changed made = make_spare(); !made) return std::unexpected(made.error());
-    for (const SecretKeys& keys : spares()) {
-      if (std::ranges::count(before, keys) == 0) return keys;
-    }
-    return std::unexpected(where() + ": a new spare cannot be read");
-  }
   // Like next(), but makes one if there is none.
   std::expected<SecretKeys, std::string> next_or_new(const Chain& chain) {
     if (const auto keys = next(chain)) return *keys;
-    return fresh();
+    return make_spare();
   }
 };
 

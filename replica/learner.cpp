@@ -4,6 +4,7 @@
 
 #include "crypto/digest.hpp"
 #include "replication/mutant.hpp"
+#include "replication/retention.hpp"
 
 namespace breakwater {
 
@@ -109,11 +110,8 @@ void Learner::deliver() {
     if (may_end_configuration(next.slot.batch)) may_end_ = delivered_;
     outbox_.put(Table::archive, sequence_key(delivered_), std::move(next.record));
     outbox_.ready().execute.push_back(std::move(next.slot));
-    if (oldest_archived_ == SequenceNumber(0)) oldest_archived_ = delivered_;
-    for (int i = 0; i < kMostExpiredAtOnce && oldest_archived_ < first_kept_at(delivered_); ++i) {
-      outbox_.erase(Table::archive, sequence_key(oldest_archived_));
-      oldest_archived_ = oldest_archived_.next();
-    }
+    expire_slots(oldest_archived_, delivered_, first_kept_at(delivered_),
+                 [&](SequenceNumber n) { outbox_.erase(Table::archive, sequence_key(n)); });
   }
 }
 
@@ -226,8 +224,7 @@ void Learner::fetched(SequenceNumber sequence, bool whole) {
 }
 
 SequenceNumber Learner::first_kept_at(SequenceNumber last) const {
-  const std::uint64_t retention = parts_.chain.latest().configuration.protocol.archive_retention;
-  return SequenceNumber(last.value - std::min(last.value, retention) + 1);
+  return first_kept(last, parts_.chain.latest().configuration.protocol.archive_retention);
 }
 
 void Learner::installed(bool ok) {

@@ -273,7 +273,7 @@ std::expected<ReplicaParts, StoreError> Succession::equip(const Move& move) {
                       .service_per_tick = latest.kind().needs_a_leader ? kServicePerTickOfLeader : kServicePerTick,
                       .era = &era(),
                       .donors = std::move(others),
-                      .keys_are_new = offered_.contains(keys_.public_keys().key)};
+                      .keys_are_new = ready_keys_.contains(keys_.public_keys().key)};
 }
 
 bool Succession::take(const ChainAnswer& answer, std::optional<ReplicaId> from) {

@@ -156,9 +156,9 @@ class Succession {
   std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
   AgreedTime wall_clock_;
   std::optional<Readiness> ready_;
-  std::vector<Offer> offers_;    // the oldest first
-  std::set<PublicKey> offered_;  // the keys that signed readiness since this process started
-  std::set<ReplicaId> begun_;    // members that said that they vote in the latest configuration
+  std::vector<Offer> offers_;       // the oldest first
+  std::set<PublicKey> ready_keys_;  // the keys that signed readiness since this process started
+  std::set<ReplicaId> begun_;       // members that said that they vote in the latest configuration
   bool is_released_ = false;
 };
 

@@ -129,10 +129,6 @@ struct Rejected {
   std::optional<ReplicaId> sender;
 };
 
-// The most archived slots that an engine drops for each slot that it decides. More than one, so that a lower retention
-// setting takes effect, but gradually.
-inline constexpr int kMostExpiredAtOnce = 16;
-
 // All effects since the last call; replication/loop.hpp performs them. One Ready may hold effects of every kind,
 // because inputs come in any order: in a single round, a fetch may complete, slots may be decided and a checkpoint may
 // be due. The order of effects is: `persist`, the messages in `send` that wait for it, `execute`, `install`, `fetch`,

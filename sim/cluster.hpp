@@ -66,6 +66,7 @@ class Cluster {
   const Call& call(std::size_t index) const { return *calls_[index]; }
   std::size_t calls() const { return calls_.size(); }
   bool all_answered() const;
+  std::string unanswered() const;         // one line for each such call
   std::uint64_t longest_wait_ms() const;  // among the unanswered calls
   // Called with the processor time that an input took at its receiver, in nanoseconds; only where processors are
   // modelled.

@@ -161,7 +161,8 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   if (agreeing < needed) return;
   if (reply.status == ReplyStatus::number_reused) return ask_again(call, RequestNumber(++next_number_[call.client]));
   if (reply.status == ReplyStatus::key_refused) {
-    use_key(call.client.value, client.newest_key);
+    // The refusal shows only that the key after this one has come into force. A still newer one may never be approved.
+    use_key(call.client.value, std::min(client.newest_key, key_version_of(call.request->body).next()));
     if (key_version_of(call.request->body) < client.key) return ask_again(call, call.number);
     call.is_refused = true;
     open_calls_.erase(it);
@@ -190,6 +191,16 @@ void Cluster::ask_again(Call& call, RequestNumber number) {
 }
 
 bool Cluster::all_answered() const { return open_calls_.empty(); }
+
+std::string Cluster::unanswered() const {
+  std::string text;
+  for (const auto& [key, call] : open_calls_) {
+    text += "  " + client_name(call->client) + ": request " + std::to_string(call->number.value) + " with key " +
+            std::to_string(key_version_of(call->request->body).value) + ", sent at " +
+            std::to_string(call->submitted_ms) + " ms, has " + std::to_string(call->replies.size()) + " replies\n";
+  }
+  return text;
+}
 
 std::uint64_t Cluster::longest_wait_ms() const {
   std::uint64_t longest = 0;

@@ -20,10 +20,9 @@ class MemoryKeyRing final : public KeyRing {
 
   std::optional<SecretKeys> current() const override { return current_; }
   std::vector<SecretKeys> spares() const override { return spares_; }
-  Changed make_spare() override {
-    if (!survives_()) return died();
-    spares_.push_back(make());
-    return {};
+  std::expected<SecretKeys, std::string> make_spare() override {
+    if (!survives_()) return std::unexpected(died().error());
+    return spares_.emplace_back(make());
   }
   Changed make_current(const SecretKeys& keys) override {
     if (!survives_()) return died();

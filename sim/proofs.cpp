@@ -52,7 +52,9 @@ std::optional<Violation> ProofJudge::run_across_borders() const {
   const bool liar_is_behind = std::ranges::any_of(report.short_stores, [&](const audit::ShortStore& store) {
     return world_.is_byzantine(store.replica.value) && store.end < report.from;
   });
-  if (problem.empty() && report.missing.empty() && report.doubts.size() > (liar_is_behind ? 1u : 0u))
+  if (liar_is_behind)
+    std::erase_if(report.doubts, [](const std::string& doubt) { return doubt.contains("no slot in common"); });
+  if (problem.empty() && report.missing.empty() && !report.doubts.empty())
     problem = "the audit doubts a sound group: " + report.doubts.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }

@@ -143,7 +143,7 @@ class Run {
     while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
     }
     if (!found_ && !world_.all_answered())
-      found_ = Violation{"liveness", "not every request is answered\n" + standing()};
+      found_ = Violation{"liveness", "not every request is answered\n" + world_.unanswered() + standing()};
     while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * Cluster::kTickMs)) {
     }
     if (!found_ && !converged())

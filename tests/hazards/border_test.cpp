@@ -203,6 +203,19 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
   world.judge();
 }
 
+// Seed 20244 of `changes`: the simulated client took the key of a second rotation, which nobody ever approved.
+BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
+  ChangingWorld world(changing(Engines::pbft));
+  const Approve rotation{
+      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
+  BOOST_TEST((world.ask_group(rotation) == GroupResult{}));
+  const std::size_t sale = world.reserve(5);
+  world.use_key(5, KeyVersion(1));
+  world.give_next_key(5);
+  BOOST_REQUIRE(world.settles());
+  BOOST_TEST(key_version_of(world.call(sale).request->body).value == 1u);
+}
+
 // Two backups hear a badly signed request from its desk, and the primary proposes it to them. If they prepared it, the
 // next view would need the third backup to take a body whose signature it cannot accept.
 BOOST_AUTO_TEST_CASE(a_request_that_two_backups_only_heard_does_not_stop_the_next_view) {

@@ -260,6 +260,7 @@ BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_con
     zero.transport->wasted(kGuest);
     return zero.transport->counters().displaced_connections > 0;
   }));
+  BOOST_TEST(zero.transport->counters().early_guest_messages > 0u);
   connected(guest, guest.public_key).say(std::string(kMostGuestMessageBytes + 1, 'x'));
   BOOST_TEST(soon([&] { return zero.transport->counters().malformed_frames > 0; }));
   quiet.say("chain?");
