@@ -83,11 +83,9 @@ pbft::Config judging_config(const Digest& group, const Era& era) {
   return config;
 }
 
-void follow_borders_in(const Store& store, Chain& chain, const Chain* breaks) {
-  for (const Border& border : borders_of(store).value_or(std::vector<Border>{})) {
-    const bool is_confirmed = breaks != nullptr && breaks->named(border.name()) != nullptr;
-    if (!chain.follow({&border, 1}, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused)) return;
-  }
+void follow_borders_in(const Store& store, Chain& chain) {
+  static_cast<void>(
+      chain.follow(borders_of(store).value_or(std::vector<Border>{})));  // the borders before a false one stay
 }
 
 void note_foreign_borders(const Group& group, const Store& store, Findings& findings) {

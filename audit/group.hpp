@@ -78,8 +78,8 @@ class Group {
 // Returns the settings that certificates and evidence of this era are judged by. `group` is the group's id.
 pbft::Config judging_config(const Digest& group, const Era& era);
 
-// Adds the valid borders of `store` to `chain`. A store cannot prove a break, so that counts only if `breaks` has it.
-void follow_borders_in(const Store& store, Chain& chain, const Chain* breaks = nullptr);
+// Adds the valid borders of `store` to `chain`. A store cannot prove a break.
+void follow_borders_in(const Store& store, Chain& chain);
 // Reports a border or a seat of `store` that is not in the group's chain.
 void note_foreign_borders(const Group& group, const Store& store, Findings& findings);
 // Returns the border that the store has not crossed yet, or null. Whatever it holds beyond that border is void.

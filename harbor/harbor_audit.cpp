@@ -127,22 +127,31 @@ Chain latest_chain(Chain chain, const std::vector<Place>& places) {
   return chain;
 }
 
-// The part of `present` that the operators confirmed when they restored the group from `checkpoint`. The keys of those
-// configurations may have leaked since, so no store may offer other borders for them.
-Chain before_restore(const Chain& present, SequenceNumber checkpoint) {
-  const auto restore = std::ranges::find_if(
-      present.borders(), [&](const Border& border) { return border.is_break && border.slot == checkpoint; });
-  return present.up_to(restore == present.borders().end() ? present.eras().front() : *present.named(restore->previous));
+// What the operators know of the histories that they gave up when they restored the group from `checkpoint`: their
+// files of that time, or else the present chain up to that restore.
+std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const Harbor& harbor) {
+  const Chain present = harbor.config.chain();
+  const Era& then = present.of_slot(checkpoint);
+  const Border* const end = present.end_of(then);
+  const bool is_in_chain = end != nullptr && end->is_break && end->slot == checkpoint;
+  const Chain before = present.up_to(is_in_chain ? then : present.eras().front());
+  const std::string name = harbor.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
+  std::vector<Chain> chains;
+  for (std::size_t i = 0; i < FormerStores::kMost; ++i) {
+    const auto former = load_cluster_config(i == 0 ? name : name + "-" + std::to_string(i));
+    if (!former || former->cluster != harbor.config.cluster) continue;
+    chains.push_back(former->chain());
+    static_cast<void>(chains.back().follow(before.borders(), Chain::Breaks::trusted));  // the file may be older
+  }
+  if (chains.empty() && is_in_chain) chains.push_back(before);
+  return chains;
 }
 
 // Judges the stores of a history that a restore gave up. Returns a report only if it proves a violation.
-std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, SequenceNumber checkpoint,
+std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, Chain chain,
                                           const Harbor& harbor,
                                           const std::function<void(ReplicaId, SequenceNumber)>& progress,
                                           const Program& program) {
-  const Chain present = harbor.config.chain();
-  Chain chain = before_restore(present, checkpoint);
-  for (const audit::FormerStore& former : given_up) audit::follow_borders_in(*former.store, chain, &present);
   // That history may have had other later client keys than the present one.
   audit::Group group(std::move(chain), founders_among(harbor.config.clients));
   group.replay_with(program.make_service);
@@ -155,6 +164,21 @@ std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>&
                          std::ranges::any_of(report.conflicts, is_signed) || !report.checkpoints_in_conflict.empty() ||
                          report.signatures.requests_forged != 0;
   return report.violated() && is_proven ? std::optional(std::move(report)) : std::nullopt;
+}
+
+// The stores may add borders only to a history that was really given up. A directory's name proves no restore, and old
+// keys may have leaked.
+std::optional<audit::Report> violation_at(SequenceNumber checkpoint, const std::vector<audit::FormerStore>& given_up,
+                                          const Harbor& harbor,
+                                          const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                                          const Program& program) {
+  std::vector<Chain> chains = chains_given_up_at(checkpoint, harbor);
+  if (chains.empty()) return violation_in(given_up, harbor.config.chain(), harbor, progress, program);
+  for (Chain& chain : chains) {
+    for (const audit::FormerStore& former : given_up) audit::follow_borders_in(*former.store, chain);
+    if (auto report = violation_in(given_up, std::move(chain), harbor, progress, program)) return report;
+  }
+  return std::nullopt;
 }
 
 // Judges the stores by `chain` and by the borders that they add to it. Returns nothing if they show another border
@@ -210,7 +234,7 @@ std::optional<audit::Report> audit_once(const Harbor& harbor, Chain& chain,
   for (const auto& [checkpoint, stores] : given_up) {
     report.given_up += stores.size();
     std::optional<audit::Report> violation =
-        report.violated() ? std::nullopt : violation_in(stores, checkpoint, harbor, progress, program);
+        report.violated() ? std::nullopt : violation_at(checkpoint, stores, harbor, progress, program);
     if (!violation) continue;
     audit::Report& before = *violation;
     before.given_up_chain = std::exchange(before.chain, report.chain);

@@ -92,6 +92,8 @@ void expect_unused_keys(const Harbor& harbor, const Configuration& next) {
 // Returns the break that these wishes lead to. It has keys only for the members that sent a request.
 Border sketch_break(const Harbor& harbor, const audit::CheckpointFile& file, const Wishes& wishes) {
   Configuration next = sketch_of(harbor, wishes).next;
+  if (next.protocol.operators_needed != harbor.config.protocol.operators_needed)
+    throw UserError("--set: a restore cannot choose operators_needed; change it afterwards");
   expect_unused_keys(harbor, next);
   next.protocol.lowest_request = next_lowest_request(next.protocol.lowest_request);
   next.protocol.operators_needed = authority_over(file, harbor).afterwards;
@@ -170,12 +172,37 @@ OperatorKey key_at(const Harbor& harbor, const audit::CheckpointFile& file, cons
 }
 
 // An earlier signer may have used a cluster.toml from before its own revocation.
-void drop_untrusted_votes(Border& border, const RestoreAuthority& authority, std::ostream& advice) {
-  if (authority.trusted.size() < authority.signers) return;
+void keep_only_votes_that_count(Border& border, const RestoreAuthority& authority, std::ostream& advice) {
+  Signatures counting;
   for (const auto& [id, client] : authority.operators) {
-    if (!authority.trusted.contains(id) && border.votes.erase(id.value) > 0)
-      advice << "breakwater: " << client.name << " has signed this restore, but was revoked; that does not count\n";
+    const auto vote = border.votes.find(id.value);
+    if (vote == border.votes.end() || !ed25519_holds(client.key, border.statement(id.value).encode(), vote->second))
+      continue;
+    const bool counts = authority.trusted.contains(id) || authority.trusted.size() < authority.signers;
+    if (counts) counting.insert(*vote);
+    advice << "breakwater: " << client.name << " has signed this restore"
+           << (counts ? "\n" : ", but was revoked; that does not count\n");
   }
+  border.votes = std::move(counting);
+}
+
+// Whoever made the members' keys can run the group twice. So an operator who counts must have made them.
+void expect_keys_of_a_signer(const Note& note, const Border& draft, const Border& own) {
+  const auto is_vacant = [](const auto& member) { return member.second.is_vacant(); };
+  if (!draft.votes.empty() || std::ranges::none_of(own.next.replicas, is_vacant)) return;
+  throw refused(note.file().string() +
+                " has keys for members without a request, but no operator who counts has signed " +
+                "it. Nothing was signed; to begin anew, remove that file");
+}
+
+// The first signer finishes its part with the last signer's cluster.toml, and may have passed its draft on.
+std::optional<Border> signed_break_with_keys_here(const Harbor& harbor, const audit::CheckpointFile& file) {
+  const Chain chain = harbor.config.chain();
+  if (chain.borders().empty()) return std::nullopt;
+  const Border& last = chain.borders().back();
+  const auto is_here = [&](const auto& member) { return has_successor_keys(harbor, member.second); };
+  const bool fits = last.is_break && last.slot == file.sequence && last.root == file.root;
+  return fits && std::ranges::any_of(last.next.replicas, is_here) ? std::optional(last) : std::nullopt;
 }
 
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
@@ -237,7 +264,8 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
   const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
   harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
   const Note draft(harbor.dir / "restore.pending", wishes.digest());
-  std::optional<Border> border = draft_in(draft, file);
+  std::optional<Border> border = signed_break_with_keys_here(harbor, file);
+  if (!border) border = draft_in(draft, file);
   const bool is_recorded = border && border->name() == harbor.config.chain().latest().name;
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
   if (!is_recorded) {
@@ -249,8 +277,10 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
         advice << "breakwater: " << draft.file().string() << " is about another restore; its signatures do not count\n";
       border = own;
       if (!is_dry_run) make_missing_keys(harbor, border->next);
-    } else if (!signer.has_signed(*border)) {
-      expect_as_wished(harbor, draft, *border, own);
+    } else {
+      if (!signer.has_signed(*border)) expect_as_wished(harbor, draft, *border, own);
+      keep_only_votes_that_count(*border, authority_over(file, harbor), advice);
+      expect_keys_of_a_signer(draft, *border, own);
     }
     warn_if_unsigned(harbor, file, advice);
     shown(plan_of(harbor, file, *border, own));
@@ -259,7 +289,6 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
     Harbor restored = harbor;
     restored.config.clients = clients_in(file, harbor);
-    drop_untrusted_votes(*border, authority_over(file, harbor), advice);
     border->votes[signer.id] = signer.on(*border);
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
     if (const auto refusal = audit::refusal_of(file, chain))

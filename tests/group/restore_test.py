@@ -116,6 +116,57 @@ class Restore(HarborTest):
             self.assertIn(member["fingerprint"], shown)
         self.assertIn("begins from checkpoint", shown)
 
+    def machine_of(self, name):
+        shutil.copytree(self.dir, self.home / name, ignore=shutil.ignore_patterns("replica-*"))
+        return self.home / name
+
+    def test_nobody_signs_keys_that_a_revoked_operator_made(self):
+        self.start("--engine", "raft")
+        self.add_operators("bob", "carol")
+        self.change("--set", "operators_needed=2")
+        self.export("snapshot")
+        bobs = self.machine_of("bob")
+        self.ask("client", "revoke", "bob", "--as", "operator", expect=1)
+        self.ask("client", "revoke", "bob", "--as", "carol")
+        self.run_words("stop")
+        self.assertEqual(self.restore("snapshot", "--as", "bob", harbor=bobs, expect=1)["outcome"], "approvals_missing")
+        draft = (bobs / "restore.pending").read_bytes()
+        for given in (draft, draft[:-72] + bytes(4)):  # with his vote, and without
+            (self.dir / "restore.pending").write_bytes(given)
+            self.assertIn("no operator who counts", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
+        (self.dir / "restore.pending").unlink()
+        # The first signer may move its draft away, and still finishes with the last signer's cluster.toml.
+        carols = self.machine_of("carol")
+        self.restore("snapshot", "--as", "operator", expect=1)
+        (self.dir / "restore.pending").rename(carols / "restore.pending")
+        self.restore("snapshot", "--as", "carol", harbor=carols)
+        shutil.copy(carols / "cluster.toml", self.dir)
+        self.assertEqual(self.restore("snapshot", "--as", "operator")["outcome"], "restored")
+        self.run_words("start", "--detach")
+        self.reserve(1)
+
+    def test_a_violation_stays_known_after_a_second_restore_from_the_same_snapshot(self):
+        self.start()
+        self.change("--rotate", 1)
+        self.export("snapshot")
+        self.run_words("stop")
+        self.restore("snapshot")
+        twin = self.home / "twin"
+        shutil.copytree(self.dir, twin)
+        for booking, harbor in enumerate((twin, self.dir), 1):
+            self.run_words("start", "--detach", harbor=harbor)
+            self.reserve(booking, harbor=harbor)
+            self.run_words("status", "--wait", harbor=harbor)
+            self.run_words("stop", harbor=harbor)
+        shutil.copy(twin / "replica-3/store/data.mdb", self.dir / "replica-3/store")
+        self.assertEqual(self.ask("audit", expect=1)["verdict"], "violated")
+        self.restore("snapshot")
+        self.assertEqual(self.ask("audit", expect=1)["verdict"], "violated")
+        # A store that holds the restore's own border must not make the given-up slots void.
+        given_up = min((self.dir / "replica-0").glob("store.given-up-at-*"))
+        shutil.copytree(self.dir / "replica-0/store", f"{given_up}-9")
+        self.assertEqual(self.ask("audit", expect=1)["verdict"], "violated")
+
     def test_a_restored_group_needs_no_more_operators_than_it_has(self):
         self.start("--engine", "raft")
         self.reserve(1)
