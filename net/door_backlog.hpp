@@ -39,6 +39,11 @@ class DoorBacklog {
     const bool are_unknown = 2 * std::ranges::count(pieces_, Address()) > std::ssize(pieces_);
     return are_unknown || addresses.size() > kMostAddresses ? std::set{Address()} : addresses;
   }
+  // Whether this address may connect while all others wait. It may, if it is known not to be part of the flood.
+  bool spares(const Address& address) const {
+    const auto is_rare = [&](const Address& a) { return 16 * std::ranges::count(pieces_, a) < std::ssize(pieces_); };
+    return is_rare(address) && 2 * std::ranges::count(pieces_, Address()) <= std::ssize(pieces_);
+  }
 
  private:
   std::size_t most_pieces_;

@@ -6,6 +6,7 @@
 #include <linux/sock_diag.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -52,14 +53,14 @@ End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
 constexpr sock_filter kPass = BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), kDrop = BPF_STMT(BPF_RET | BPF_K, 0);
 
 // Compares the sender's address in the IP header, byte by byte. At the first difference it jumps past these steps.
-void drop_from(const std::string& address, std::vector<sock_filter>& steps) {
+void judge_from(const std::string& address, sock_filter verdict, std::vector<sock_filter>& steps) {
   const std::uint32_t first = static_cast<std::uint32_t>(SKF_NET_OFF) + (address.size() == 4 ? 12 : 8);
   for (std::uint32_t i = 0; i < address.size(); ++i) {
     const auto steps_left = static_cast<std::uint8_t>(2 * (address.size() - i) - 1);
     steps.push_back(BPF_STMT(BPF_LD | BPF_B | BPF_ABS, first + i));
     steps.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, static_cast<std::uint8_t>(address[i]), 0, steps_left));
   }
-  steps.push_back(kDrop);
+  steps.push_back(verdict);
 }
 
 }  // namespace
@@ -68,6 +69,19 @@ TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::st
     : descriptor_(descriptor), cookie_(cookie_of(descriptor)) {
   if (end_of(descriptor, ::getpeername).host != peer_host || end_of(descriptor, ::getsockname).port != own_port)
     cookie_ = 0;
+}
+
+TcpConnection::TcpConnection(int descriptor) : descriptor_(descriptor), cookie_(cookie_of(descriptor)) {}
+
+// The least round trip would hide a slow link. This one includes the peer's delayed acknowledgements.
+std::optional<std::chrono::microseconds> TcpConnection::round_trip() const {
+  std::optional<std::chrono::microseconds> time;
+  to_socket(descriptor_, cookie_, [&](int socket) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0) time.emplace(info.tcpi_rtt);
+  });
+  return time;
 }
 
 void TcpConnection::shut_down() const {
@@ -123,11 +137,12 @@ std::string address_of(std::string_view host) {
 }
 
 // Drops only SYN packets, because accepted connections inherit the filter.
-void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses) {
+void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses, const std::set<std::string>& spared) {
   constexpr std::uint32_t kPlaceOfFlags = 13, kSyn = 2;  // in TCP's header
   std::vector<sock_filter> steps = {BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kPlaceOfFlags),
                                     BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, kSyn, 1, 0), kPass};
-  for (const std::string& address : addresses) drop_from(address, steps);
+  for (const std::string& address : spared) judge_from(address, kPass, steps);
+  for (const std::string& address : addresses) judge_from(address, kDrop, steps);
   steps.push_back(kPass);
   const sock_fprog filter{static_cast<unsigned short>(steps.size()), steps.data()};
   ::setsockopt(listener, SOL_SOCKET, addresses.empty() ? SO_DETACH_FILTER : SO_ATTACH_FILTER, &filter, sizeof filter);

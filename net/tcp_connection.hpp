@@ -1,6 +1,7 @@
 // Direct access to the TCP socket of a ZeroMQ connection, for operations that ZeroMQ lacks. Internal to net/.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -30,7 +31,11 @@ class TcpConnection {
  public:
   // The descriptor may already belong to a later connection. We never touch that one, unless its endpoints match.
   TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port);
+  // For a caller that only reads figures: at worst, it gets those of a later connection.
+  explicit TcpConnection(int descriptor = -1);
 
+  // The kernel's smoothed measurement. Nothing if the connection is gone.
+  std::optional<std::chrono::microseconds> round_trip() const;
   // ZeroMQ cleans up after we receive the connection's last pieces. We avoid ZeroMQ's close call: it waits until the
   // peer has read everything, and leaks the descriptor if the peer resets a connection whose queue is full.
   void shut_down() const;
@@ -57,7 +62,8 @@ void discard_at_close(int descriptor);
 std::string address_of(std::string_view host);
 
 // Until the next call, the kernel drops connection attempts from these addresses to this listener. The empty address
-// stands for all addresses. The sender's kernel tries again a second later.
-void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses);
+// stands for all addresses. The sender's kernel tries again a second later. Attempts from `spared` always pass.
+void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses,
+                            const std::set<std::string>& spared = {});
 
 }  // namespace breakwater

@@ -141,6 +141,8 @@ class ReplicaTransport {
   virtual void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) = 0;
   // The number of peers whose link has finished its handshake and has not ended, as of the last poll().
   virtual std::size_t open_links() const = 0;
+  // For the open links, as the kernel measures them.
+  virtual std::map<ReplicaId, std::chrono::microseconds> round_trips() const = 0;
   // The peers whose messages show that their rules differ from this replica's. Their frames are not delivered.
   virtual const std::set<ReplicaId>& under_other_rules() const = 0;
 };

@@ -6,6 +6,7 @@
 namespace breakwater {
 
 namespace {
+constexpr std::size_t kMostSpared = 64;                        // addresses; the kernel limits the size of a filter
 constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
 constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the door moves
 constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
@@ -38,6 +39,23 @@ void Door::admit(Admitted admitted, bool has_new_keys) {
   }
   counters_.refused_handshakes += unfinished.size();
   for (const Id id : unfinished) end(id);
+}
+
+void Door::expect_from(std::multiset<std::string> addresses) {
+  familiar_ = std::move(addresses);
+  std::set<std::uint32_t> owners;
+  for (const auto& [key, owner] : rules_.admitted) owners.insert(owner);
+  std::erase_if(came_from_, [&](const auto& entry) { return !owners.contains(entry.first); });
+  for (const auto& [owner, address] : came_from_) familiar_.insert(address);
+  familiar_.erase("");
+}
+
+// Each owner makes one address familiar, so a liar cannot do that for a whole flood.
+void Door::remember_address(std::uint32_t owner, const std::string& address) {
+  if (address.empty()) return;
+  const auto [known, is_new] = came_from_.try_emplace(owner, address);
+  if (!is_new) familiar_.erase(familiar_.find(std::exchange(known->second, address)));
+  familiar_.insert(address);
 }
 
 void Door::retire(Id id, Connection& connection) {
@@ -149,7 +167,7 @@ void Door::accept(StreamSocket::Route route) {
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
   by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
-  displace(connections_.came(id, address));
+  displace(connections_.came(id, address, familiar_.contains(address)));
   if (buffers_grow() && by_id_.contains(id)) limit_stranger(id, tcp);
 }
 
@@ -182,6 +200,7 @@ void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   if (connection.is_guest()) {
     let_guest_in(connection);
   } else {
+    remember_address(owner, connection.address);
     std::shared_ptr<Receiver>& receiver = receivers_[owner];
     if (receiver == nullptr)
       receiver = std::make_shared<Receiver>(unread_, Connections::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
@@ -232,9 +251,14 @@ void Door::tend(Clock::time_point now) {
 }
 
 void Door::pace_newcomers() {
-  std::set<std::string> culprits = backlog_.culprits();
-  if (culprits != kept_waiting_) keep_newcomers_waiting(socket_.listener(), culprits);
+  std::set<std::string> culprits = backlog_.culprits(), spared;
+  auto address = culprits.contains("") ? familiar_.begin() : familiar_.end();
+  for (; address != familiar_.end() && spared.size() < kMostSpared; address = familiar_.upper_bound(*address)) {
+    if (backlog_.spares(*address)) spared.insert(*address);
+  }
+  if (culprits != kept_waiting_ || spared != spared_) keep_newcomers_waiting(socket_.listener(), culprits, spared);
   kept_waiting_ = std::move(culprits);
+  spared_ = std::move(spared);
 }
 
 void Door::keep_pace(Connection& connection) {

@@ -31,6 +31,8 @@ class Door {
   // Replaces the admitted keys, and retires the connections that lose their right: they deliver and take nothing more,
   // and are closed after kLastWords. `has_new_keys` says that the door's own `keys` have just changed.
   void admit(Admitted admitted, bool has_new_keys);
+  // Names addresses from which admitted keys are likely to come. The door also remembers where each key came from.
+  void expect_from(std::multiset<std::string> addresses);
   // Frees the door's address. All its connections are retired, because ZeroMQ cannot keep them without their listener.
   void stop_listening();
   // The connections that send() can use.
@@ -85,6 +87,7 @@ class Door {
   void limit_stranger(Id id, const TcpConnection& tcp);
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
+  void remember_address(std::uint32_t owner, const std::string& address);
   void let_guest_in(Connection& connection);
   bool is_early(Connection& guest);
   void retire(Id id, Connection& connection);
@@ -110,9 +113,11 @@ class Door {
   Id last_id_ = 0;
   std::size_t other_pieces_ = 0;  // pieces that did not come from an admitted owner
   DoorBacklog backlog_;
-  std::set<std::string> kept_waiting_;  // addresses
-  std::optional<Id> reading_;           // its channel may hold whole messages
-  Bytes room_;                          // the buffer for the current message
+  std::set<std::string> kept_waiting_, spared_;     // addresses
+  std::map<std::uint32_t, std::string> came_from_;  // by owner
+  std::multiset<std::string> familiar_;             // those addresses, and the expected ones
+  std::optional<Id> reading_;                       // its channel may hold whole messages
+  Bytes room_;                                      // the buffer for the current message
   Connections connections_;
   HandshakeQueue handshakes_;
   ReadPace pace_;

@@ -107,6 +107,7 @@ std::size_t Link::read_piece() {
   if (!channel_ && piece->bytes.empty() && piece->route != route_) {
     route_ = piece->route;
     handshake_reads_ = 0;
+    tcp_ = TcpConnection(socket_.descriptor_of_last_piece());
     if (peer_.most_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
     handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
     channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes);

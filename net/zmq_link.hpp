@@ -3,6 +3,7 @@
 
 #include "net/channel.hpp"
 #include "net/resolver.hpp"
+#include "net/tcp_connection.hpp"
 #include "net/zmq_socket.hpp"
 
 namespace breakwater {
@@ -40,6 +41,9 @@ class Link {
   // Returns the next message, in `room`. Adds the cost of each read to `cost`, in bytes, and stops at `most`.
   std::optional<ByteView> receive(Bytes& room, std::uint64_t& cost, std::uint64_t most);
   bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
+  std::optional<std::chrono::microseconds> round_trip() const {
+    return is_connected() ? tcp_.round_trip() : std::nullopt;
+  }
   StreamSocket& socket() { return socket_; }
 
  private:
@@ -58,6 +62,7 @@ class Link {
   StreamSocket socket_;
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
+  TcpConnection tcp_;
   bool has_unread_ = false;  // the channel may hold unread messages
   bool has_ended_ = false;   // it hangs up once they are read, or at the next look
   Clock::time_point started_, handshake_until_, next_look_, hurried_until_;

@@ -57,6 +57,18 @@ Door::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
   return keys;
 }
 
+// A host's name gives the empty address. The door learns its real one from the first connection.
+std::multiset<std::string> addresses_of_peers(const ReplicaTransportConfig& config) {
+  std::multiset<std::string> addresses;
+  for (const auto& [id, peer] : config.peers) {
+    std::string host = peer.endpoint.substr(0, peer.endpoint.rfind(':'));
+    host.erase(0, host.rfind('/') + 1);
+    std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+    addresses.insert(address_of(host));
+  }
+  return addresses;
+}
+
 Door::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
   return {.admitted = keys_of_replicas(config),
           .room = kRoomForReplicas,
@@ -102,6 +114,13 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void admit_clients(const std::map<ClientId, CurvePublicKey>& clients) override;
   std::size_t open_links() const override {
     return std::ranges::count_if(peers_, [](const auto& entry) { return entry.second.link->is_connected(); });
+  }
+  std::map<ReplicaId, std::chrono::microseconds> round_trips() const override {
+    std::map<ReplicaId, std::chrono::microseconds> times;
+    for (const auto& [id, peer] : peers_) {
+      if (const auto time = peer.link->round_trip()) times.emplace(id, *time);
+    }
+    return times;
   }
   const std::set<ReplicaId>& under_other_rules() const override { return under_other_rules_; }
 
@@ -163,6 +182,7 @@ std::optional<TransportError> ZmqReplicaTransport::open_doors(std::chrono::milli
 }
 
 std::optional<TransportError> ZmqReplicaTransport::start() {
+  for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses_of_peers(config_));
   for (const auto& [id, peer] : config_.peers) {
     if (auto error = connect(id, peer)) return error;
   }
@@ -203,6 +223,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
 
   replica_door_.admit(keys_of_replicas(config_), has_new_keys);
   client_door_.admit(keys_of_clients(config_), has_new_keys);
+  for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses_of_peers(config_));
   // Both doors close before either opens, because one may take the port of the other.
   if (replica_door_.socket().listens_elsewhere(config_.bind_replicas)) replica_door_.stop_listening();
   if (client_door_.socket().listens_elsewhere(config_.bind_clients)) client_door_.stop_listening();

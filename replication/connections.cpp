@@ -9,15 +9,18 @@ namespace {
 bool bounds_connections_of_a_key() { return !mutant(Mutant::connections_unbounded); }
 }  // namespace
 
-std::optional<Connections::Id> Connections::came(Id id, const std::string& address) {
+std::optional<Connections::Id> Connections::came(Id id, const std::string& address, bool is_from_familiar) {
   left(id);
-  add(id, address);
-  if (strangers_ > room_.strangers) return drop_oldest_of(greediest(true));
+  add(id, Address(address, is_from_familiar));
+  if (strangers_ > room_.strangers) {
+    const auto is_unfamiliar = [](const Holder& holder) { return is_stranger(holder) && !is_familiar(holder); };
+    return drop_oldest_of(greediest(2 * familiar_ > room_.strangers ? is_familiar : +is_unfamiliar));
+  }
   if (holders_.size() <= room_.all) return std::nullopt;
   for (const Holder& first : {Holder(kGuests), Holder(Retired())}) {
     if (const auto held = held_.find(first); held != held_.end()) return drop_oldest_of(held);
   }
-  return drop_oldest_of(greediest(false));
+  return drop_oldest_of(greediest([](const Holder&) { return true; }));
 }
 
 std::optional<Connections::Id> Connections::belongs_to(Id id, std::uint32_t owner) {
@@ -41,12 +44,14 @@ void Connections::left(Id id) {
   held->second.erase(id);
   if (held->second.empty()) held_.erase(held);
   strangers_ -= is_stranger(known.mapped());
+  familiar_ -= is_familiar(known.mapped());
 }
 
 void Connections::add(Id id, const Holder& holder) {
   held_[holder].insert(id);
   holders_.emplace(id, holder);
   strangers_ += is_stranger(holder);
+  familiar_ += is_familiar(holder);
 }
 
 Connections::Id Connections::drop_oldest_of(Held::const_iterator holder) {
@@ -56,11 +61,11 @@ Connections::Id Connections::drop_oldest_of(Held::const_iterator holder) {
 }
 
 // In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
-// addresses cannot keep a newcomer out.
-Connections::Held::const_iterator Connections::greediest(bool among_strangers) const {
+// addresses cannot keep a newcomer out by staying.
+Connections::Held::const_iterator Connections::greediest(bool (*is_among)(const Holder&)) const {
   auto most = held_.end();
   for (auto it = held_.begin(); it != held_.end(); ++it) {
-    if (among_strangers && !is_stranger(it->first)) continue;
+    if (!is_among(it->first)) continue;
     const bool has_more = most == held_.end() || it->second.size() > most->second.size();
     const bool is_older =
         !has_more && it->second.size() == most->second.size() && *it->second.begin() < *most->second.begin();

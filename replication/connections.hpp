@@ -15,8 +15,9 @@ namespace breakwater {
 // The newest connection stays, and the owner with the most connections loses its oldest. So a client or replica that
 // returns after a crash always gets in, even while its old connections look alive. An owner that keeps opening
 // connections cuts off only itself. Until its handshake is done, a connection belongs to a stranger and counts against
-// its source address. When the port is full, guests lose their connections first, and then retired connections go.
-// Uses no sockets and no clock. One thread.
+// its source address. Half of the strangers' room is kept for familiar addresses, so that a flood from elsewhere cannot
+// end a member's handshake. When the port is full, guests lose their connections first, and then retired connections
+// go. Uses no sockets and no clock. One thread.
 class Connections {
  public:
   using Id = std::uint64_t;                                    // rises with each connection
@@ -26,7 +27,7 @@ class Connections {
   explicit Connections(ConnectionRoom room) : room_(room) {}
 
   // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.
-  std::optional<Id> came(Id id, const std::string& address);
+  std::optional<Id> came(Id id, const std::string& address, bool is_from_familiar = false);
   std::optional<Id> belongs_to(Id id, std::uint32_t owner);
   // The connection is about to be closed. It still takes room, but no longer counts against its owner.
   void retire(Id id);
@@ -37,17 +38,19 @@ class Connections {
 
  private:
   using Retired = std::monostate;
-  using Holder = std::variant<std::string, std::uint32_t, Retired>;  // a string is the address of strangers
+  using Address = std::pair<std::string, bool>;  // of strangers, and whether it is familiar
+  using Holder = std::variant<Address, std::uint32_t, Retired>;
   using Held = std::map<Holder, std::set<Id>>;
   static bool is_stranger(const Holder& holder) { return holder.index() == 0; }
+  static bool is_familiar(const Holder& holder) { return is_stranger(holder) && std::get<Address>(holder).second; }
   void add(Id id, const Holder& holder);
   Id drop_oldest_of(Held::const_iterator holder);
-  Held::const_iterator greediest(bool among_strangers) const;
+  Held::const_iterator greediest(bool (*is_among)(const Holder&)) const;
 
   const ConnectionRoom room_;
   Held held_;
   std::map<Id, Holder> holders_;
-  std::size_t strangers_ = 0;
+  std::size_t strangers_ = 0, familiar_ = 0;  // the familiar ones are among the strangers
 };
 
 }  // namespace breakwater

@@ -64,6 +64,18 @@ BOOST_AUTO_TEST_CASE(when_all_are_too_many_the_one_with_most_loses_one) {
   BOOST_TEST((connections.came(++id, "there") == 3u));  // the oldest of kOther's
 }
 
+// At a border all members shake hands again, which takes some round trips.
+BOOST_AUTO_TEST_CASE(a_flood_from_many_addresses_does_not_end_the_handshake_of_a_member) {
+  Connections connections(kRoomForReplicas);
+  for (Connections::Id id = 1; id <= 3; ++id) connections.came(id, "three members on one host", true);
+  for (Connections::Id id = 4; id < 2000; ++id) {
+    const bool is_liar = id % 2 == 0;  // its address is familiar too
+    BOOST_REQUIRE(connections.came(id, is_liar ? "liar" : "flood " + std::to_string(id), is_liar).value_or(id) > 3u);
+  }
+  BOOST_TEST(connections.strangers() == kRoomForReplicas.strangers);
+  BOOST_TEST((connections.came(2000, "a newcomer") != 2000u));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
