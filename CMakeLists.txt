@@ -74,16 +74,18 @@ breakwater_library(sim bw_replica bw_adversary bw_audit bw_booking bw_pbft bw_ra
 breakwater_library(bench bw_sim)
 breakwater_library(harbor bw_audit bw_client bw_node)
 breakwater_library(bench/live bw_bench bw_harbor)
-breakwater_library(cli bw_bench_live CLI11::CLI11 nlohmann_json::nlohmann_json)
+breakwater_library(gateway bw_harbor Boost::headers)
+breakwater_library(cli bw_bench_live bw_gateway CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 # Smaller groups for the engines, so that a change there is quick to try.
 set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
-# The codecs use the same names for different schemas, and CLI11 stays behind its wall.
-file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp)
+# The codecs use the same names for different schemas, and CLI11 and Beast stay behind their walls.
+file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp gateway/http.cpp)
 set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Code that only parses, prints or tests is optimized less, because that compiles much faster.
 target_compile_options(bw_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+target_compile_options(bw_gateway PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 set_source_files_properties(cli/command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)
 # The linker keeps the first copy of an inline function. So the optimized libraries must come before all other code.
 function(breakwater_link_all program)

@@ -36,6 +36,7 @@ class LyingEngine : public Engine {
   void fetched(SequenceNumber n, bool whole) override { correct_->fetched(n, whole); }
   void installed(bool installed) override { correct_->installed(installed); }
   EngineStatus status() const override { return correct_->status(); }
+  std::optional<OpenSlot> open_slot() const override { return correct_->open_slot(); }
   std::optional<ReplicaId> redirect() const override { return correct_->redirect(); }
   std::vector<Held> held() const override { return correct_->held(); }
 

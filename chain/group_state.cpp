@@ -71,6 +71,8 @@ Affairs GroupState::affairs() const {
   Affairs present = affairs_;
   if (plan() == nullptr) present.plan.reset();
   std::erase_if(present.approvals, [&](const auto& approval) {
+    if (const auto* const drop = std::get_if<DropPlan>(&approval.second))
+      return !present.plan || present.plan->digest() != drop->plan;
     const auto* const change = std::get_if<PlannedChange>(&approval.second);
     return change != nullptr && change->ends != era_.name;
   });

@@ -12,7 +12,10 @@
 #include "crypto/keys.hpp"
 #include "node/harbor_dir.hpp"
 #include "node/scheduling.hpp"
+#include "node/systemd.hpp"
+#include "node/version.hpp"
 #include "replication/printable.hpp"
+#include "store/layout.hpp"
 
 namespace breakwater::cli {
 
@@ -24,6 +27,7 @@ constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant bo
   breakwater book --as operator open --voyage V1 --class C --suites 12
   breakwater book reserve --voyage V1 --class C --booking 8841
   breakwater status                                       show the group's state
+  breakwater doctor                                       find what is wrong, and how to mend it
   breakwater audit                                        check every store
   breakwater stop
 
@@ -43,6 +47,12 @@ std::string one_line(std::string text) {
   return printable(std::move(text));
 }
 
+int fail_with(const std::string& line) {
+  if (is_stderr_journal()) std::cerr << journal_prefix(Severity::error);
+  std::cerr << "breakwater: " << one_line(line) << "\n";
+  return kUserError;
+}
+
 // If a standard descriptor stayed closed, the next file opened (perhaps a store) would get its number, and the log
 // would go into that file. Writes to these placeholders fail, as they do on a closed descriptor.
 void occupy_standard_descriptors() {
@@ -59,11 +69,17 @@ void add_commands(Subcommand app, GlobalOptions& options) {
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
+  app.has_version(std::string("breakwater ") + kVersion + " (rules up to " +
+                  std::to_string(options.program.latest_rules) + ", store format " + std::to_string(kStoreFormat) +
+                  ")");
   add_init_command(app, options);
   add_start_command(app, options);
   add_stop_command(app, options);
   add_replica_command(app, options);
   add_status_command(app, options);
+  add_doctor_command(app, options);
+  add_health_command(app, options);
+  add_gateway_command(app, options);
   add_group_commands(app, options);
   add_client_command(app, options);
   add_book_command(app, options);
@@ -77,6 +93,7 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_bench_command(app, options);
   add_store_command(app, options);
   add_sim_command(app, options);
+  add_help_commands(app, options);
 }
 
 }  // namespace
@@ -106,14 +123,11 @@ int run(int argc, char** argv, const Program& program) {
     if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
     exit_code = run_command_line(argc, argv, [&](Subcommand app) { add_commands(app, options); });
   } catch (const UserError& error) {
-    std::cerr << "breakwater: " << one_line(error.what()) << "\n";
-    return kUserError;
+    return fail_with(error.what());
   } catch (const std::filesystem::filesystem_error& error) {
-    std::cerr << "breakwater: " << one_line(error.what()) << "; check that path\n";
-    return kUserError;
+    return fail_with(std::string(error.what()) + "; check that path");
   } catch (const std::bad_alloc&) {
-    std::cerr << "breakwater: there is not enough memory for this command\n";
-    return kUserError;
+    return fail_with("there is not enough memory for this command");
   }
   std::cout.flush();
   if (std::cout.good()) return exit_code;

@@ -8,6 +8,7 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "harbor/harbor_audit.hpp"
+#include "harbor/progress.hpp"
 #include "harbor/reading_apart.hpp"
 #include "replication/printable.hpp"
 
@@ -323,14 +324,14 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
 
 int audit_harbor(const GlobalOptions& options) {
   const Harbor harbor = open_harbor(options.harbor());
-  const bool watched = ::isatty(STDERR_FILENO) != 0;
+  std::optional<ProgressLine> line(std::in_place, "slots read", std::nullopt);
+  std::uint64_t read = 0;
   const auto progress = [&](ReplicaId id, SequenceNumber n) {
-    if (watched && n.value % 256 == 0) {
-      std::cerr << "\rreplica " << id.value << ", slot " << n.value << "   " << std::flush;
-    }
+    if (++read % 256 == 0)
+      line->show(read, "replica " + std::to_string(id.value) + ", slot " + std::to_string(n.value));
   };
   const audit::Report report = audit_stores(harbor, progress, options.program);
-  if (watched) std::cerr << "\r                              \r";
+  line.reset();
   std::vector<EvidenceFile> evidence;
   try {
     evidence = write_evidence(harbor, report);

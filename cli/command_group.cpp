@@ -69,7 +69,9 @@ Affairs affairs_of(Console& console) {
 }
 
 void drop(const GlobalOptions& options, Console& console, const std::optional<PlannedChange>& plan) {
-  if (!plan) throw refused("no change is under way");
+  if (!plan)
+    throw refused("no change is under way; configuration " +
+                  std::to_string(console.chain().latest().configuration.number) + " is in effect");
   console.approve(DropPlan{plan->digest()});
   if (console.chain().latest().name != plan->ends) {
     console.save();
@@ -178,12 +180,13 @@ int restore(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
-void add_places(Subcommand command, Wishes& w) {
+void add_common_wishes(Subcommand command, Wishes& w) {
   command.add_option("--add", w.add, "HOST[:PORT] of one more replica").one_value_each_time();
   command.add_option("--remove", w.remove, "the id of a replica that leaves").one_value_each_time();
   command.add_option("--move", w.move, "ID=HOST[:PORT]").one_value_each_time();
   command.add_option("--request", w.requests, "a host's file from 'group request': adds or replaces that replica")
       .one_value_each_time();
+  command.add_option("--set", w.set, "NAME=VALUE: a setting under [protocol] in cluster.toml").one_value_each_time();
 }
 
 }  // namespace
@@ -207,13 +210,11 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
 
   Subcommand command =
       for_operator(group, "change", "begin the next configuration; all options together are one change");
-  add_places(command, a->wishes);
+  add_common_wishes(command, a->wishes);
   command.add_option("--replace", a->wishes.replace, "the id of a replica whose disk is lost").one_value_each_time();
   command.add_option("--rotate", a->wishes.rotate, "the id of a replica that gets new keys, and keeps its store")
       .one_value_each_time();
   command.add_option("--engine", a->wishes.engine, "pbft or raft");
-  command.add_option("--set", a->wishes.set, "NAME=VALUE: a setting under [protocol] in cluster.toml")
-      .one_value_each_time();
   command.add_option("--rules", a->wishes.rules, "switch to the latest rules that enough programs know")
       .one_of({"latest"});
   add_absent(command);
@@ -245,7 +246,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command = for_operator(group, "restore",
                          "after a disaster: give up the present configuration, and begin from a checkpoint");
   command.add_option("FILE", a->file, "from 'store export'").required();
-  add_places(command, a->wishes);
+  add_common_wishes(command, a->wishes);
   command.add_flag("--dry-run", a->dry_run, "only say what you would sign");
   command.runs([&options, a] { return restore(options, *a); });
 

@@ -1,13 +1,37 @@
 // init: creates the keys and cluster.toml.
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "harbor/harbor.hpp"
+#include "harbor/hosts.hpp"
 #include "harbor/init_harbor.hpp"
 
 namespace breakwater::cli {
+
+namespace {
+
+// The steps of "Installing a group" in docs/operations.md, with this harbor's names and ports.
+void print_steps_for_hosts(const Harbor& harbor) {
+  const std::string install = "    install -o breakwater -g breakwater ";
+  std::cout << "\nInstall the package on every host. Then, as root:\n";
+  for (const auto& [id, member] : harbor.config.replicas) {
+    const std::string home = "replica-" + std::to_string(id.value);
+    std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
+              << member.client_port << " to clients.\n  Copy cluster.toml and " << home << "/ there, and run:\n"
+              << install << "-m 0640 cluster.toml /var/lib/breakwater/\n"
+              << install << "-m 0700 -d /var/lib/breakwater/" << home << "\n"
+              << install << "-m 0600 " << home << "/key /var/lib/breakwater/" << home << "/\n"
+              << "    systemctl enable --now breakwater-replica@" << id.value << "\n";
+  }
+  std::cout << "\nStart all replicas at about the same time: one that joins late counts as failed.\n"
+            << "Then delete the directories replica-* here. Keep clients/operator/ off the replicas' hosts.\n"
+            << "next: " << command_for(harbor.dir, "status --wait") << "\n";
+}
+
+}  // namespace
 
 void add_init_options(Subcommand command, InitArguments& a) {
   std::string sizes, names;
@@ -37,8 +61,11 @@ void add_init_command(Subcommand app, const GlobalOptions& options) {
       print_json({{"harbor", options.harbor().string()}, {"replicas", replicas}, {"desks", desks}});
     } else {
       std::cout << "made " << options.harbor().string() << ": " << made.engine << ", " << replicas
-                << " replicas, operator and " << desks
-                << " desks\nnext: " << command_for(options.harbor(), "start --detach") << "\n";
+                << " replicas, operator and " << desks << " desks\n";
+      const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
+      if (std::ranges::all_of(made.replicas, is_here))
+        std::cout << "next: " << command_for(options.harbor(), "start --detach") << "\n";
+      else print_steps_for_hosts({options.harbor(), made});
     }
     return kDone;
   });

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <iostream>
 #include <span>
 
 #include "cli/misspelt.hpp"
@@ -101,6 +102,17 @@ std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::
   return "'" + full_name(at) + "' needs a command: " + listed(commands);
 }
 
+// CLI11 shows a set of values as the type "TEXT:{a,b}".
+OptionNode node_of(const CLI::Option& option) {
+  OptionNode node{option.get_name(),        option.get_description(),
+                  option.get_default_str(), option.get_expected_max() > 0,
+                  option.get_required(),    {}};
+  const std::string type = option.get_type_name();
+  if (const std::size_t open = type.find('{'); open != std::string::npos)
+    node.values = CLI::detail::split(type.substr(open + 1, type.find('}') - open - 1), ',');
+  return node;
+}
+
 }  // namespace
 
 Option Option::required(bool is_required) const { return Option(option_->required(is_required)); }
@@ -141,19 +153,39 @@ void Subcommand::add_flag(const std::string& name, bool& value, const std::strin
 
 void Subcommand::needs_subcommand() const { app_->require_subcommand(1); }
 
+void Subcommand::has_version(const std::string& text) const {
+  app_->set_version_flag("--version", text, "print the program's version");
+}
+
+CommandNode Subcommand::tree() const {
+  CommandNode node{app_->get_name(), app_->get_description(), {}, {}};
+  for (const CLI::Option* option : app_->get_options()) {
+    const bool is_inherited = option == app_->get_help_ptr() && app_->get_parent() != nullptr;
+    if (!option->get_group().empty() && !is_inherited) node.options.push_back(node_of(*option));
+  }
+  for (CLI::App* under : app_->get_subcommands([](CLI::App*) { return true; }))
+    node.commands.push_back(Subcommand(under, exit_code_).tree());
+  return node;
+}
+
 void Subcommand::runs(std::function<int()> action) const {
   app_->callback([exit_code = exit_code_, run = std::move(action)] { *exit_code = run(); });
 }
 
 int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe) {
+  CLI::App app("A Byzantine-fault-tolerant booking authority.", "breakwater");
+  int exit_code = 0;
+  const Subcommand root(app.fallthrough(), &exit_code);
+  describe(root);
+  if (argc > 1 && std::string_view(argv[1]) == "--complete") {
+    std::cout << completions(root.tree(), {argv + 2, argv + argc});
+    return 0;
+  }
   for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would read the next option as the value
     if (word.starts_with("--") && word.find('=') == word.size() - 1) {
       throw UserError(std::string(word) + " has no value; give one, or leave the option out");
     }
   }
-  CLI::App app("A Byzantine-fault-tolerant booking authority.", "breakwater");
-  int exit_code = 0;
-  describe({app.fallthrough(), &exit_code});
   app.require_subcommand(0, 1);
   try {
     app.parse(argc, argv);

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/command_tree.hpp"
+
 namespace CLI {
 class App;
 class Option;
@@ -44,6 +46,9 @@ class Subcommand {
   Option add_option(const std::string& name, T& value, const std::string& help = "") const;
   void add_flag(const std::string& name, bool& value, const std::string& help) const;
   void needs_subcommand() const;
+  // Adds --version, which prints `text` and ends the program.
+  void has_version(const std::string& text) const;
+  CommandNode tree() const;
   // `action` returns the program's exit code.
   void runs(std::function<int()> action) const;
 
@@ -53,7 +58,7 @@ class Subcommand {
 };
 
 // Lets `describe` add the commands, then runs the chosen one and returns its exit code. Throws UserError for a wrong
-// command line.
+// command line. If the first word is --complete, it prints what may follow the other words instead.
 int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe);
 
 }  // namespace breakwater::cli

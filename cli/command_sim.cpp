@@ -12,6 +12,7 @@
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "cli/sim_trace.hpp"
+#include "harbor/progress.hpp"
 #include "sim/run.hpp"
 #include "sim/workers.hpp"
 
@@ -172,16 +173,13 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto [first, last] = parse_range(a.seeds);
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
-  auto next_progress = started;
+  std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
   const auto ran = sim::run_seeds(first, last, plan_options(a), jobs, a.first, [&](const sim::Totals& now) {
-    if (::isatty(STDERR_FILENO) == 0 || std::chrono::steady_clock::now() < next_progress) return;
-    next_progress = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
-    std::cerr << "\r" << now.seeds << " of " << last - first + 1 << " seeds, " << now.failures.size() << " violations, "
-              << now.simulated_ms / 3'600'000 << " simulated hours" << std::flush;
+    progress->show(now.seeds, std::to_string(now.failures.size()) + " violations");
   });
+  progress.reset();
   if (!ran) throw UserError(ran.error());
   const sim::Totals& totals = *ran;
-  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\n";
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   if (options.json) {
     nlohmann::json violations = nlohmann::json::array();

@@ -1,231 +1,123 @@
 // status: shows the state of the group, as the replicas report it.
+#include <sys/ioctl.h>
+#include <unistd.h>
+
 #include <algorithm>
-#include <iomanip>
+#include <ctime>
 #include <iostream>
+#include <sstream>
 #include <thread>
 
 #include "cli/commands.hpp"
-#include "cli/output.hpp"
-#include "harbor/group_status.hpp"
-#include "harbor/hosts.hpp"
-#include "node/process_table.hpp"
+#include "cli/status_history.hpp"
+#include "cli/status_output.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-std::string_view name_of(ReplicaProcess process) {
-  switch (process) {
-    case ReplicaProcess::runs: return "runs";
-    case ReplicaProcess::suspended: return "suspended";
-    case ReplicaProcess::gone: return "gone";
-    case ReplicaProcess::hidden:
-    case ReplicaProcess::elsewhere: return "elsewhere";
-  }
-  return "";
+struct StatusArguments {
+  bool watch = false, wait = false;
+};
+
+struct Look {
+  Harbor harbor;
+  GroupStatus group;
+
+  int exit_code() const { return group.reports.size() >= harbor.quorums().quorum ? kDone : kUnknown; }
+};
+
+// It reads cluster.toml each time, because the keys may have changed.
+Look look_at_group(const GlobalOptions& options, std::chrono::milliseconds timeout) {
+  Look look{open_harbor(options.harbor()), {}};
+  look.group = ask_group(look.harbor, timeout, true);
+  if (look.group.later) look.harbor.config.move_to(*look.group.later);
+  return look;
 }
 
-Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus& group) {
-  const ReplicaId id = replica.id;
-  const auto it = group.reports.find(id);
-  if (it == group.reports.end()) {
-    return {{"id", id.value},
-            {"up", false},
-            {"votes", false},
-            {"process", name_of(process_of(harbor, replica))},
-            {"role", nullptr},
-            {"view", nullptr},
-            {"chosen", nullptr},
-            {"executed", nullptr},
-            {"stable_checkpoint", nullptr},
-            {"state_digest", nullptr},
-            {"suspects", Json::array()},
-            {"byzantine", nullptr},
-            {"cut_off", Json::array()},
-            {"uptime_s", nullptr},
-            {"rss_bytes", nullptr}};
-  }
-  const StatusReport& r = it->second;
-  Json suspects = Json::array();
-  for (const ReplicaId suspect : r.suspects) suspects.push_back(suspect.value);
-  Json cut_off = Json::array();
-  for (const ReplicaId peer : r.cut_off) cut_off.push_back(peer.value);
-  Json counters = Json::object();
-  for (const auto& [name, value] : r.counters) counters[name] = value;
-  return {{"id", id.value},
-          {"up", true},
-          {"votes", group.voting().contains(id)},
-          {"role", r.role},
-          {"configuration", std::max(r.configuration, 1u)},
-          {"view", r.view.value},
-          {"chosen", r.chosen.value},
-          {"executed", r.executed.value},
-          {"stable_checkpoint", r.stable_checkpoint.value},
-          {"state_digest", to_hex(r.state_digest.view())},
-          {"suspects", std::move(suspects)},
-          {"byzantine", r.byzantine.empty() ? Json(nullptr) : Json(r.byzantine)},
-          {"cut_off", std::move(cut_off)},
-          {"uptime_s", r.uptime_s},
-          {"rss_bytes", r.rss_bytes},
-          {"waiting_for", r.waiting_for},
-          {"counters", std::move(counters)}};
+void print_look(const GlobalOptions& options, const Look& look) {
+  if (options.json) print_json(status_json(look.harbor, look.group));
+  else print_status(std::cout, look.harbor, look.group);
 }
 
-std::string spaced(const auto& ids) {
-  std::string text;
-  for (const ReplicaId id : ids) text += (text.empty() ? "" : " ") + std::to_string(id.value);
+// Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier look.
+int wait_until_level(const GlobalOptions& options) {
+  constexpr std::chrono::milliseconds kLongestLook{3000}, kPause{100};
+  const auto deadline = Client::Clock::now() + options.timeout_or(60);
+  std::optional<SequenceNumber> mark;
+  for (;; std::this_thread::sleep_for(kPause)) {
+    const Look look = look_at_group(options, std::min(kLongestLook, options.timeout_or(60)));
+    const Quorums quorums = look.harbor.quorums();
+    const bool all_vote = look.group.quorum_healthy && look.group.voting().size() == quorums.n;
+    const bool is_level = all_vote && mark && std::ranges::all_of(look.group.reports, [&](const auto& report) {
+                            return report.second.executed >= *mark;
+                          });
+    if (is_level || Client::Clock::now() >= deadline) {
+      print_look(options, look);
+      if (!is_level)
+        std::cerr << "breakwater: the group is not level yet; see " << command_for(look.harbor.dir, "doctor") << "\n";
+      return is_level ? kDone : kUnknown;
+    }
+    mark = all_vote ? std::optional(look.group.reached(quorums, &StatusReport::chosen)) : std::nullopt;
+  }
+}
+
+std::string time_of_day() {
+  const std::time_t now = std::time(nullptr);
+  std::tm parts{};
+  char text[16] = {};
+  if (::localtime_r(&now, &parts) != nullptr) std::strftime(text, sizeof text, "%T", &parts);
   return text;
 }
 
-// Describes a replica that did not answer.
-std::string what_is_known(const Harbor& harbor, const Member& replica) {
-  if (replica.is_vacant() && !is_known_to_be_local(replica.host))
-    return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
-  if (replica.is_vacant())
-    return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
-  switch (process_of(harbor, replica)) {
-    case ReplicaProcess::runs:
-      return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();
-    case ReplicaProcess::suspended: {
-      const auto pid = running_replica(harbor.dir, replica.id.value);
-      return "suspended" + (pid ? ": 'kill -CONT " + std::to_string(*pid) + "' resumes it" : std::string());
+// Draws over the last picture without clearing it first, so that nothing flickers. It shows what fits the window.
+void draw_over(const std::string& picture, const winsize& window) {
+  std::istringstream lines(picture);
+  std::string out = "\033[H";
+  std::size_t rows = 0;
+  for (std::string line; std::getline(lines, line);) {
+    const auto width = std::ranges::count_if(line, [](unsigned char c) { return (c & 0xC0) != 0x80; });
+    rows += 1 + (window.ws_col == 0 ? 0 : static_cast<std::size_t>(width) / window.ws_col);
+    if (window.ws_row > 0 && rows >= window.ws_row) break;
+    out += line + "\033[K\n";
+  }
+  std::cout << out << "\033[J";
+}
+
+int watch_group(const GlobalOptions& options) {
+  StatusHistory history;
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    const Look look = look_at_group(options, options.timeout_or(1));
+    if (options.json) {
+      print_look(options, look);
+    } else {
+      history.add(look.harbor, look.group, Client::Clock::now(), time_of_day());
+      std::ostringstream picture;
+      picture << time_of_day() << "  " << look.harbor.dir.string() << "\n";
+      print_status(picture, look.harbor, look.group);
+      history.print(picture);
+      winsize window{};
+      if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) draw_over(picture.str(), window);
+      else std::cout << picture.str() << "\n";
     }
-    case ReplicaProcess::gone: return "down";
-    case ReplicaProcess::hidden:
-    case ReplicaProcess::elsewhere: break;
+    if (!std::cout.flush()) return look.exit_code();  // the reader of the output is gone
   }
-  return "no answer from " + replica.host;
-}
-
-void print_replica(const Harbor& harbor, const StatusReport& r, const GroupStatus& group) {
-  std::cout << std::left << std::setw(13) << r.role << std::right << std::setw(6) << r.view.value << std::setw(10)
-            << r.chosen.value << std::setw(10) << r.executed.value << std::setw(10) << r.stable_checkpoint.value << "  "
-            << to_hex(r.state_digest.view()).substr(0, 8) << "\n";
-  const auto note = [](const std::string& text) { std::cout << "      " << text << "\n"; };
-  if (!group.voting().contains(r.replica)) note("does not vote");
-  if (const auto astray = group.astray.find(r.replica); astray != group.astray.end()) {
-    const auto s = std::chrono::duration_cast<std::chrono::seconds>(astray->second).count();
-    note("its clock is " + std::to_string(std::abs(s)) + " s " + (s > 0 ? "ahead of" : "behind") +
-         " most others', so it cannot lead: let NTP set it");
-  }
-  if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
-  else if (group.deaf.contains(r.replica)) {
-    note("it hears too few others: check its firewall, and restart the others if its address has changed");
-  } else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
-    note("it and replica " + spaced(others->second) + " have heard nothing from each other for some seconds");
-  }
-  if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
-  if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
-  const std::set<ReplicaId> liars = group.liars(harbor.quorums());
-  std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
-  for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);
-  if (!convicted.empty()) note("convicted: " + spaced(convicted));
-  if (!claimed.empty()) note("claims that replica " + spaced(claimed) + " lied; 'breakwater audit' checks that");
-  if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
-  const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
-  constexpr std::uint64_t kWorthTelling = 60'000;
-  if (ahead_ms > kWorthTelling) {
-    note("agreed time is " + std::to_string(ahead_ms / 1000) +
-         " s ahead of its clock: until then no hold and no lease ends by itself");
-  }
-}
-
-// Says in one line how many more faults the group survives.
-std::string outlook(const GroupStatus& group, const Quorums& q) {
-  const std::string votes = std::to_string(group.voting().size()) + " of " + std::to_string(q.n) + " vote";
-  const std::optional<std::uint32_t> spare = group.spare(q);
-  if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
-  if (!spare && group.voting().size() + q.n - group.reports.size() >= q.quorum) {
-    return votes + ", and a quorum needs " + std::to_string(q.quorum) +
-           ": nothing is decided, unless the silent ones are only out of reach or slow (try --timeout)";
-  }
-  if (!spare) return votes + ", and a quorum needs " + std::to_string(q.quorum) + ": nothing is decided";
-  const std::set<ReplicaId> liars = group.liars(q);
-  std::string besides = liars.empty() ? "" : ", replica " + spaced(liars) + " proved to lie";
-  if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
-    besides += ", replica " + spaced(late) + " far behind";
-  if (*spare == 0) return votes + besides + ": NO SPARE, the group stops if one more replica stops";
-  return votes + besides + ": " + std::to_string(*spare) + " more may stop";
-}
-
-void print_table(const Harbor& harbor, const GroupStatus& group) {
-  const Quorums q = harbor.quorums();
-  std::cout << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  configuration "
-            << harbor.config.number << "  engine " << harbor.config.engine << "  n " << q.n << "  "
-            << survives(harbor.config.kind(), q) << "\n"
-            << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  "
-            << outlook(group, q) << "\n";
-  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
-    std::cout << "*** " << warning << " ***\n";
-  }
-  std::cout << "  id  role           view    chosen  executed    stable  state\n";
-  for (const auto& [id, replica] : harbor.config.replicas) {
-    std::cout << std::setw(4) << id.value << "  ";
-    const auto it = group.reports.find(id);
-    if (it != group.reports.end()) print_replica(harbor, it->second, group);
-    else std::cout << what_is_known(harbor, replica) << "\n";
-  }
-  for (const auto& [id, report] : group.reports) {
-    const auto other = std::ranges::find_if(group.reports, [&](const auto& r) {
-      return r.first < id && r.second.executed == report.executed && r.second.state_digest != report.state_digest;
-    });
-    if (other == group.reports.end()) continue;
-    std::cout << "WARNING: replicas " << other->first.value << " and " << id.value
-              << " report different states after slot " << report.executed.value << "; run 'breakwater audit'\n";
-  }
-  const bool is_any_gone = std::ranges::any_of(harbor.config.replicas, [&](const auto& replica) {
-    return !group.reports.contains(replica.first) && process_of(harbor, replica.second) == ReplicaProcess::gone;
-  });
-  if (is_any_gone) std::cout << "Start the stopped replicas: " << start_command(harbor) << "\n";
-  std::cout << std::flush;
-}
-
-Json status_json(const Harbor& harbor, const GroupStatus& group) {
-  const Quorums q = harbor.quorums();
-  const std::string warning = harbor.config.bench.warning();
-  const std::optional<std::uint32_t> spare = group.spare(q);
-  Json replicas = Json::array();
-  for (const auto& [id, replica] : harbor.config.replicas) replicas.push_back(replica_json(harbor, replica, group));
-  Json convicted = Json::array();
-  for (const ReplicaId id : group.liars(q)) convicted.push_back(id.value);
-  return {{"engine", harbor.config.engine},
-          {"configuration", harbor.config.number},
-          {"n", q.n},
-          {"f", q.f},
-          {"quorum", q.quorum},
-          {"quorum_healthy", group.quorum_healthy},
-          {"cluster", to_hex(harbor.config.cluster.view())},
-          {"survives", survives(harbor.config.kind(), q)},
-          {"voting", group.voting().size()},
-          {"absent", group.absent(q)},
-          {"spare", spare ? Json(*spare) : Json(nullptr)},
-          {"convicted", std::move(convicted)},
-          {"insecure", warning.empty() ? Json(nullptr) : Json(warning)},
-          {"replicas", std::move(replicas)}};
-}
-
-int show_status(Harbor harbor, const GlobalOptions& options, bool on_cleared_screen) {
-  const GroupStatus group = ask_group(harbor, options.timeout_or(3), true);
-  if (group.later) harbor.config.move_to(*group.later);
-  if (on_cleared_screen) std::cout << "\033[H\033[2J";
-  if (options.json) print_json(status_json(harbor, group));
-  else print_table(harbor, group);
-  return group.reports.size() >= harbor.quorums().quorum ? kDone : kUnknown;
 }
 
 }  // namespace
 
 void add_status_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("status", "show the state of the group, as the replicas report it");
-  const auto watch = std::make_shared<bool>(false);
-  command.add_flag("--watch", *watch, "refresh every second, until interrupted");
-  command.runs([&options, watch] {
-    int code = show_status(open_harbor(options.harbor()), options, false);
-    while (*watch && std::cout) {  // stop when the reader of the output is gone
-      std::this_thread::sleep_for(std::chrono::seconds(1));
-      code = show_status(open_harbor(options.harbor()), options, !options.json);  // keys may have changed
-    }
-    return code;
+  const auto a = std::make_shared<StatusArguments>();
+  command.add_flag("--watch", a->watch, "refresh every second, with the rate of commands and what has changed");
+  command.add_flag("--wait", a->wait, "first wait until all members vote and have caught up (--timeout, 60 s)");
+  command.runs([&options, a]() -> int {
+    if (a->watch && a->wait) throw UserError("--watch never ends, so it cannot --wait; give one of them");
+    if (a->watch) return watch_group(options);
+    if (a->wait) return wait_until_level(options);
+    const Look look = look_at_group(options, options.timeout_or(3));
+    print_look(options, look);
+    return look.exit_code();
   });
 }
 

@@ -9,6 +9,7 @@
 #include "harbor/hosts.hpp"
 #include "harbor/key_request.hpp"
 #include "harbor/note.hpp"
+#include "harbor/timeouts.hpp"
 #include "node/key_files.hpp"
 
 namespace breakwater {
@@ -103,6 +104,7 @@ class Planner {
     expect_few_moves();
     expect_enough_operators();
     expect_new_programs(status);
+    expect_timeouts_to_fit(harbor_.config, plan_.next, status);
     expect_quorum();
     forget_taken_keys();
     for (auto& [id, member] : plan_.next.replicas) {

@@ -220,9 +220,11 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
       if (const std::uint64_t clock = counter(*report, "clock_ms"); clock != 0) {
         group.clocks_ahead[from] = std::chrono::milliseconds(clock) - now_ms();
       }
-      for (std::string* text : {&report->role, &report->byzantine, &report->waiting_for}) {
+      for (std::string* text : {&report->role, &report->byzantine, &report->waiting_for, &report->version}) {
         *text = on_one_line(std::move(*text));
       }
+      if (report->open) report->open->phase = on_one_line(std::move(report->open->phase));
+      for (auto& [name, value] : report->counters) name = on_one_line(std::move(name));
       group.late.erase(from);
       group.reports[from] = std::move(*report);
     });

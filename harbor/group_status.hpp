@@ -25,6 +25,11 @@ bool is_stopped(const Harbor& harbor);
 // Returns 0 if the report does not have this counter.
 std::uint64_t counter(const StatusReport& report, std::string_view name);
 
+// Whether the replica expects to hear `peer`, and does not. Under Raft only the leader hears everybody.
+inline bool misses(const EngineKind& kind, const StatusReport& report, ReplicaId peer) {
+  return report.unheard.contains(peer) && (!kind.needs_a_leader || report.role == kind.leading_role);
+}
+
 struct GroupStatus {
   std::optional<Chain> later;  // set if the group has moved on; all else is then about its latest configuration
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered

@@ -1,12 +1,13 @@
 #include "harbor/interrupts.hpp"
 
+#include <atomic>
 #include <csignal>
 #include <initializer_list>
 
 namespace breakwater {
 
 namespace {
-volatile std::sig_atomic_t interrupted = 0;
+std::atomic<int> interrupted = 0;  // free of locks, so a handler may set it, and any thread may read it
 }
 
 bool was_interrupted() { return interrupted != 0; }

@@ -69,6 +69,8 @@ struct StatusReport {
   RequestNumber last_request;                                   // the asking client's highest executed request number
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
   std::uint32_t configuration = 0;  // the latest that it knows; 0 from a program that knows no configurations
+  std::string version;              // of its program; empty from an older one
+  std::optional<OpenSlot> open;
 };
 
 using ClientFrame = std::variant<RequestPtr, StatusQuery, PartitionOrder>;  // client to replica

@@ -101,12 +101,15 @@ std::set<ReplicaId> get_replicas(const flatbuffers::Vector<std::uint32_t>* ids) 
 
 bool texts_fit(const wire::client::StatusReport& in) {
   return in.engine()->size() <= kMaxShortTextBytes && in.role()->size() <= kMaxShortTextBytes &&
-         in.byzantine()->size() <= kMaxLongTextBytes && in.waiting_for()->size() <= kMaxLongTextBytes;
+         in.byzantine()->size() <= kMaxLongTextBytes && in.waiting_for()->size() <= kMaxLongTextBytes &&
+         flatbuffers::GetStringView(in.version()).size() <= kMaxShortTextBytes &&
+         flatbuffers::GetStringView(in.open_phase()).size() <= kMaxShortTextBytes;
 }
 
 std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport& in, std::size_t frame_bytes) {
   if (!texts_fit(in) || wire::size_of(in.suspects()) > kMaxSigners || wire::size_of(in.cut_off()) > kMaxSigners ||
-      wire::size_of(in.unheard()) > kMaxSigners || wire::size_of(in.counters()) > kMaxCounters) {
+      wire::size_of(in.unheard()) > kMaxSigners || wire::size_of(in.open_missing()) > kMaxSigners ||
+      wire::size_of(in.counters()) > kMaxCounters) {
     return std::unexpected(RejectReason::oversized);
   }
   StatusReport report;
@@ -126,6 +129,11 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
   report.cut_off = get_replicas(in.cut_off());
   report.unheard = get_replicas(in.unheard());
   report.configuration = in.configuration();
+  report.version = flatbuffers::GetString(in.version());
+  if (in.open_slot() != 0) {
+    report.open = {SequenceNumber(in.open_slot()), flatbuffers::GetString(in.open_phase()),
+                   get_replicas(in.open_missing())};
+  }
   report.last_request = RequestNumber(in.last_request());
   std::size_t total = 0;
   for (std::size_t i = 0; i < wire::size_of(in.counters()); ++i) {
@@ -192,6 +200,13 @@ Bytes encode_frame(const StatusReport& report) {
   const auto suspects_at = put_replicas(builder, report.suspects);
   const auto cut_off_at = put_replicas(builder, report.cut_off);
   const auto unheard_at = put_replicas(builder, report.unheard);
+  const auto text_if_any = [&](const std::string& text) {
+    return text.empty() ? flatbuffers::Offset<flatbuffers::String>() : put_text(builder, text, kMaxShortTextBytes);
+  };
+  const OpenSlot open = report.open.value_or(OpenSlot{});
+  const auto version = text_if_any(report.version), phase = text_if_any(open.phase);
+  flatbuffers::Offset<flatbuffers::Vector<std::uint32_t>> missing_at;
+  if (report.open) missing_at = put_replicas(builder, open.missing);
   std::vector<flatbuffers::Offset<wire::client::Counter>> counters;
   for (const auto& [name, value] : report.counters) {
     if (counters.size() == kMaxCounters) break;
@@ -201,11 +216,11 @@ Bytes encode_frame(const StatusReport& report) {
   const auto counters_at = builder.CreateVector(counters);
   const auto state = wire::to_wire(report.state_digest);
   return seal(builder, Kind::StatusReport,
-              wire::client::CreateStatusReport(builder, report.replica.value, engine, role, report.view.value,
-                                               report.chosen.value, report.executed.value,
-                                               report.stable_checkpoint.value, &state, suspects_at, byzantine,
-                                               waiting_for, report.uptime_s, report.rss_bytes, counters_at, cut_off_at,
-                                               report.last_request.value, unheard_at, report.configuration));
+              wire::client::CreateStatusReport(
+                  builder, report.replica.value, engine, role, report.view.value, report.chosen.value,
+                  report.executed.value, report.stable_checkpoint.value, &state, suspects_at, byzantine, waiting_for,
+                  report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value, unheard_at,
+                  report.configuration, version, open.slot.value, phase, missing_at));
 }
 
 std::expected<ClientFrame, RejectReason> decode_client_frame(

@@ -252,6 +252,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
     config.began_with_changes = s.flag("began_with_changes", false);
+    config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
     if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
   }
   read_bench(table("bench"), config, fault);
@@ -357,6 +358,8 @@ std::string to_toml(const ClusterConfig& config) {
   if (config.began_with_changes) out << "began_with_changes = true\n";
   if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";
   if (config.rules > 1) out << "rules = " << config.rules << "\n";
+  if (config.log.format != LogSettings().format) out << "log_format = \"" << config.log.format << "\"\n";
+  if (config.log.level != LogSettings().level) out << "log_level = \"" << config.log.level << "\"\n";
   write_bench(out, config.bench);
   out << "\n[protocol]\n"
       << "checkpoint_interval = " << p.checkpoint_interval << "  # slots\n"

@@ -32,11 +32,18 @@ struct BenchSettings {
   std::string warning() const;
 };
 
+// Each host may choose its own.
+struct LogSettings {
+  std::string format = "text";  // or "json"
+  std::string level = "info";   // or "debug", which adds each request, or "warning"
+};
+
 // The base class is the latest configuration that the file knows.
 struct ClusterConfig : Configuration {
   Digest cluster;  // the group's id: random, fixed at init
   bool fault_injection = false;
   bool began_with_changes = true;  // false if a program that knows no changes may have made the group
+  LogSettings log;
   BenchSettings bench;
   TransportLimits limits;
   Clients clients;

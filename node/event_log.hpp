@@ -22,12 +22,17 @@ class EventLog {
   // Call this regularly, for example once a tick.
   void observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now);
   void evidence(const EvidenceFound& found);
+  // Takes the peers that have been silent for some seconds.
+  void observe_silence(const std::set<ReplicaId>& unheard);
+  // Only at the level `debug`. A request is named by its client and its number, which are the same on all replicas.
+  void executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients);
 
  private:
   void summarise(const ReplicaCounters& counters);
 
   spdlog::logger& log_;
   std::optional<EngineStatus> last_;
+  std::set<ReplicaId> unheard_;
   std::optional<Clock::time_point> next_summary_;
   decltype(ReplicaCounters::rejected) told_{};
 };

@@ -5,6 +5,7 @@
 #include "node/commands_to_type.hpp"
 #include "node/engine_config.hpp"
 #include "node/first_start.hpp"
+#include "node/systemd.hpp"
 
 namespace breakwater {
 
@@ -23,6 +24,7 @@ constexpr std::uint64_t kNanosecondsPerReceivedByte = 3;
 // Replicas of a PBFT group say something every second.
 constexpr auto kSilence = std::chrono::seconds(3);
 
+constexpr auto kBetweenHealthChecks = std::chrono::milliseconds(100);
 constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
 
 std::string mend_of_a_lost_store(const NodeParts& parts) {
@@ -42,7 +44,7 @@ AgreedTime wall_clock(const Clocks& clocks) {
 Node::Node(NodeParts parts)
     : parts_(std::move(parts)),
       replica_(parts_.succession.replica()),
-      sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks},
+      sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks, parts_.vitals},
       chain_service_({parts_.succession, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
       events_(parts_.log) {
   parts_.host.on_leaving = [this] {
@@ -52,6 +54,9 @@ Node::Node(NodeParts parts)
     for (ReplicaId id; id.value < kMostReplicas; id = id.next()) intake_.forget(Payer::of(id));
   };
   parts_.host.on_equipped = [this] { take_station(); };
+  parts_.host.outlet().on_send = [this](const Message& message) { parts_.vitals.note_proposal(message); };
+  if (!health_door_.is_open())
+    parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
   take_station();
   watch_replica();
 }
@@ -66,6 +71,9 @@ void Node::take_station() {
   last_heard_.clear();
   report_.reset();
   chain_service_.forget_inquiries();
+  std::vector<ReplicaId> peers;
+  std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
+  parts_.vitals.begin_configuration(std::move(peers), replica_.executed());
 }
 
 void Node::watch_replica() {
@@ -74,6 +82,8 @@ void Node::watch_replica() {
       intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
+    parts_.vitals.executed(slot.sequence);
+    events_.executed(slot.sequence, answers, parts_.host.clients());
     const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
     for (const ReplicaId id : quorums_.ids()) intake_.forgive_waste(Payer::of(id), of_peers);
@@ -94,7 +104,9 @@ std::expected<int, ConfigError> Node::run() {
                        *start == Start::joined);
     parts_.log.info("the store is new: asking the other replicas whether the group has a history");
   }
+  notify_systemd("READY=1");  // not only when the group works: its hosts start one after the other
   const auto code = run_until_stopped();
+  notify_systemd("STOPPING=1");
   chain_service_.save();
   return code;
 }
@@ -212,6 +224,7 @@ bool Node::tick_is_due(bool drained) {
 
 std::expected<void, StoreError> Node::tick() {
   report_.reset();
+  tell_health();
   if (chain_service_.tick() && beginning_) {  // the first configuration has ended without this replica
     if (auto claimed = note_joined(parts_.store); !claimed) return claimed;
     beginning_.reset();
@@ -227,8 +240,41 @@ std::expected<void, StoreError> Node::tick() {
   if (auto kept = keep_rules(); !kept) return kept;
   parts_.succession.tick(wall_clock(parts_.clocks));
   auto done = perform();
-  if (done) events_.observe(replica_.status(), replica_.counters(), parts_.clocks.steady());
-  return done;
+  if (!done) return done;
+  const EngineStatus status = replica_.status();
+  events_.observe(status, replica_.counters(), parts_.clocks.steady());
+  parts_.vitals.observe(status);
+  return {};
+}
+
+std::set<ReplicaId> Node::unheard() const {
+  std::set<ReplicaId> peers;
+  for (const ReplicaId peer : quorums_.ids()) {
+    const auto heard = last_heard_.find(peer);
+    const Clock::time_point since = heard == last_heard_.end() ? station_since_ : heard->second;
+    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilence) peers.insert(peer);
+  }
+  return peers;
+}
+
+void Node::tell_health() {
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now < next_health_) return;
+  next_health_ = now + kBetweenHealthChecks;
+  EngineStatus status = replica_.status();
+  if (beginning_) {
+    status.role = "joining";
+    status.waiting_for = beginning_->waiting_for();
+  }
+  // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
+  const std::set<ReplicaId> silent = parts_.host.latest().kind().needs_a_leader ? std::set<ReplicaId>() : unheard();
+  events_.observe_silence(silent);
+  const Health health = health_of(status, silent, quorums_);
+  health_door_.answer(health);
+  if (now < next_notice_ || health.line == told_systemd_) return;
+  next_notice_ = now + std::chrono::seconds(1);
+  told_systemd_ = health.line;
+  notify_systemd("STATUS=" + health.line);
 }
 
 int Node::stop_after(const StoreError& failure) {
@@ -322,8 +368,10 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
     return;
   }
   if (take_about_chain(from, **message)) return;
+  parts_.vitals.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message);
   if (!admitted) return replica_.count_rejected(admitted.error());
+  if ((*message)->sender() == from) parts_.vitals.note_proposal(**message);
   submit(Payer::of(from), *admitted, frame.size());
 }
 
@@ -447,11 +495,7 @@ StatusReport& Node::recent_report_with_digest() {
 StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
   report_ = make_status_report(sources_, with_state_digest);
-  for (const ReplicaId peer : quorums_.ids()) {
-    const auto heard = last_heard_.find(peer);
-    const Clock::time_point since = heard == last_heard_.end() ? station_since_ : heard->second;
-    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilence) report_->unheard.insert(peer);
-  }
+  report_->unheard = unheard();
   if (beginning_) {
     report_->role = "joining";
     report_->waiting_for = beginning_->waiting_for();

@@ -10,6 +10,7 @@
 #include "node/beginning.hpp"
 #include "node/chain_service.hpp"
 #include "node/event_log.hpp"
+#include "node/health.hpp"
 #include "node/serving_time.hpp"
 #include "node/status_report.hpp"
 #include "node/stop_signals.hpp"
@@ -29,6 +30,7 @@ struct NodeParts {
   Clocks clocks;
   StopSignals& signals;
   spdlog::logger& log;
+  Vitals& vitals;
 };
 
 // Each round reads a bounded amount from the sockets into the intake. It takes inputs from there, starting with the
@@ -42,7 +44,10 @@ class Node {
   static constexpr std::chrono::milliseconds kLongestRound{10};  // after this time, a round stops reading the sockets
 
   explicit Node(NodeParts parts);
-  ~Node() { parts_.host.on_leaving = parts_.host.on_equipped = nullptr; }
+  ~Node() {
+    parts_.host.on_leaving = parts_.host.on_equipped = nullptr;
+    parts_.host.outlet().on_send = nullptr;
+  }
 
   // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure
   // and returns 2; nothing that depended on the failed write was sent. Claims an empty store once the group turns out
@@ -74,6 +79,9 @@ class Node {
   void count_throttled(std::size_t dropped);
   void on_fault(const Payer& payer);
   void submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes);
+
+  std::set<ReplicaId> unheard() const;
+  void tell_health();
 
   void watch_replica();
   void take_station();
@@ -107,6 +115,9 @@ class Node {
   std::optional<Beginning> beginning_;  // while the replica may not vote yet
   std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
   EventLog events_;
+  HealthDoor health_door_;
+  Clock::time_point next_health_, next_notice_;
+  std::string told_systemd_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // for desks
   Clock::time_point next_digest_;

@@ -34,6 +34,7 @@ ReplicaId NetOutlet::learner_at(const FromClient& from) {
 
 void NetOutlet::send(std::optional<ReplicaId> to, const MessagePtr& message) {
   if (to && partition_.drops(*to)) return;
+  if (on_send) on_send(*message);
   const Bytes frame = kit_->encode(*message);
   if (to) return send_frame(*to, frame);
   for (const ReplicaId peer : peers_) {

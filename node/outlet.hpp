@@ -16,6 +16,7 @@ namespace breakwater {
 class NetOutlet final : public Outlet {
  public:
   NetOutlet(const ClientRoutes& routes, const Partition& partition) : routes_(routes), partition_(partition) {}
+  std::function<void(const Message&)> on_send;
   // Call it before any other function, and for each new kit. `peers`: every other replica of the group.
   void connect(ReplicaTransport& transport, const EngineKit& kit, std::vector<ReplicaId> peers);
   // Returns an id that no member has. A message to it goes to this connection at the clients' door.

@@ -14,6 +14,7 @@
 #include "node/process_table.hpp"
 #include "node/scheduling.hpp"
 #include "node/store_guard.hpp"
+#include "node/systemd.hpp"
 #include "node/version.hpp"
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
@@ -89,13 +90,15 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
 }
 
 // Creates the parts in dependency order, owns them and runs them.
-std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log) {
+std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log,
+                                         Vitals& vitals) {
   const ReplicaOptions& options = in.options;
   if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(Reader(random_bytes(8)).u64());
   KeyFiles keys(in.home);
   ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home}, log);
   const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(host.outlet(), *in.strategy) : nullptr;
+  notify_systemd("STATUS=loading its state");
   const auto succession = Succession::recover({options.id, store, *machine, liar ? *liar : host.outlet(), keys, host,
                                                options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
                                               in.cluster.chain());
@@ -113,8 +116,19 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
   }
   announce(log, in, host, (*succession)->replica());
   return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks,
-               signals, log})
+               signals, log, vitals})
       .run();
+}
+
+// Checking a large store takes many seconds.
+void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
+  constexpr std::uintmax_t kWorthTellingMib = 64;
+  std::error_code is_missing;
+  const std::uintmax_t mib = std::filesystem::file_size(store / "data.mdb", is_missing) >> 20;
+  if (is_missing) return;
+  const std::string line = "checking its store of " + std::to_string(mib) + " MiB";
+  notify_systemd("STATUS=" + line);
+  if (mib >= kWorthTellingMib) log.info("{}", line);
 }
 
 // Runs from the store on disk, after checking it.
@@ -123,11 +137,14 @@ std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptio
   bool stopped = false;
   const StoreIdentity identity = store_identity(in.cluster, options.id);
   const auto stop = [&] { return stopped = stopped || signals.take().has_value(); };
+  announce_check(log, in.home / "store");
+  Vitals vitals(options.clocks);
   auto opened = open_trusted(in.home / "store", identity, stop);
   if (stopped) return 0;
   if (!opened) return fault(opened.error().message);
   for (const std::string& line : opened->mended) log.warn("{}", line);
-  return run_over(in, opened->store, signals, log);
+  opened->disk->on_commit = [&](std::chrono::nanoseconds time) { vitals.synced(time); };
+  return run_over(in, opened->store, signals, log, vitals);
 }
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
@@ -136,7 +153,8 @@ std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOpt
   MemoryDisk disk;
   auto store = Store::open(disk, store_identity(in.cluster, options.id));
   if (!store) return fault(store.error().message);
-  return run_over(in, *store, signals, log);
+  Vitals vitals(options.clocks);
+  return run_over(in, *store, signals, log, vitals);
 }
 
 }  // namespace
@@ -147,11 +165,14 @@ std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   ::signal(SIGPIPE, SIG_IGN);  // keep running if the reader of the log exits
   const auto in = read_inputs(options);
   if (!in) return std::unexpected(in.error());
-  const std::shared_ptr<spdlog::logger> log = make_log(options.id);
+  const std::shared_ptr<spdlog::logger> log = make_log(options.id, in->cluster.log);
 
   wait_for_predecessor(options.harbor, options.id.value);
-  return in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)
-                                     : run_on_disk(*in, options, signals, *log);
+  auto code = in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)
+                                          : run_on_disk(*in, options, signals, *log);
+  if (code || in->cluster.log.format != "json") return code;
+  log->critical("{}", code.error().message);  // the caller's line would not be JSON
+  return 2;
 }
 
 }  // namespace breakwater

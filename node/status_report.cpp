@@ -4,13 +4,13 @@
 
 #include <fstream>
 
+#include "node/version.hpp"
+
 namespace breakwater {
 
 namespace {
 
-using Counters = std::vector<std::pair<std::string, std::uint64_t>>;
-
-void add_replica(Counters& out, const ReplicaCounters& c) {
+void add_replica(NamedCounts& out, const ReplicaCounters& c) {
   out.emplace_back("transactions", c.transactions);
   out.emplace_back("records", c.records);
   out.emplace_back("slots", c.slots);
@@ -21,7 +21,7 @@ void add_replica(Counters& out, const ReplicaCounters& c) {
   out.emplace_back("evidence", c.evidence);
 }
 
-void add_transport(Counters& out, const TransportCounters& c) {
+void add_transport(NamedCounts& out, const TransportCounters& c) {
   out.emplace_back("frames_in", c.frames_in);
   out.emplace_back("frames_out", c.frames_out);
   out.emplace_back("bytes_in", c.bytes_in);
@@ -37,7 +37,14 @@ void add_transport(Counters& out, const TransportCounters& c) {
   out.emplace_back("parts_under_other_rules", c.parts_under_other_rules);
 }
 
-void add_rejections(Counters& out, const ReplicaCounters& c) {
+void add_links(NamedCounts& out, const ReplicaTransport& transport) {
+  for (const auto& [peer, time] : transport.round_trips())
+    out.emplace_back("round_trip_us_to_" + std::to_string(peer.value), time.count());
+  for (const ReplicaId peer : transport.under_other_rules())
+    out.emplace_back("other_rules_at_" + std::to_string(peer.value), 1);
+}
+
+void add_rejections(NamedCounts& out, const ReplicaCounters& c) {
   for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
     if (c.rejected[reason] == 0) continue;
     out.emplace_back("rejected_" + std::string(kRejectReasonNames[reason]), c.rejected[reason]);
@@ -52,6 +59,8 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   report.replica = sources.self;
   report.engine = sources.host.latest().engine;
   report.configuration = sources.host.latest().number;
+  report.version = kVersion;
+  report.open = sources.replica.open_slot();
   report.role = std::move(status.role);
   report.view = status.view;
   report.chosen = status.chosen;
@@ -74,6 +83,9 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   report.counters.emplace_back("verifications_done", signatures.verified);
   add_transport(report.counters, sources.host.transport().counters());
   add_rejections(report.counters, sources.replica.counters());
+  add_links(report.counters, sources.host.transport());
+  report.counters.emplace_back("fetches_state", status.fetches_state);
+  sources.vitals.report(report.counters);
   return report;
 }
 

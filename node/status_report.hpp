@@ -7,6 +7,7 @@
 #include "net/codec.hpp"
 #include "node/clocks.hpp"
 #include "node/process_host.hpp"
+#include "node/vitals.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
@@ -18,6 +19,7 @@ struct ReportSources {
   ProcessHost& host;
   std::chrono::steady_clock::time_point started;
   Clocks clocks;
+  const Vitals& vitals;
 };
 
 // Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ... A rejection that never happened

@@ -42,6 +42,18 @@ class Section {
     if (!value || value->empty()) complain(key, "must be a string in quotes");
     return value.value_or("");
   }
+  // The first of `words` is the default.
+  std::string one_of(const std::string& key, std::initializer_list<std::string_view> words) {
+    const toml::node* node = find(key, false);
+    std::string value = node == nullptr ? std::string(*words.begin()) : node->value_or(std::string());
+    std::string listed;
+    for (const std::string_view word : words) {
+      if (word == value) return value;
+      listed += (listed.empty() ? "\"" : " or \"") + std::string(word) + '"';
+    }
+    complain(key, "must be " + listed);
+    return std::string(*words.begin());
+  }
   bool flag(const std::string& key, bool otherwise) {
     const toml::node* node = find(key, false);
     if (node == nullptr) return otherwise;

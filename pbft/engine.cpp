@@ -120,6 +120,8 @@ EngineStatus PbftEngine::status() const {
   status.old_copy = old_copy_;
   status.quarantined = quarantined_;
   status.view = view_;
+  if (const auto own = asked_.find(config_.self); own != asked_.end() && own->second.statement.view == view_)
+    status.why_view = why_left_;
   status.chosen = highest_decided();
   status.executed = executed_;
   status.stable_checkpoint = stable_;
@@ -138,6 +140,27 @@ EngineStatus PbftEngine::status() const {
     status.waiting_for = std::to_string(requests_.size()) + " requests to execute";
   }
   return status;
+}
+
+std::optional<OpenSlot> PbftEngine::open_slot() const {
+  const SequenceNumber n = highest_decided().next();
+  const auto without = [&](const Slot::Votes& votes) {
+    std::set<ReplicaId> missing;
+    for (const ReplicaId id : config_.quorums.ids()) {
+      const auto vote = votes.find(id);
+      if (vote == votes.end() || vote->second.statement.view < view_) missing.insert(id);
+    }
+    return missing;
+  };
+  if (view_changing_) return OpenSlot{n, "view-change", without(asked_)};
+  const Slot* const slot = find_slot(n);
+  const ReplicaId primary = config_.primary_of(view_);
+  if (slot == nullptr || !slot->pre_prepare)
+    return requests_.size() == 0 ? std::nullopt : std::optional(OpenSlot{n, "pre-prepare", {primary}});
+  if (slot->prepared_in(view_)) return OpenSlot{n, "commit", without(slot->commits)};
+  OpenSlot open{n, "prepare", without(slot->prepares)};
+  open.missing.erase(primary);
+  return open;
 }
 
 std::vector<Held> PbftEngine::held() const {

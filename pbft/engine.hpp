@@ -51,6 +51,7 @@ class PbftEngine final : public Engine {
   void installed(bool ok) override;
   Ready finish_round() override;
   EngineStatus status() const override;
+  std::optional<OpenSlot> open_slot() const override;
   std::vector<Held> held() const override;
 
   const Config& config() const { return config_; }

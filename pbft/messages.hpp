@@ -60,6 +60,7 @@ class PrePrepare final : public StatementMessage {
   PrePrepare(SignedStatement s, BatchPtr b) : StatementMessage(s), batch(std::move(b)) {}
   BatchPtr batch;
   MessageKind kind() const override { return MessageKind::pre_prepare; }
+  std::optional<Step> step() const override { return Step{Step::Kind::proposal, sequence()}; }
   void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // the client signatures: covered
   bool digests_match() const override { return batch == nullptr || batch->digest == digest(); }
 };
@@ -80,6 +81,7 @@ class Commit final : public StatementMessage {
  public:
   using StatementMessage::StatementMessage;
   MessageKind kind() const override { return MessageKind::commit; }
+  std::optional<Step> step() const override { return Step{Step::Kind::last_vote, sequence()}; }
 };
 
 // Digest: the Merkle root over state and sessions after `sequence`. View 0.

@@ -182,6 +182,7 @@ EngineStatus RaftEngine::status() const {
     case Role::candidate: status.role = "candidate"; break;
   }
   status.view = term_;
+  status.why_view = "an election";
   status.chosen = commit_;
   status.executed = executed_;
   status.stable_checkpoint = checkpoint_;
@@ -199,6 +200,16 @@ EngineStatus RaftEngine::status() const {
     status.waiting_for = std::to_string(requests_.size()) + " requests to execute";
   }
   return status;
+}
+
+// Only the leader knows who has an entry.
+std::optional<OpenSlot> RaftEngine::open_slot() const {
+  if (role_ != Role::leader || log_.last() <= commit_) return std::nullopt;
+  OpenSlot open{commit_.next(), "replication", {}};
+  for (const auto& [id, progress] : progress_) {
+    if (progress.match <= commit_) open.missing.insert(id);
+  }
+  return open;
 }
 
 std::vector<Held> RaftEngine::held() const {

@@ -59,6 +59,7 @@ class RaftEngine final : public Engine {
   void installed(bool installed) override;
   Ready finish_round() override;
   EngineStatus status() const override;
+  std::optional<OpenSlot> open_slot() const override;
   std::optional<ReplicaId> redirect() const override { return leader_; }
   std::vector<Held> held() const override;
 

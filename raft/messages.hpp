@@ -80,6 +80,10 @@ class AppendEntries final : public RaftMessage {
   AgreedTime clock;  // what the leader's wall clock reads
   std::vector<Entry> entries;
   MessageKind kind() const override { return MessageKind::append_entries; }
+  std::optional<Step> step() const override {
+    if (entries.empty()) return std::nullopt;
+    return Step{Step::Kind::proposal, SequenceNumber(previous_index.value + entries.size())};
+  }
 };
 
 // On success, the sender's log equals the leader's up to `index`. On failure, `index` is an entry that may match, where
@@ -102,6 +106,9 @@ class AppendEntriesResult final : public RaftMessage {
   std::uint64_t round;            // of the same append
   AgreedTime clock;               // what the sender's wall clock reads
   MessageKind kind() const override { return MessageKind::append_entries_result; }
+  std::optional<Step> step() const override {
+    return success ? std::optional(Step{Step::Kind::last_vote, index}) : std::nullopt;
+  }
 };
 
 // Offers a snapshot to a follower that needs entries which the leader's log no longer holds. Deviation: the message

@@ -90,7 +90,8 @@ std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQues
       if (spare != spares.end() && chain_.era_with(keys.curve_key) == nullptr) return *spare;
     }
   }
-  if (!question.challenge) return parts_.keys.next_or_new(chain_);
+  // A newcomer learns under its spare, and must find the same one after a restart.
+  if (!question.challenge || !is_member_) return parts_.keys.next_or_new(chain_);
   const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
   if (known != offers_.end()) return known->keys;
   // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the border.

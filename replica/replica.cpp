@@ -271,7 +271,9 @@ void Replica::run_transfer() {
 
 EngineStatus Replica::status() const {
   EngineStatus status = engine_->status();
-  if (const std::string progress = transfer_.progress(); !progress.empty()) status.waiting_for = progress;
+  const std::string progress = transfer_.progress();
+  status.fetches_state = !progress.empty();
+  if (status.fetches_state) status.waiting_for = progress;
   if (!shortage_) return status;
   status.role = "paused";
   status.waiting_for = "room on the disk: " + shortage_->message;

@@ -108,6 +108,7 @@ class Replica final : private World {
   bool is_paused() const { return shortage_.has_value(); }
 
   EngineStatus status() const;
+  std::optional<OpenSlot> open_slot() const { return engine_->open_slot(); }
   std::vector<Held> held() const { return engine_->held(); }
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }

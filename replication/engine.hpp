@@ -6,6 +6,7 @@
 #include <expected>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,12 @@
 
 namespace breakwater {
 
+// What a message means for a slot, in words that fit every engine. Only metrics use it.
+struct Step {
+  enum class Kind : std::uint8_t { proposal, last_vote } kind;
+  SequenceNumber slot;  // the highest, if the message is about several
+};
+
 // A message between replicas. Each engine has its own kinds; everyone else passes them on unread.
 class Message {
  public:
@@ -27,6 +34,7 @@ class Message {
   // If this message only relays a client's request, returns that request. A request that has already executed need not
   // reach the engine.
   virtual RequestPtr passed_on() const { return nullptr; }
+  virtual std::optional<Step> step() const { return std::nullopt; }
 };
 using MessagePtr = std::shared_ptr<const Message>;
 
@@ -173,6 +181,17 @@ struct EngineStatus {
   std::vector<ReplicaId> suspects;  // proved or believed faulty
   bool answers = true;              // this replica sends results to clients; if false, another replica does
   std::string waiting_for;          // one line, empty when idle
+  std::string_view why_view;        // why this replica asked for its view; empty if it only followed. A literal.
+  bool fetches_state = false;
+};
+
+// The oldest slot that is not decided, though a request waits or somebody has voted on it.
+struct OpenSlot {
+  SequenceNumber slot;
+  std::string phase;            // "pre-prepare", "prepare", "commit", "view-change"; "replication"
+  std::set<ReplicaId> missing;  // whose message of that phase has not arrived
+
+  bool operator==(const OpenSlot&) const = default;
 };
 
 // How many items of one kind an engine holds, and the limit that applies whatever peers and clients send.
@@ -234,6 +253,7 @@ class Engine {
   // batch.
   virtual Ready finish_round() = 0;
   virtual EngineStatus status() const = 0;
+  virtual std::optional<OpenSlot> open_slot() const { return std::nullopt; }
   // Returns the replica that orders requests now, if that is another replica and this one does not relay to it.
   virtual std::optional<ReplicaId> redirect() const { return std::nullopt; }
   virtual std::vector<Held> held() const { return {}; }  // every collection that others can grow

@@ -443,6 +443,7 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   Environment& e = *environment_;
   if (e.failed) return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
   if (!may_have_room()) return std::unexpected(e.no_room());
+  const auto begun = std::chrono::steady_clock::now();
   const std::uint64_t last_good = last_transaction(e.env);
   e.wanted = std::max(kRoomAhead, e.most_bytes_of(records));
   int status = e.make_room(e.wanted);
@@ -462,6 +463,7 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
     // The mark excuses the loss of this transaction, so it must be gone before anybody relies on this one.
     if (std::exchange(e.is_marked, false)) end_doubt(e.directory);
     if (++e.commits % kCommitsBetweenLooks == 0) e.look_around();
+    if (on_commit) on_commit(std::chrono::steady_clock::now() - begun);
     return {};
   }
   if (e.starved) return std::unexpected(e.no_room());

@@ -1,6 +1,7 @@
 // LMDB behind the Disk interface.
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -58,6 +59,8 @@ class LmdbDisk final : public Disk {
   std::string where() const override;
   // Describes the copy that was made at opening, if a sync had failed.
   const std::optional<Salvaged>& salvaged() const;
+  // Gets the duration of each commit that succeeded.
+  std::function<void(std::chrono::nanoseconds)> on_commit;
 
  private:
   struct Environment;

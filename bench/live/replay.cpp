@@ -1,7 +1,5 @@
 #include "bench/live/replay.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <charconv>
 #include <iostream>
@@ -9,6 +7,7 @@
 #include <utility>
 
 #include "harbor/interrupts.hpp"
+#include "harbor/progress.hpp"
 
 namespace breakwater {
 
@@ -115,6 +114,7 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
   for (const TraceEvent& event : events) queues[event.booking % desks_.size()].push(event);
   started_ = finished_ = Client::Clock::now();
   std::size_t left = events.size();
+  ProgressLine progress("commands", left);
   // Give up when as many requests time out in a row as can be in flight: later ones would time out too.
   const std::uint64_t hopeless = std::uint64_t{arguments_.outstanding} * desks_.size();
   while (left > 0 && !was_interrupted() && unanswered_ < hopeless) {
@@ -124,9 +124,8 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
     }
     pump(clients_);
     finished_ = Client::Clock::now();
-    show_progress(events.size(), false);
+    progress.show(tally_.commands);
   }
-  show_progress(events.size(), true);
 }
 
 const ReplayTally& TraceReplay::settle() {
@@ -148,13 +147,6 @@ bool TraceReplay::send_bundle(HarborClient& desk, TraceQueue& queue, std::size_t
     queue.done_with(bundle);
   });
   return true;
-}
-
-void TraceReplay::show_progress(std::size_t total, bool last) {
-  const auto now = Client::Clock::now();
-  if (::isatty(STDERR_FILENO) == 0 || (!last && now < next_progress_)) return;
-  next_progress_ = now + std::chrono::milliseconds(250);
-  std::cerr << "\r" << tally_.commands << " of " << total << " commands" << (last ? "\n" : "") << std::flush;
 }
 
 }  // namespace breakwater

@@ -43,8 +43,6 @@ class TraceReplay {
   // Returns false if nothing may be sent now.
   bool send_bundle(HarborClient& desk, TraceQueue& queue, std::size_t& left);
 
-  void show_progress(std::size_t total, bool last);
-
   std::chrono::milliseconds timeout_;
   const ReplayArguments& arguments_;
   std::shared_ptr<ClientIo> io_;
@@ -54,7 +52,7 @@ class TraceReplay {
   ReplayTally tally_;
   std::uint64_t unanswered_ = 0;  // requests in a row
   std::size_t under_way_ = 0;     // commands
-  Client::Clock::time_point started_{}, finished_{}, next_progress_{};
+  Client::Clock::time_point started_{}, finished_{};
 };
 
 }  // namespace breakwater

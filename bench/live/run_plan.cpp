@@ -2,6 +2,7 @@
 
 #include "harbor/interrupts.hpp"
 #include "harbor/live_group.hpp"
+#include "harbor/progress.hpp"
 #include "harbor/temporary_directory.hpp"
 #include "node/scheduling.hpp"
 
@@ -46,8 +47,9 @@ class PlanRun {
   }
 
   void measure_rungs() {
+    const auto begun = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < plan_.rungs.size() && !was_interrupted(); ++i) {
-      progress_(std::to_string(i + 1) + " of " + std::to_string(plan_.rungs.size()) + ": " +
+      progress_(progress_text(i, plan_.rungs.size(), "rungs", std::chrono::steady_clock::now() - begun) + "; " +
                 plan_.rungs[i].name(timing_.open_loop_per_s.value_or(0)) + " ...");
       measured_.push_back(measure_rung(plan_.rungs[i], timing_, place_.path() / std::to_string(i)));
     }
@@ -56,12 +58,13 @@ class PlanRun {
   void measure_attacks() {
     if (plan_.attacks.empty() || was_interrupted()) return;
     findings_.attacks = bench::AttackReport{plan_.attacked, timing_.open_loop_per_s.value_or(0), {}};
+    const auto begun = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < plan_.attacks.size() && !was_interrupted(); ++i) {
       const bench::Attack& attack = plan_.attacks[i];
       const bench::Rung group = bench::group_under(attack, plan_.attacked);
       const std::string name(attack.name);
-      progress_("attack " + std::to_string(i + 1) + " of " + std::to_string(plan_.attacks.size()) + ": " + name +
-                " ...");
+      progress_(progress_text(i, plan_.attacks.size(), "attacks", std::chrono::steady_clock::now() - begun) + "; " +
+                name + " ...");
       // Each attack gets its own baseline, because the speed of a shared machine changes within minutes.
       const bench::FaultFree fault_free = measure_fault_free(group, timing_, place_.path() / "no-fault");
       findings_.attacks->results.push_back(measure_attack(attack, group, timing_, fault_free, place_.path() / name));

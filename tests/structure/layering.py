@@ -21,13 +21,14 @@ ALLOWED = {
     "harbor": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
 }
 ALLOWED["bench/live"] = set(ALLOWED)
+ALLOWED["gateway"] = {"replication", "net", "node", "harbor"}
 ALLOWED["cli"] = set(ALLOWED)
 # Narrower than the folder: net knows pbft's messages, not its engine.
 ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("net", "raft"): {"raft/messages.hpp", "raft/entry.hpp"}}
 # Third-party headers that one folder alone may use.
 ONLY_USER = {"sodium.h": "crypto", "sodium/": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net",
-             "nlohmann/": "cli"}
+             "nlohmann/": "cli", "boost/": "gateway"}
 CLI11_USER = "cli/command_line.cpp"
 # node/ gets its clocks from outside.
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")

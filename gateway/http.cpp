@@ -1,0 +1,178 @@
+#include "gateway/http.hpp"
+
+// Boost 1.74 needs this first.
+// clang-format off
+#include <utility>
+// clang-format on
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http.hpp>
+#include <charconv>
+#include <list>
+#include <optional>
+
+#include "harbor/user_error.hpp"
+
+namespace breakwater::gateway {
+
+namespace asio = boost::asio;
+namespace http = boost::beast::http;
+using Tcp = asio::ip::tcp;
+using Failure = boost::system::error_code;
+
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail) {
+  const std::string title(http::obsolete_reason(static_cast<http::status>(status)));
+  return {status, "application/problem+json",
+          R"({"type":"about:blank","title":")" + title + R"(","status":)" + std::to_string(status) + R"(,"reason":")" +
+              reason + R"(","detail":")" + detail + "\"}\n"};
+}
+
+struct HttpServer::Inner {
+  // Connections live in the handlers that `io` holds. So what they refer to comes before it.
+  std::size_t connections = 0;
+  std::list<Connection*> waiting;  // for their client, the longest first
+  Handler handler;
+  asio::io_context io{1};
+  Tcp::acceptor acceptor{io};
+  asio::steady_timer pause{io};
+
+  void accept();
+};
+
+// It lives as long as a read, a write or a response is under way.
+class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) { ++server_.connections; }
+  ~Connection() {
+    stop_waiting();
+    --server_.connections;
+  }
+
+  void read() {
+    parser_.emplace();
+    parser_->header_limit(kMostHeaderBytes);
+    parser_->body_limit(kMostBodyBytes);
+    wait_for_client();
+    http::async_read(socket_, buffer_, *parser_,
+                     [self = shared_from_this()](const Failure& failure, std::size_t) { self->on_request(failure); });
+  }
+  void close() {
+    stop_waiting();
+    Failure ignored;
+    socket_.close(ignored);
+  }
+  std::chrono::steady_clock::time_point until() const { return until_; }
+
+ private:
+  void wait_for_client() {
+    stop_waiting();
+    until_ = std::chrono::steady_clock::now() + kPatience;
+    place_ = server_.waiting.insert(server_.waiting.end(), this);
+  }
+  void stop_waiting() {
+    if (place_) server_.waiting.erase(*std::exchange(place_, std::nullopt));
+  }
+
+  // After a request that is not clear, nobody knows where the next one begins. So the connection ends.
+  void on_request(const Failure& failure) {
+    stop_waiting();
+    is_head_ = keeps_alive_ = false;
+    if (failure == http::error::header_limit) return write(problem(431, "oversized", "the headers are too long"));
+    if (failure == http::error::body_limit) return write(problem(413, "oversized", "the body is too long"));
+    const bool is_malformed = failure.category() == Failure(http::error::bad_method).category();
+    if (failure == http::error::end_of_stream || (failure && !is_malformed)) return;
+    const http::request<http::string_body>& in = parser_->get();
+    if (failure || in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
+      return write(problem(400, "malformed", "this is no HTTP request with one Host"));
+    if (in.count(http::field::transfer_encoding) > 0) return write(problem(411, "malformed", "send Content-Length"));
+    is_head_ = in.method() == http::verb::head;
+    keeps_alive_ = in.keep_alive();
+    const std::string target(in.target());
+    const HttpRequest request{is_head_ ? "GET" : std::string(in.method_string()), target.substr(0, target.find('?')),
+                              std::string(in[http::field::host]), std::string(in[http::field::origin])};
+    // The last owner must let go on the server's thread.
+    const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
+    server_.handler(request, [owner, &io = server_.io](HttpResponse response) {
+      asio::post(io, [self = std::move(*owner), out = std::move(response)]() mutable { self->write(std::move(out)); });
+    });
+  }
+
+  void write(HttpResponse response) {
+    out_ = {};
+    out_.result(response.status);
+    out_.keep_alive(keeps_alive_);
+    out_.set(http::field::content_type, response.type);
+    out_.set(http::field::cache_control, "no-store");
+    out_.set("X-Content-Type-Options", "nosniff");
+    for (const auto& [name, value] : response.headers) out_.set(name, value);
+    out_.content_length(response.body.size());
+    if (!is_head_) out_.body() = std::move(response.body);
+    wait_for_client();
+    http::async_write(socket_, out_, [self = shared_from_this()](const Failure& failure, std::size_t) {
+      if (!failure && self->keeps_alive_) self->read();
+    });
+  }
+
+  Inner& server_;
+  Tcp::socket socket_;
+  boost::beast::flat_buffer buffer_{kMostHeaderBytes + kMostBodyBytes};
+  std::optional<http::request_parser<http::string_body>> parser_;
+  http::response<http::string_body> out_;
+  bool is_head_ = false, keeps_alive_ = false;
+  std::optional<std::list<Connection*>::iterator> place_;
+  std::chrono::steady_clock::time_point until_;
+};
+
+void HttpServer::Inner::accept() {
+  acceptor.async_accept([this](const Failure& failure, Tcp::socket socket) {
+    const bool is_full = failure || connections >= kMostConnections;  // a failure means that no descriptor is free
+    const bool makes_room = is_full && !waiting.empty();
+    if (makes_room) waiting.front()->close();
+    if (!failure && (!is_full || makes_room)) std::make_shared<Connection>(*this, std::move(socket))->read();
+    if (!failure) return accept();
+    pause.expires_after(std::chrono::milliseconds(10));
+    pause.async_wait([this](const Failure&) { accept(); });
+  });
+}
+
+HttpServer::HttpServer(const std::string& listen) : inner_(std::make_unique<Inner>()) {
+  const std::size_t colon = std::min(listen.rfind(':'), listen.size());
+  std::string host = listen.substr(0, colon);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  const std::string digits = listen.substr(std::min(colon + 1, listen.size()));
+  std::uint16_t port = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
+  Failure failure;
+  const asio::ip::address address = asio::ip::make_address(host == "localhost" ? "127.0.0.1" : host, failure);
+  if (failure || error != std::errc() || end != digits.data() + digits.size())
+    throw UserError("--listen " + listen + ": give an address and a port, such as 127.0.0.1:8080");
+  const Tcp::endpoint place(address, port);
+  Tcp::acceptor& acceptor = inner_->acceptor;
+  acceptor.open(place.protocol(), failure);
+  if (!failure) acceptor.set_option(Tcp::acceptor::reuse_address(true), failure);
+  if (!failure) acceptor.bind(place, failure);
+  if (!failure) acceptor.listen(Tcp::acceptor::max_listen_connections, failure);
+  if (failure) throw UserError("--listen " + listen + ": " + failure.message() + "; choose another address or port");
+}
+
+HttpServer::~HttpServer() = default;
+
+std::string HttpServer::address() const {
+  const Tcp::endpoint place = inner_->acceptor.local_endpoint();
+  const std::string host = place.address().to_string();
+  return (place.address().is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(place.port());
+}
+
+void HttpServer::run(Handler handler, const std::function<bool()>& should_stop) {
+  inner_->handler = std::move(handler);
+  inner_->accept();
+  while (!should_stop()) {
+    inner_->io.run_for(std::chrono::milliseconds(100));
+    std::list<Connection*>& waiting = inner_->waiting;
+    while (!waiting.empty() && waiting.front()->until() < std::chrono::steady_clock::now()) waiting.front()->close();
+  }
+}
+
+}  // namespace breakwater::gateway

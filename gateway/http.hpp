@@ -1,0 +1,52 @@
+// An HTTP/1.1 server. Boost.Beast takes a minute to compile, so only http.cpp includes it.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+namespace breakwater::gateway {
+
+struct HttpRequest {
+  std::string method, path;  // the path has no query
+  std::string host, origin;  // the headers; empty if absent
+};
+
+struct HttpResponse {
+  unsigned status = 200;
+  std::string type, body;
+  std::map<std::string, std::string> headers = {};
+};
+
+// An error in the form of RFC 9457. The caller guarantees texts that JSON need not escape.
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);
+
+// It serves on the thread that calls run(). A connection has one request at a time.
+class HttpServer {
+ public:
+  // When there are more connections, the one that has waited longest for a request is closed.
+  static constexpr std::size_t kMostConnections = 1024;
+  static constexpr std::uint32_t kMostHeaderBytes = 8 * 1024, kMostBodyBytes = 64 * 1024;
+  static constexpr std::chrono::seconds kPatience{10};  // for a whole request, and for taking a response
+
+  // Call it once, from any thread, while the server exists.
+  using Respond = std::function<void(HttpResponse)>;
+  using Handler = std::function<void(const HttpRequest&, Respond)>;
+
+  // `listen` is ADDRESS:PORT; port 0 takes a free one. Throws UserError.
+  explicit HttpServer(const std::string& listen);
+  ~HttpServer();
+
+  std::string address() const;  // ADDRESS:PORT
+  // Returns soon after `should_stop` does.
+  void run(Handler handler, const std::function<bool()>& should_stop);
+
+ private:
+  struct Inner;
+  class Connection;
+  std::unique_ptr<Inner> inner_;
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,84 @@
+#include "gateway/lookout.hpp"
+
+#include <iostream>
+#include <utility>
+
+#include "gateway/metrics.hpp"
+#include "harbor/checkup.hpp"
+#include "replication/printable.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+HttpResponse unavailable(const std::string& reason, const std::string& detail) {
+  HttpResponse response = problem(503, reason, detail);
+  response.headers["Retry-After"] = "1";
+  return response;
+}
+
+void tell_all(std::vector<HttpServer::Respond>& waiting, const HttpResponse& response) {
+  for (const HttpServer::Respond& respond : std::exchange(waiting, {})) respond(response);
+}
+
+}  // namespace
+
+Lookout::Lookout(std::filesystem::path harbor, std::chrono::milliseconds patience)
+    : harbor_(std::move(harbor)), patience_(patience), thread_([this] { work(); }) {}
+
+Lookout::~Lookout() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+  }
+  has_news_.notify_one();
+  thread_.join();
+  for (Waiting* waiting : {&for_metrics_, &for_readiness_})
+    tell_all(*waiting, unavailable("stopping", "the gateway stops"));
+}
+
+void Lookout::add(Waiting& waiting, HttpServer::Respond respond) {
+  const std::lock_guard lock(mutex_);
+  waiting.push_back(std::move(respond));
+  has_news_.notify_one();
+}
+
+void Lookout::work() {
+  for (std::unique_lock lock(mutex_);;) {
+    has_news_.wait(lock, [&] { return is_stopping_ || !for_metrics_.empty() || !for_readiness_.empty(); });
+    if (is_stopping_) return;
+    Waiting for_metrics = std::exchange(for_metrics_, {}), for_readiness = std::exchange(for_readiness_, {});
+    lock.unlock();
+    try {
+      answer(for_metrics, for_readiness);
+    } catch (const std::runtime_error& error) {  // UserError, or a file; callers must not learn the paths
+      std::cerr << "breakwater: " + printable(error.what()) + "\n";
+      for (Waiting* waiting : {&for_metrics, &for_readiness})
+        tell_all(*waiting, unavailable("harbor", "the gateway cannot use its harbor; its log says why"));
+    }
+    lock.lock();
+    has_news_.wait_for(lock, kRest, [&] { return is_stopping_; });
+  }
+}
+
+// It reads cluster.toml each time, because the keys may have changed.
+void Lookout::answer(Waiting& for_metrics, Waiting& for_readiness) const {
+  Harbor harbor = open_harbor(harbor_);
+  const GroupStatus group = ask_group(harbor, patience_, false);
+  if (group.later) harbor.config.move_to(*group.later);
+  const std::string slot = std::to_string(group.reached(harbor.quorums(), &StatusReport::executed).value);
+  const auto tell = [&](Waiting& waiting, HttpResponse response) {
+    response.headers["Breakwater-Slot"] = slot;
+    tell_all(waiting, response);
+  };
+  if (!for_metrics.empty())
+    tell(for_metrics, {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(harbor.config, group)});
+  if (for_readiness.empty()) return;
+  if (!group.quorum_healthy)
+    return tell(for_readiness, unavailable("no_quorum", "no quorum works; run 'breakwater doctor'"));
+  if (try_a_command(harbor, patience_) != Trial::answered)
+    return tell(for_readiness, unavailable("no_answer", "a command was not answered in time; run 'breakwater doctor'"));
+  tell(for_readiness, {200, "text/plain", "ready\n"});
+}
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,42 @@
+#include "harbor/checkup.hpp"
+
+#include "booking/commands.hpp"
+#include "harbor/hosts.hpp"
+#include "harbor/interrupts.hpp"
+
+namespace breakwater {
+
+Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience) {
+  if (is_stopped(harbor)) return Trial::not_sent;
+  HarborClient client(harbor, asking_client(harbor), nullptr, HarborClient::kOne);
+  std::optional<Outcome> outcome;
+  client.submit({booking::encode(booking::ShowEpoch{})}, patience, [&](const Outcome& o) { outcome = o; });
+  while (!outcome && !was_interrupted()) pump({&client});
+  if (!outcome || outcome->number == RequestNumber(0)) return Trial::not_sent;
+  if (outcome->status == ReplyStatus::key_refused) return Trial::key_refused;
+  return outcome->status == ReplyStatus::executed ? Trial::answered : Trial::unanswered;
+}
+
+Checkup check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
+  Harbor harbor = open_harbor(dir);
+  const std::uint32_t on_file = harbor.config.number;
+  const auto look = [&] {
+    GroupStatus group = ask_group(harbor, std::min<std::chrono::milliseconds>(patience, std::chrono::seconds(3)), true);
+    if (group.later) harbor.config.move_to(*group.later);
+    return group;
+  };
+  const GroupStatus before = look();
+  const Trial trial = try_a_command(harbor, patience);
+  GroupStatus group = look();
+  const auto reached = [&](const GroupStatus& g) { return g.reached(harbor.quorums(), &StatusReport::executed); };
+  const bool has_moved_on = before.reports.size() >= harbor.quorums().weak && reached(group) > reached(before);
+  Checkup checkup{harbor, on_file, asking_client(harbor), trial, has_moved_on, std::move(group), {}, {}};
+  for (const auto& [id, member] : harbor.config.replicas) {
+    if (checkup.group.reports.contains(id)) continue;
+    checkup.processes[id] = process_of(harbor, member);
+    if (is_known_to_be_local(member.host) && is_listening(member)) checkup.listening.insert(id);
+  }
+  return checkup;
+}
+
+}  // namespace breakwater

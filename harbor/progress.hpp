@@ -1,0 +1,33 @@
+// Shows how far long work has come, how fast it goes, and how long it will still take.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace breakwater {
+
+// "1200 of 5000 commands, 400 a second, 10 s left". Without `total`, it has no time left.
+std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& things,
+                          std::chrono::duration<double> elapsed);
+
+// One line on stderr, if that is a terminal. It is erased when this object ends. One thread.
+class ProgressLine {
+ public:
+  ProgressLine(std::string things, std::optional<std::uint64_t> total) : things_(std::move(things)), total_(total) {}
+  ~ProgressLine();
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+
+  // Cheap to call often: it draws a few times a second. `more` follows the figures.
+  void show(std::uint64_t done, const std::string& more = "");
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  std::string things_;
+  std::optional<std::uint64_t> total_;
+  Clock::time_point started_ = Clock::now(), next_ = started_;
+  bool is_drawn_ = false;
+};
+
+}  // namespace breakwater
