@@ -4,6 +4,7 @@
 
 #include "chain/carried_proof.hpp"
 #include "crypto/digest.hpp"
+#include "harbor/given_up_files.hpp"
 #include "harbor/offline_store.hpp"
 #include "harbor/ownership.hpp"
 #include "harbor/proof_file.hpp"
@@ -135,12 +136,12 @@ std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const Harbor& h
   const Border* const end = present.end_of(then);
   const bool is_in_chain = end != nullptr && end->is_break && end->slot == checkpoint;
   const Chain before = present.up_to(is_in_chain ? then : present.eras().front());
-  const std::string name = harbor.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
+  // A restore may have been signed here, and never finished.
+  const auto could_be_it = [&](const Border& border) { return border.is_break && border.slot <= checkpoint; };
+  if (std::ranges::none_of(present.borders(), could_be_it)) return {};
   std::vector<Chain> chains;
-  for (std::size_t i = 0; i < FormerStores::kMost; ++i) {
-    const auto former = load_cluster_config(i == 0 ? name : name + "-" + std::to_string(i));
-    if (!former || former->cluster != harbor.config.cluster) continue;
-    chains.push_back(former->chain());
+  for (const ClusterConfig& former : given_up_files(harbor, checkpoint)) {
+    chains.push_back(former.chain());
     static_cast<void>(chains.back().follow(before.borders(), Chain::Breaks::trusted));  // the file may be older
   }
   if (chains.empty() && is_in_chain) chains.push_back(before);

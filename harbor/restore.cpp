@@ -4,6 +4,7 @@
 
 #include "harbor/backup.hpp"
 #include "harbor/console.hpp"
+#include "harbor/given_up_files.hpp"
 #include "harbor/group_status.hpp"
 #include "harbor/guest.hpp"
 #include "harbor/homes.hpp"
@@ -205,6 +206,25 @@ std::optional<Border> signed_break_with_keys_here(const Harbor& harbor, const au
   return fits && std::ranges::any_of(last.next.replicas, is_here) ? std::optional(last) : std::nullopt;
 }
 
+// The last signer wrote this cluster.toml. It must hold nothing but what a signer on this machine has agreed to.
+void expect_as_signed_here(const Harbor& harbor, const audit::CheckpointFile& file) {
+  const Chain chain = harbor.config.chain();
+  const auto explains_it = [&](const ClusterConfig& kept) {
+    const auto clients = audit::clients_in(file, kept.clients);
+    if (!clients || *clients != harbor.config.clients || audit::refusal_of_break(file, chain, kept.clients))
+      return false;
+    if (kept.bench != harbor.config.bench || kept.fault_injection != harbor.config.fault_injection) return false;
+    return std::ranges::any_of(*clients, [&](const auto& client) {
+      const auto keys = KeyFiles(harbor.client_dir(client.second.name)).find(client.second.keys());
+      return keys && OperatorKey{client.first.value, *keys}.has_signed(chain.borders().back());
+    });
+  };
+  if (std::ranges::any_of(given_up_files(harbor, file.sequence), explains_it)) return;
+  throw refused(
+      harbor.cluster_file().string() + " is not what was signed on this machine: its restore, its signatures or its " +
+      "clients differ. Give it to no host; go back to cluster.toml.given-up-at-" + std::to_string(file.sequence.value));
+}
+
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
   RestorePlan plan{{}, harbor.config.present(), {}, authority_over(file, harbor).signers};
   plan.change.ends = border.previous;
@@ -267,6 +287,7 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
   std::optional<Border> border = signed_break_with_keys_here(harbor, file);
   if (!border) border = draft_in(draft, file);
   const bool is_recorded = border && border->name() == harbor.config.chain().latest().name;
+  if (is_recorded) expect_as_signed_here(harbor, file);
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
   if (!is_recorded) {
     const Border own = sketch_break(harbor, file, wishes);
@@ -293,6 +314,7 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
     if (const auto refusal = audit::refusal_of(file, chain))
       throw refused("the hosts could not import " + checkpoint_file + ": " + *refusal + ". Nothing was changed");
+    keep_given_up_file(harbor, file.sequence);
     Writer signed_so_far;
     encode(signed_so_far, *border);
     draft.write(signed_so_far.bytes());
@@ -302,8 +324,6 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
                         " along, and runs the same command with their own --as");
     }
     tell_of_clients(harbor.config.clients, restored.config.clients, advice);
-    std::filesystem::copy_file(harbor.cluster_file(), unused(harbor.cluster_file().string() + ".given-up-at-" +
-                                                             std::to_string(file.sequence.value)));
     restored.config.move_to(chain);
     if (const auto saved = save_cluster_config(harbor.cluster_file(), restored.config); !saved)
       throw UserError(saved.error().message);

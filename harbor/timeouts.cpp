@@ -11,28 +11,30 @@ namespace {
 // An election or a view change is several writes and messages in a row.
 constexpr std::uint64_t kStepsInATimeout = 3;
 
-// The largest value that a weak quorum reaches, so no liar can block a change with it.
-std::uint64_t reached_by_weak(std::vector<std::uint64_t> values, std::uint32_t weak) {
-  std::ranges::sort(values, std::greater{});
-  return values.size() < weak ? 0 : values[weak - 1];
+// What the best quorum needs. So a liar can block a change only if the group depends on it anyway.
+std::uint64_t need_of_quorum(std::vector<std::uint64_t> values, std::size_t quorum) {
+  std::ranges::sort(values);
+  return values.empty() ? 0 : values[std::min(quorum, values.size()) - 1];
 }
 
 }  // namespace
 
 void expect_timeouts_to_fit(const Configuration& present, const Configuration& next, const GroupStatus& status) {
-  const std::uint32_t weak = present.quorums().weak;
+  const std::uint32_t quorum = next.quorums().quorum;
+  std::set<ReplicaId> staying = status.voting();
+  std::erase_if(staying, [&](ReplicaId id) { return next.member(id) == nullptr || !status.clocks_ahead.contains(id); });
   std::vector<std::uint64_t> steps_ms, skews_ms;
-  for (const auto& [id, report] : status.reports) {
+  for (const ReplicaId id : staying) {
+    const StatusReport& report = status.reports.at(id);
     std::vector<std::uint64_t> trips_us, apart_ms;
-    for (const auto& [peer, member] : present.replicas)
+    for (const ReplicaId peer : staying) {
       trips_us.push_back(counter(report, "round_trip_us_to_" + std::to_string(peer.value)));
-    steps_ms.push_back(counter(report, "store_sync_lately_us") / 1000 + reached_by_weak(trips_us, weak) / 1000);
-    if (!status.clocks_ahead.contains(id)) continue;
-    for (const auto& [peer, ahead] : status.clocks_ahead)
-      apart_ms.push_back(std::chrono::abs(ahead - status.clocks_ahead.at(id)).count());
-    skews_ms.push_back(reached_by_weak(apart_ms, weak));
+      apart_ms.push_back(std::chrono::abs(status.clocks_ahead.at(peer) - status.clocks_ahead.at(id)).count());
+    }
+    steps_ms.push_back(counter(report, "store_sync_lately_us") / 1000 + need_of_quorum(trips_us, quorum) / 1000);
+    skews_ms.push_back(need_of_quorum(apart_ms, quorum));
   }
-  const std::uint64_t step_ms = reached_by_weak(steps_ms, weak), skew_ms = reached_by_weak(skews_ms, weak);
+  const std::uint64_t step_ms = need_of_quorum(steps_ms, quorum), skew_ms = need_of_quorum(skews_ms, quorum);
   for (const Setting& setting : all_settings()) {
     const bool is_skew = setting.name == "max_clock_skew_ms";
     if (!is_skew && setting.name != "election_timeout_ms" && setting.name != "view_change_timeout_cap_ms") continue;

@@ -42,20 +42,25 @@ void Door::admit(Admitted admitted, bool has_new_keys) {
 }
 
 void Door::expect_from(std::multiset<std::string> addresses) {
-  familiar_ = std::move(addresses);
+  const std::multiset<std::string> before = std::exchange(familiar_, std::move(addresses));
   std::set<std::uint32_t> owners;
   for (const auto& [key, owner] : rules_.admitted) owners.insert(owner);
   std::erase_if(came_from_, [&](const auto& entry) { return !owners.contains(entry.first); });
   for (const auto& [owner, address] : came_from_) familiar_.insert(address);
   familiar_.erase("");
+  for (const std::string& address : before) {
+    if (!familiar_.contains(address)) connections_.no_longer_familiar(address);
+  }
 }
 
-// Each owner makes one address familiar, so a liar cannot do that for a whole flood.
+// Each owner makes one address familiar at a time, so a liar cannot do that for a whole flood.
 void Door::remember_address(std::uint32_t owner, const std::string& address) {
   if (address.empty()) return;
-  const auto [known, is_new] = came_from_.try_emplace(owner, address);
-  if (!is_new) familiar_.erase(familiar_.find(std::exchange(known->second, address)));
   familiar_.insert(address);
+  const std::string before = std::exchange(came_from_[owner], address);
+  if (before.empty()) return;
+  familiar_.erase(familiar_.find(before));
+  if (!familiar_.contains(before)) connections_.no_longer_familiar(before);
 }
 
 void Door::retire(Id id, Connection& connection) {

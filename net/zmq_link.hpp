@@ -44,6 +44,7 @@ class Link {
   std::optional<std::chrono::microseconds> round_trip() const {
     return is_connected() ? tcp_.round_trip() : std::nullopt;
   }
+  const std::string& endpoint() const { return address_; }  // with an address; empty until one is known
   StreamSocket& socket() { return socket_; }
 
  private:

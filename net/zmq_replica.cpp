@@ -57,16 +57,11 @@ Door::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
   return keys;
 }
 
-// A host's name gives the empty address. The door learns its real one from the first connection.
-std::multiset<std::string> addresses_of_peers(const ReplicaTransportConfig& config) {
-  std::multiset<std::string> addresses;
-  for (const auto& [id, peer] : config.peers) {
-    std::string host = peer.endpoint.substr(0, peer.endpoint.rfind(':'));
-    host.erase(0, host.rfind('/') + 1);
-    std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-    addresses.insert(address_of(host));
-  }
-  return addresses;
+std::string address_in(const std::string& endpoint) {
+  std::string host = endpoint.substr(0, endpoint.rfind(':'));
+  host.erase(0, host.rfind('/') + 1);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  return address_of(host);
 }
 
 Door::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
@@ -143,6 +138,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void send_pack(FramePack& pack, Peer& peer);
   void send_pack(FramePack& pack, Door::Id connection);
   void count_and_clear(FramePack& pack, bool is_sent);
+  void expect_peers(Clock::time_point now);
   void tend_links(Clock::time_point now);
   bool is_read(ReplicaId id, const Peer& peer) const { return peer.answers && !replica_door_.has_to_wait(id.value); }
   bool wait_until(Clock::time_point deadline);
@@ -167,6 +163,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::uint64_t renewals_ = 0;             // shows that a handler may have ended the connection that is being read
   std::map<Door::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
   int wake_fd_ = -1;
+  Clock::time_point next_expectation_;
   std::set<ReplicaId> under_other_rules_;
 };
 
@@ -182,7 +179,6 @@ std::optional<TransportError> ZmqReplicaTransport::open_doors(std::chrono::milli
 }
 
 std::optional<TransportError> ZmqReplicaTransport::start() {
-  for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses_of_peers(config_));
   for (const auto& [id, peer] : config_.peers) {
     if (auto error = connect(id, peer)) return error;
   }
@@ -223,7 +219,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
 
   replica_door_.admit(keys_of_replicas(config_), has_new_keys);
   client_door_.admit(keys_of_clients(config_), has_new_keys);
-  for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses_of_peers(config_));
+  next_expectation_ = {};
   // Both doors close before either opens, because one may take the port of the other.
   if (replica_door_.socket().listens_elsewhere(config_.bind_replicas)) replica_door_.stop_listening();
   if (client_door_.socket().listens_elsewhere(config_.bind_clients)) client_door_.stop_listening();
@@ -293,7 +289,17 @@ void ZmqReplicaTransport::send_pack(FramePack& pack, Door::Id connection) {
   count_and_clear(pack, client_door_.send(connection, pack.bytes()));
 }
 
+// The address behind a host's name becomes known later, and may change.
+void ZmqReplicaTransport::expect_peers(Clock::time_point now) {
+  if (now < next_expectation_) return;
+  next_expectation_ = now + std::chrono::seconds(1);
+  std::multiset<std::string> addresses;
+  for (const auto& [id, peer] : peers_) addresses.insert(address_in(peer.link->endpoint()));
+  for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses);
+}
+
 void ZmqReplicaTransport::tend_links(Clock::time_point now) {
+  expect_peers(now);
   for (auto& [id, peer] : peers_) {
     peer.link->tend(now);
     if (peer.unsent.empty() || (!peer.link->is_connected() && peer.link->is_hurried(now))) continue;

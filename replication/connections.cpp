@@ -47,6 +47,15 @@ void Connections::left(Id id) {
   familiar_ -= is_familiar(known.mapped());
 }
 
+void Connections::no_longer_familiar(const std::string& address) {
+  const auto held = held_.find(Address(address, true));
+  if (held == held_.end()) return;
+  for (const Id id : std::set(held->second)) {
+    left(id);
+    add(id, Address(address, false));
+  }
+}
+
 void Connections::add(Id id, const Holder& holder) {
   held_[holder].insert(id);
   holders_.emplace(id, holder);

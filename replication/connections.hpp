@@ -32,6 +32,8 @@ class Connections {
   // The connection is about to be closed. It still takes room, but no longer counts against its owner.
   void retire(Id id);
   void left(Id id);
+  // The strangers of this address lose the room of the familiar ones.
+  void no_longer_familiar(const std::string& address);
 
   std::size_t size() const { return holders_.size(); }
   std::size_t strangers() const { return strangers_; }

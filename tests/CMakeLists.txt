@@ -94,6 +94,14 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME package COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/packaging/package_test.py
                                 ${CMAKE_BINARY_DIR} ${CMAKE_CPACK_COMMAND})
   set_tests_properties(package PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+  add_library(bw_bad_host MODULE watch/bad_host.cpp)
+  target_link_libraries(bw_bad_host PRIVATE ${CMAKE_DL_LIBS})
+  foreach(part doctor gateway host)
+    add_test(NAME watch_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/watch)
+    set_tests_properties(watch_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
+      "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
+  endforeach()
   add_test(NAME torture COMMAND ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.2 --seed 1)
   set_tests_properties(torture PROPERTIES TIMEOUT 600)
 endif()

@@ -1,5 +1,6 @@
 """Who may restore a group, what they sign, and snapshots that are older than a change of operators."""
 import itertools
+import re
 import shutil
 
 from rig import HarborTest, wait_until
@@ -140,6 +141,11 @@ class Restore(HarborTest):
         self.restore("snapshot", "--as", "operator", expect=1)
         (self.dir / "restore.pending").rename(carols / "restore.pending")
         self.restore("snapshot", "--as", "carol", harbor=carols)
+        # The last signer writes that file, so it could put its own key in the place of a desk's or an operator's.
+        signed = (carols / "cluster.toml").read_text()
+        key = re.search(r'name = "desk-1"\nrole = .*\nkey = "(\w+)"', signed)[1]
+        (self.dir / "cluster.toml").write_text(signed.replace(key, key[::-1]))
+        self.assertIn("not what was signed", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
         shutil.copy(carols / "cluster.toml", self.dir)
         self.assertEqual(self.restore("snapshot", "--as", "operator")["outcome"], "restored")
         self.run_words("start", "--detach")

@@ -150,7 +150,7 @@ class Booted(Machine):
             directory.mkdir(exist_ok=True)
             (directory / "override.conf").write_text(self.LEARNER)
             self.as_root("systemctl", "daemon-reload")
-        self.as_root("systemctl", "enable", "--now", self.unit)
+        self.as_root("systemctl", "enable", "--now", self.unit, check=False)  # it fails if the replica refuses to start
 
     def stop(self):
         self.as_root("systemctl", "stop", self.unit)

@@ -18,7 +18,7 @@ SKIPPED = 77
 TOOLS = {"dpkg-deb": "dpkg", "dpkg-shlibdeps": "dpkg-dev", "file": "file"}
 UNIT = "usr/lib/systemd/system/breakwater-replica@.service"
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
-SETTINGS = {"Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM", "User": "breakwater",
+SETTINGS = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM", "User": "breakwater",
             "StateDirectory": "breakwater", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "CapabilityBoundingSet": "",
             "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i"}
 BOUNDS = ("MemoryMax", "LimitNOFILE", "TimeoutStopSec", "RestartSec", "StartLimitBurst")
@@ -71,6 +71,10 @@ class Package(unittest.TestCase):
         modes = {name.removeprefix("./"): mode for mode, _, _, _, _, name in listed if mode[0] == "-"}
         sources = [ROOT / "README.md", *ROOT.glob("docs/**/*.*")]
         documents = {f"usr/share/doc/breakwater/{f.relative_to(ROOT)}" for f in sources}
+        commands = [line.split()[0] for line in run(self.root / "usr/bin/breakwater", "--complete", "").splitlines()]
+        documents |= {f"usr/share/man/man1/breakwater{name}.1.gz" for name in ["", *(f"-{c}" for c in commands)]}
+        documents |= {"usr/share/bash-completion/completions/breakwater", "usr/share/zsh/vendor-completions/_breakwater",
+                      "usr/share/fish/vendor_completions.d/breakwater.fish"}
         self.assertEqual(set(modes), documents | {"usr/bin/breakwater", UNIT, "usr/lib/sysusers.d/breakwater.conf",
                                                   "usr/lib/tmpfiles.d/breakwater.conf"})
         self.assertEqual({name for name, mode in modes.items() if mode != "-rw-r--r--"}, {"usr/bin/breakwater"})

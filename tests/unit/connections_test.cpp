@@ -76,6 +76,15 @@ BOOST_AUTO_TEST_CASE(a_flood_from_many_addresses_does_not_end_the_handshake_of_a
   BOOST_TEST((connections.came(2000, "a newcomer") != 2000u));
 }
 
+BOOST_AUTO_TEST_CASE(a_liar_that_moves_on_leaves_no_familiar_connections_behind) {
+  Connections connections(kRoomForReplicas);
+  connections.came(1, "a member", true);
+  for (Connections::Id id = 2; id < 2000; ++id) {
+    BOOST_REQUIRE((connections.came(id, "liar " + std::to_string(id), true) != 1u));
+    connections.no_longer_familiar("liar " + std::to_string(id));
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

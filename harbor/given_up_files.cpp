@@ -1,0 +1,33 @@
+#include "harbor/given_up_files.hpp"
+
+#include <algorithm>
+
+#include "node/former_stores.hpp"
+
+namespace breakwater {
+
+namespace {
+
+std::string first_given_up_file(const Harbor& harbor, SequenceNumber checkpoint) {
+  return harbor.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
+}
+
+}  // namespace
+
+std::vector<ClusterConfig> given_up_files(const Harbor& harbor, SequenceNumber checkpoint) {
+  const std::string first = first_given_up_file(harbor, checkpoint);
+  std::vector<ClusterConfig> files;
+  for (std::size_t i = 0; i < FormerStores::kMost; ++i) {
+    auto file = load_cluster_config(i == 0 ? first : first + "-" + std::to_string(i));
+    if (file && file->cluster == harbor.config.cluster) files.push_back(std::move(*file));
+  }
+  return files;
+}
+
+void keep_given_up_file(const Harbor& harbor, SequenceNumber checkpoint) {
+  if (std::ranges::count(given_up_files(harbor, checkpoint), to_toml(harbor.config), to_toml) > 0) return;
+  const auto saved = save_cluster_config(unused(first_given_up_file(harbor, checkpoint)), harbor.config);
+  if (!saved) throw UserError(saved.error().message);
+}
+
+}  // namespace breakwater

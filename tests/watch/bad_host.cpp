@@ -1,0 +1,29 @@
+// For LD_PRELOAD: a host whose disk needs BW_SYNC_MS for each sync, or whose clock is BW_CLOCK_AHEAD_S ahead.
+#include <dlfcn.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <cstdlib>
+
+namespace {
+
+long setting(const char* name) {
+  const char* const text = std::getenv(name);
+  return text == nullptr ? 0 : std::atol(text);
+}
+
+}  // namespace
+
+extern "C" int fdatasync(int fd) {
+  static const auto real = reinterpret_cast<int (*)(int)>(::dlsym(RTLD_NEXT, "fdatasync"));
+  ::usleep(static_cast<useconds_t>(1000 * setting("BW_SYNC_MS")));
+  return real(fd);
+}
+
+// The allocator calls this while it starts, and dlsym() would call the allocator.
+extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
+  const auto result = static_cast<int>(::syscall(SYS_clock_gettime, clock, time));
+  if (clock == CLOCK_REALTIME) time->tv_sec += setting("BW_CLOCK_AHEAD_S");
+  return result;
+}

@@ -1,0 +1,99 @@
+"""The gateway's metrics, and what it does with callers that mean harm."""
+import json
+import re
+import resource
+import socket
+import subprocess
+
+from watch_rig import MONITORING, WatchTest, get, wait_until
+
+
+class Gateway(WatchTest):
+    def connect(self):
+        connection = socket.create_connection(("127.0.0.1", int(self.url.rsplit(":", 1)[1])), timeout=120)
+        self.addCleanup(connection.close)
+        return connection
+
+    def statuses(self, raw):
+        connection = self.connect()
+        connection.sendall(raw.encode())
+        connection.shutdown(socket.SHUT_WR)
+        answer = b""
+        try:
+            while piece := connection.recv(65536):
+                answer += piece
+        except ConnectionResetError:  # it closed without reading all
+            pass
+        return [int(status) for status in re.findall(rb"HTTP/1.1 (\d+)", answer)]
+
+    def test_the_metrics_agree_with_status_under_both_engines(self):
+        self.start("--engine", "raft")
+        self.start_gateway()
+        for change in (["--set", "pipeline=4"], ["--engine", "pbft", "--add", "127.0.0.1"]):
+            self.change(*change)
+            self.run_words("status", "--wait")
+            before = self.metrics()
+            self.reserve(len(change))
+            replicas, after = self.ask("status", "--wait")["replicas"], self.metrics()
+            for replica in replicas:
+                of = f'{{replica="{replica["id"]}"}}'
+                self.assertEqual(after["executed_slot" + of], replica["executed"])
+                self.assertEqual(after["commands_total" + of], before["commands_total" + of] + 1)
+                self.assertGreater(after["store_sync_seconds_count" + of], before["store_sync_seconds_count" + of])
+            self.assertTrue(any(after[name] > before[name] for name in after if name.startswith("commit_seconds_count")))
+            self.assertEqual(after["faults_left"], 1)
+            self.assertGreater(after['peer_round_trip_seconds{replica="0",peer="1"}'], 0)
+
+    def test_the_documents_name_exactly_the_metrics_that_exist(self):
+        self.start()
+        self.start_gateway()
+        served = set(re.findall(r"^# TYPE (\w+)", get(self.url + "/metrics")[1], re.MULTILINE))
+
+        def named(file):
+            return {re.sub("_(bucket|sum|count)$", "", name) for name in re.findall(r"breakwater_\w+", (MONITORING / file).read_text())}
+
+        self.assertEqual(named("monitoring.md"), served)
+        self.assertEqual((named("alerts.yml") | named("dashboard.json")) - served, set())
+
+    def test_prometheus_accepts_the_metrics_the_rules_and_the_dashboards_queries(self):
+        promtool = self.need("promtool")
+        self.start()
+        self.start_prometheus()
+        subprocess.run([promtool, "check", "metrics"], input=get(self.url + "/metrics")[1], text=True, check=True)
+        subprocess.run([promtool, "check", "rules", MONITORING / "alerts.yml"], check=True, stdout=subprocess.DEVNULL)
+        self.start_load()
+        for panel in json.loads((MONITORING / "dashboard.json").read_text())["panels"]:
+            query = panel["targets"][0]["expr"].replace("$gateway", self.url.removeprefix("http://")).replace("$__rate_interval", "1m")
+            wait_until(lambda: self.query(query), panel["title"] + " has data")
+
+    def test_foreign_pages_and_unclear_requests_are_refused(self):
+        self.run_words("init", "--desks", 1)
+        self.start_gateway("--name", "watch.example")
+        for headers, status in (({}, 200), ({"Host": "Watch.Example:80"}, 200), ({"Host": "[::1]:80"}, 200), ({"Origin": self.url}, 200),
+                                ({"Host": "evil.example"}, 403), ({"Host": "127.0.0.1.evil.example"}, 403),
+                                ({"Origin": "http://127.0.0.1:1"}, 403), ({"Origin": "null"}, 403)):
+            self.assertEqual(get(self.url + "/healthz", **headers)[0], status, headers)
+        self.assertEqual(json.loads(get(self.url + "/readyz")[1])["reason"], "no_quorum")
+        good = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
+        for first, statuses in ((good + "\r\n", [200, 200]), (good.replace("GET", "POST") + "\r\n", [405, 200]),
+                                (good.replace("healthz", "other") + "\r\n", [404, 200]), ("junk\r\n\r\n", [400]),
+                                (good + "Host: other\r\n\r\n", [400]), (good + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", [400]),
+                                (good + "Transfer-Encoding: x\r\n\r\n", [411]), (good + "Content-Length: 99999999\r\n\r\n", [413]),
+                                (good + "A: " + "a" * 9000 + "\r\n\r\n", [431])):
+            self.assertEqual(self.statuses(first + good + "\r\n"), statuses, first[:80])
+        self.assertIn("--listen", self.run_words("gateway", "--listen", self.url.removeprefix("http://"), expect=2)[1])
+
+    def test_idle_connections_keep_nobody_out_and_many_callers_share_one_command(self):
+        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 4096), hard))
+        self.start()
+        self.start_gateway("--timeout", 60)
+        idle = [self.connect() for _ in range(1200)]
+        self.assertEqual(idle[0].recv(1), b"")
+        before = self.ask("status", "--wait")["replicas"][0]["executed"]
+        callers = [self.connect() for _ in range(200)]
+        for caller in callers:
+            caller.sendall(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        self.assertEqual({caller.recv(12) for caller in callers}, {b"HTTP/1.1 200"})
+        self.assertLess(self.replicas()[0]["executed"] - before, len(callers) / 4)
+        self.stop_gateway()
