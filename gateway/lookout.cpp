@@ -61,24 +61,20 @@ void Lookout::work() {
   }
 }
 
-// It reads cluster.toml each time, because the keys may have changed.
+// It reads cluster.toml each time, because the keys may have changed. A trial does not wait for silent replicas, so it
+// goes first.
 void Lookout::answer(Waiting& for_metrics, Waiting& for_readiness) const {
   Harbor harbor = open_harbor(harbor_);
+  if (!for_readiness.empty()) {
+    tell_all(for_readiness,
+             try_a_command(harbor, patience_) == Trial::answered
+                 ? HttpResponse{200, "text/plain", "ready\n"}
+                 : unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'"));
+  }
+  if (for_metrics.empty()) return;
   const GroupStatus group = ask_group(harbor, patience_, false);
   if (group.later) harbor.config.move_to(*group.later);
-  const std::string slot = std::to_string(group.reached(harbor.quorums(), &StatusReport::executed).value);
-  const auto tell = [&](Waiting& waiting, HttpResponse response) {
-    response.headers["Breakwater-Slot"] = slot;
-    tell_all(waiting, response);
-  };
-  if (!for_metrics.empty())
-    tell(for_metrics, {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(harbor.config, group)});
-  if (for_readiness.empty()) return;
-  if (!group.quorum_healthy)
-    return tell(for_readiness, unavailable("no_quorum", "no quorum works; run 'breakwater doctor'"));
-  if (try_a_command(harbor, patience_) != Trial::answered)
-    return tell(for_readiness, unavailable("no_answer", "a command was not answered in time; run 'breakwater doctor'"));
-  tell(for_readiness, {200, "text/plain", "ready\n"});
+  tell_all(for_metrics, {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(harbor.config, group)});
 }
 
 }  // namespace breakwater::gateway

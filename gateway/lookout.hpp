@@ -22,7 +22,7 @@ class Lookout {
   ~Lookout();  // those that still wait are told that it stops
 
   void metrics(HttpServer::Respond respond) { add(for_metrics_, std::move(respond)); }
-  // 200 only if a quorum works, and has just answered a command.
+  // 200 only if the group has just ordered a command.
   void readiness(HttpServer::Respond respond) { add(for_readiness_, std::move(respond)); }
 
  private:

@@ -98,6 +98,18 @@ RestoreAuthority authority_over(const CheckpointFile& file, const Harbor& harbor
   return {std::move(operators), std::move(trusted), signers, std::min(latest, signers)};
 }
 
+// The latest name stands for all borders, but not for the first configuration. The signatures of borders may differ.
+std::string fingerprint(const ClusterConfig& config) {
+  const Chain chain = config.chain();
+  ClusterConfig shared = config;
+  shared.history.reset();
+  shared.log = {};
+  Writer out;
+  encode(out, chain.eras().front().configuration);
+  out.text(to_hex(chain.latest().name.view())).text(to_toml(shared));
+  return to_hex(hash("fingerprint of cluster.toml", out.take()).view().first(12));
+}
+
 std::string who_restores(const CheckpointFile& file, const Harbor& harbor) {
   const RestoreAuthority authority = authority_over(file, harbor);
   std::string names;

@@ -26,6 +26,8 @@ struct RestoreAuthority {
 };
 // The latest operators_needed counts, as far as the checkpoint has trusted operators for it.
 RestoreAuthority authority_over(const audit::CheckpointFile& file, const Harbor& harbor);
+// Covers all that a host takes on trust from a cluster.toml. Honest signers of one restore get the same.
+std::string fingerprint(const ClusterConfig& config);
 // Says which keys can restore the file: "1 of these operators: NAME (fingerprint ...), ...".
 std::string who_restores(const audit::CheckpointFile& file, const Harbor& harbor);
 // Writes a line if cluster.toml knows of a change of operators that came after the checkpoint.

@@ -10,7 +10,8 @@ Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience) {
   if (is_stopped(harbor)) return Trial::not_sent;
   HarborClient client(harbor, asking_client(harbor), nullptr, HarborClient::kOne);
   std::optional<Outcome> outcome;
-  client.submit({booking::encode(booking::ShowEpoch{})}, patience, [&](const Outcome& o) { outcome = o; });
+  client.submit({booking::encode(booking::Release{"breakwater-trial", UINT64_MAX})}, patience,
+                [&](const Outcome& o) { outcome = o; });
   while (!outcome && !was_interrupted()) pump({&client});
   if (!outcome || outcome->number == RequestNumber(0)) return Trial::not_sent;
   if (outcome->status == ReplyStatus::key_refused) return Trial::key_refused;

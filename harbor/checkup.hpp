@@ -5,7 +5,8 @@
 
 namespace breakwater {
 
-// What became of a command that reads the epoch. It needs a quorum like a booking, and changes nothing.
+// What became of a command that the group always refuses: it releases a lease that nobody can hold. It needs a slot and
+// the disks like a booking. A read would not, under Raft.
 enum class Trial { answered, unanswered, not_sent, key_refused };
 
 // Throws UserError.

@@ -69,7 +69,10 @@ class Doctor {
 
   void look_at_this_machine() {
     const std::string mend = "copy cluster.toml from a replica's host to " + harbor_.dir.string();
-    const bool has_open_ports = group_.reports.empty() && !checkup_.listening.empty();
+    const bool has_open_ports = group_.reports.empty() && std::ranges::any_of(checkup_.listening, [&](ReplicaId id) {
+                                  const ReplicaProcess process = checkup_.processes.at(id);
+                                  return process == ReplicaProcess::elsewhere || process == ReplicaProcess::hidden;
+                                });
     if (checkup_.trial == Trial::key_refused) {
       find("key", {}, "the group no longer takes the key of " + checkup_.client,
            mend + "; see 'breakwater client list'");
@@ -189,10 +192,11 @@ class Doctor {
       lost += process == ReplicaProcess::gone || process == ReplicaProcess::suspended || is_missed(id) ||
               harbor_.config.replicas.at(id).is_vacant();
     }
+    const bool are_all_known = lost == checkup_.processes.size();
     lost += static_cast<std::uint32_t>(group_.reports.size() - group_.voting().size());
     if (lost > quorums_.n - quorums_.quorum) return true;
     // A command that was never sent may wait for another process of this client.
-    return group_.reports.size() >= quorums_.quorum && (checkup_.trial == Trial::unanswered || !group_.quorum_healthy);
+    return are_all_known && (checkup_.trial == Trial::unanswered || !group_.quorum_healthy);
   }
 
   // A member is missing if a weak quorum of those that wait in this phase say so.

@@ -31,6 +31,17 @@ bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
   });
 }
 
+// Under Raft only the leader talks to all. An earlier term's leader may not know yet that it was replaced.
+std::set<ReplicaId> unheard_by_leader(const EngineKind& kind, const GroupStatus& group) {
+  if (group.reports.empty()) return {};
+  const ViewNumber latest =
+      std::ranges::max_element(group.reports, {}, [](const auto& r) { return r.second.view; })->second.view;
+  for (const auto& [id, report] : group.reports) {
+    if (report.role == kind.leading_role && report.view == latest) return report.unheard;
+  }
+  return {};
+}
+
 // Whether the replica votes, according to its own report.
 bool votes(const StatusReport& report) {
   constexpr std::string_view kWithoutVote[] = {"joining",   "silent",  "quarantined", "paused",
@@ -238,7 +249,8 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
   }
   group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
   group.follows_any_clock = harbor.config.kind().needs_a_leader;
-  if (!harbor.config.kind().needs_a_leader) group.find_apart(harbor.quorums());  // in Raft only the leader talks to all
+  if (harbor.config.kind().needs_a_leader) group.unheard = unheard_by_leader(harbor.config.kind(), group);
+  else group.find_apart(harbor.quorums());
   group.quorum_healthy = is_healthy(harbor, group);
   return group;
 }

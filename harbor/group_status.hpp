@@ -35,10 +35,10 @@ struct GroupStatus {
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
-  // `unheard`: replicas that answered and vote, but that more than f others have not heard for some seconds.
-  // `deaf`: replicas that report that they have not heard more than f of those.
-  // `out_of_touch`: pairs in which each replica reports that it does not hear the other. A liar cannot put a correct
-  // replica that hears it on any of these lists.
+  // `unheard`: replicas that answered and vote, but that more than f others, or Raft's leader, have not heard for some
+  // seconds. `deaf`: replicas that report that they have not heard more than f of those. `out_of_touch`: pairs in which
+  // each replica reports that it does not hear the other. A liar cannot put a correct replica that hears it on any of
+  // these lists.
   std::set<ReplicaId> unheard, deaf;
   std::map<ReplicaId, std::set<ReplicaId>> out_of_touch;
   // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `astray`: replicas whose clocks are so far

@@ -129,7 +129,7 @@ Chain latest_chain(Chain chain, const std::vector<Place>& places) {
 }
 
 // What the operators know of the histories that they gave up when they restored the group from `checkpoint`: their
-// files of that time, or else the present chain up to that restore.
+// files of that time, and the present chain up to that restore.
 std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const Harbor& harbor) {
   const Chain present = harbor.config.chain();
   const Era& then = present.of_slot(checkpoint);
@@ -144,7 +144,9 @@ std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const Harbor& h
     chains.push_back(former.chain());
     static_cast<void>(chains.back().follow(before.borders(), Chain::Breaks::trusted));  // the file may be older
   }
-  if (chains.empty() && is_in_chain) chains.push_back(before);
+  const auto is_it = [&](const Chain& chain) { return chain.latest().name == before.latest().name; };
+  if (is_in_chain && std::ranges::none_of(chains, is_it))
+    chains.push_back(before);  // another operator may have that file
   return chains;
 }
 

@@ -47,14 +47,15 @@ bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) 
   return ask_group(harbor, patience, false).voting().size() >= harbor.quorums().quorum;
 }
 
-void expect_standstill(const Harbor& harbor) {
+void expect_standstill(const Harbor& harbor, bool only_here) {
   for (const ReplicaId id : harbor.homes()) {
     if (!running_replica(harbor.dir, id.value)) continue;
     throw UserError("replica " + std::to_string(id.value) +
                     " runs; stop all replicas first: " + command_for(harbor.dir, "stop"));
   }
   constexpr std::chrono::seconds kPatience{2};
-  if (is_stopped(harbor) || (!answers_a_guest(harbor, kPatience) && !answers_a_client(harbor, kPatience))) return;
+  if (only_here || is_stopped(harbor) || (!answers_a_guest(harbor, kPatience) && !answers_a_client(harbor, kPatience)))
+    return;
   throw refused("replicas of the group still answer, and two groups would sell the same suites; stop them all first");
 }
 
@@ -82,11 +83,10 @@ void expect_unused_keys(const Harbor& harbor, const Configuration& next) {
     const Era* const era = member.is_vacant() ? nullptr : chain.era_with(member.curve_key);
     if (era == nullptr) continue;
     const bool is_done = era == &chain.latest() && !chain.borders().empty() && chain.borders().back().is_break;
-    throw refused(
-        "the keys for replica " + std::to_string(id.value) + " are those of configuration " +
-        std::to_string(era->configuration.number) +
-        (is_done ? ", so that restore is done already, and the hosts go on with 'breakwater store import'" : "") +
-        "; a new restore needs new requests, from 'breakwater group request --lost'");
+    throw refused("the keys for replica " + std::to_string(id.value) + " are those of configuration " +
+                  std::to_string(era->configuration.number) +
+                  (is_done ? ", so cluster.toml says that this restore is done already" : "") +
+                  "; a new restore needs new requests, from 'breakwater group request --lost'");
   }
 }
 
@@ -187,42 +187,30 @@ void keep_only_votes_that_count(Border& border, const RestoreAuthority& authorit
   border.votes = std::move(counting);
 }
 
-// Whoever made the members' keys can run the group twice. So an operator who counts must have made them.
-void expect_keys_of_a_signer(const Note& note, const Border& draft, const Border& own) {
+// Whoever made the members' keys can run the group twice. That is the first signer, so every signature must count.
+void expect_keys_of_a_signer(const Note& note, const Border& draft, std::size_t given_votes, const Border& own) {
   const auto is_vacant = [](const auto& member) { return member.second.is_vacant(); };
-  if (!draft.votes.empty() || std::ranges::none_of(own.next.replicas, is_vacant)) return;
+  if ((given_votes > 0 && draft.votes.size() == given_votes) || std::ranges::none_of(own.next.replicas, is_vacant))
+    return;
   throw refused(note.file().string() +
-                " has keys for members without a request, but no operator who counts has signed " +
-                "it. Nothing was signed; to begin anew, remove that file");
+                " has keys for members without a request, perhaps from no operator who counts. " +
+                "Nothing was signed; to begin anew, remove that file");
 }
 
-// The first signer finishes its part with the last signer's cluster.toml, and may have passed its draft on.
-std::optional<Border> signed_break_with_keys_here(const Harbor& harbor, const audit::CheckpointFile& file) {
+// Another signer could have put anything into its cluster.toml, so each signer makes its own.
+void expect_own_cluster_file(const Harbor& harbor, const audit::CheckpointFile& file,
+                             const std::optional<Border>& draft) {
   const Chain chain = harbor.config.chain();
-  if (chain.borders().empty()) return std::nullopt;
-  const Border& last = chain.borders().back();
-  const auto is_here = [&](const auto& member) { return has_successor_keys(harbor, member.second); };
-  const bool fits = last.is_break && last.slot == file.sequence && last.root == file.root;
-  return fits && std::ranges::any_of(last.next.replicas, is_here) ? std::optional(last) : std::nullopt;
-}
-
-// The last signer wrote this cluster.toml. It must hold nothing but what a signer on this machine has agreed to.
-void expect_as_signed_here(const Harbor& harbor, const audit::CheckpointFile& file) {
-  const Chain chain = harbor.config.chain();
-  const auto explains_it = [&](const ClusterConfig& kept) {
-    const auto clients = audit::clients_in(file, kept.clients);
-    if (!clients || *clients != harbor.config.clients || audit::refusal_of_break(file, chain, kept.clients))
-      return false;
-    if (kept.bench != harbor.config.bench || kept.fault_injection != harbor.config.fault_injection) return false;
-    return std::ranges::any_of(*clients, [&](const auto& client) {
-      const auto keys = KeyFiles(harbor.client_dir(client.second.name)).find(client.second.keys());
-      return keys && OperatorKey{client.first.value, *keys}.has_signed(chain.borders().back());
-    });
-  };
-  if (std::ranges::any_of(given_up_files(harbor, file.sequence), explains_it)) return;
-  throw refused(
-      harbor.cluster_file().string() + " is not what was signed on this machine: its restore, its signatures or its " +
-      "clients differ. Give it to no host; go back to cluster.toml.given-up-at-" + std::to_string(file.sequence.value));
+  if (chain.borders().empty() || !chain.borders().back().is_break || chain.borders().back().slot != file.sequence)
+    return;
+  const auto waits_here = [&](ReplicaId id) { return std::filesystem::exists(successor_keys_dir(harbor, id)); };
+  const bool is_unfinished =
+      draft ? draft->next.number <= harbor.config.number : std::ranges::any_of(harbor.homes(), waits_here);
+  if (!is_unfinished) return;
+  throw refused(harbor.cluster_file().string() +
+                " has a restore that was not finished on this machine. Put your cluster.toml.given-up-at-" +
+                std::to_string(file.sequence.value) +
+                " in its place, and the last signer's restore.signed in that of restore.pending");
 }
 
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
@@ -284,15 +272,19 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
   const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
   harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
   const Note draft(harbor.dir / "restore.pending", wishes.digest());
-  std::optional<Border> border = signed_break_with_keys_here(harbor, file);
-  if (!border) border = draft_in(draft, file);
-  const bool is_recorded = border && border->name() == harbor.config.chain().latest().name;
-  if (is_recorded) expect_as_signed_here(harbor, file);
+  const Note finishing(harbor.dir / "restore.finishing", wishes.digest());  // names the cluster.toml that was made here
+  const bool is_recorded =
+      finishing.read() == to_bytes(fingerprint(harbor.config)) && harbor.config.chain().latest().base == file.sequence;
+  std::optional<Border> border = is_recorded ? harbor.config.chain().borders().back() : draft_in(draft, file);
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
   if (!is_recorded) {
     const Border own = sketch_break(harbor, file, wishes);
-    if (!is_dry_run) expect_standstill(harbor);
+    expect_own_cluster_file(harbor, file, border);
     const OperatorKey signer = key_at(harbor, file, as);
+    // The last signer has found the group stopped, and the restored group may run already.
+    const bool only_finishes = border && signer.has_signed(*border) &&
+                               border->votes.size() >= std::max(2u, authority_over(file, harbor).signers);
+    if (!is_dry_run) expect_standstill(harbor, only_finishes);
     if (!border || border->next.number <= harbor.config.number) {
       if (std::filesystem::exists(draft.file()))
         advice << "breakwater: " << draft.file().string() << " is about another restore; its signatures do not count\n";
@@ -300,8 +292,9 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
       if (!is_dry_run) make_missing_keys(harbor, border->next);
     } else {
       if (!signer.has_signed(*border)) expect_as_wished(harbor, draft, *border, own);
+      const std::size_t given_votes = border->votes.size();
       keep_only_votes_that_count(*border, authority_over(file, harbor), advice);
-      expect_keys_of_a_signer(draft, *border, own);
+      expect_keys_of_a_signer(draft, *border, given_votes, own);
     }
     warn_if_unsigned(harbor, file, advice);
     shown(plan_of(harbor, file, *border, own));
@@ -320,11 +313,18 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     draft.write(signed_so_far.bytes());
     if (audit::refusal_of_break(file, chain, harbor.config.clients)) {
       throw NotDone(NotDone::Because::waits_for_operators,
-                    "more operators must sign this restore; the next one takes " + draft.file().string() +
-                        " along, and runs the same command with their own --as");
+                    "more operators must sign this restore; the next one copies " + draft.file().string() +
+                        ", and runs the same command with their own --as");
     }
     tell_of_clients(harbor.config.clients, restored.config.clients, advice);
     restored.config.move_to(chain);
+    if (border->votes.size() > 1) {
+      const Note for_the_others(harbor.dir / "restore.signed", wishes.digest());
+      for_the_others.write(signed_so_far.bytes());
+      advice << "breakwater: each other signer copies " << for_the_others.file().string()
+             << " over their restore.pending, and runs the command again\n";
+    }
+    finishing.write(to_bytes(fingerprint(restored.config)));
     if (const auto saved = save_cluster_config(harbor.cluster_file(), restored.config); !saved)
       throw UserError(saved.error().message);
     harbor = std::move(restored);
@@ -335,6 +335,8 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     give_up_former_stores(harbor.replica_dir(id), file.sequence);
   }
   draft.remove();
+  finishing.remove();
+  advice << "breakwater: the new cluster.toml has the fingerprint " << fingerprint(harbor.config) << "\n";
   return border;
 }
 

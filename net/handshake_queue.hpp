@@ -3,23 +3,31 @@
 
 #include <algorithm>
 #include <chrono>
+#include <list>
 
 #include "replication/connections.hpp"
 
 namespace breakwater {
 
-// A step costs one or two key exchanges, and anybody can trigger one. So steps are rate-limited, and lanes take turns.
-// Within a lane the newest connection goes first, because in a flood the oldest is displaced before its second step. No
-// sockets; one thread.
+// A step costs one or two key exchanges, and anybody can trigger one. So steps are rate-limited. Lanes take turns in
+// the order of their arrival, and familiar ones get every second step. Within a lane the newest connection goes first,
+// because in a flood the oldest is displaced before its second step. No sockets; one thread.
 class HandshakeQueue {
  public:
   using Clock = std::chrono::steady_clock;
   using Lane = std::pair<std::string, bool>;  // the address, and whether the first step is done
 
-  void add(const Lane& lane, Connections::Id id) { lanes_[lane].insert(id); }
+  void add(const Lane& lane, Connections::Id id, bool is_familiar = false) {
+    const auto [found, is_new] = lanes_.try_emplace(lane);
+    Waiting& waiting = found->second;
+    if (is_new) waiting = {{}, is_familiar, turns_[is_familiar].insert(turns_[is_familiar].end(), lane)};
+    waiting.ids.insert(id);
+  }
   void remove(const Lane& lane, Connections::Id id) {
     const auto found = lanes_.find(lane);
-    if (found != lanes_.end() && found->second.erase(id) > 0 && found->second.empty()) lanes_.erase(found);
+    if (found == lanes_.end() || found->second.ids.erase(id) == 0 || !found->second.ids.empty()) return;
+    turns_[found->second.is_familiar].erase(found->second.turn);
+    lanes_.erase(found);
   }
 
   // The earliest time for the next step, or the maximum time if no connection waits.
@@ -28,17 +36,24 @@ class HandshakeQueue {
     if (now < due()) return std::nullopt;
     constexpr Clock::duration kSecond = std::chrono::seconds(1);
     due_ = std::max(due_, now - kSecond) + kSecond / kHandshakeStepsPerS;
-    auto lane = lanes_.upper_bound(last_);
-    if (lane == lanes_.end()) lane = lanes_.begin();
-    last_ = lane->first;
-    const Connections::Id id = *lane->second.rbegin();
-    remove(last_, id);
+    if (!turns_[!was_familiar_].empty()) was_familiar_ = !was_familiar_;
+    std::list<Lane>& turns = turns_[was_familiar_];
+    const Lane lane = turns.front();
+    turns.splice(turns.end(), turns, turns.begin());
+    const Connections::Id id = *lanes_.at(lane).ids.rbegin();
+    remove(lane, id);
     return id;
   }
 
  private:
-  std::map<Lane, std::set<Connections::Id>> lanes_;
-  Lane last_;
+  struct Waiting {
+    std::set<Connections::Id> ids;
+    bool is_familiar;
+    std::list<Lane>::iterator turn;
+  };
+  std::map<Lane, Waiting> lanes_;
+  std::list<Lane> turns_[2];  // of the other lanes, and of the familiar ones
+  bool was_familiar_ = false;
   Clock::time_point due_;
 };
 

@@ -42,7 +42,8 @@ void Door::admit(Admitted admitted, bool has_new_keys) {
 }
 
 void Door::expect_from(std::multiset<std::string> addresses) {
-  const std::multiset<std::string> before = std::exchange(familiar_, std::move(addresses));
+  expected_ = std::move(addresses);
+  const std::multiset<std::string> before = std::exchange(familiar_, expected_);
   std::set<std::uint32_t> owners;
   for (const auto& [key, owner] : rules_.admitted) owners.insert(owner);
   std::erase_if(came_from_, [&](const auto& entry) { return !owners.contains(entry.first); });
@@ -154,7 +155,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
     backlog_.piece_of_owner();
     reading_ = id;
   } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
-    handshakes_.add(connection.lane(), id);
+    handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
   } else if (connection.handshake_reads > kMostReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);
@@ -257,9 +258,16 @@ void Door::tend(Clock::time_point now) {
 
 void Door::pace_newcomers() {
   std::set<std::string> culprits = backlog_.culprits(), spared;
-  auto address = culprits.contains("") ? familiar_.begin() : familiar_.end();
-  for (; address != familiar_.end() && spared.size() < kMostSpared; address = familiar_.upper_bound(*address)) {
-    if (backlog_.spares(*address)) spared.insert(*address);
+  const auto spare_some = [&](const std::multiset<std::string>& addresses) {
+    auto address = addresses.begin();
+    for (std::size_t i = 0; i < kMostSpared && address != addresses.end();
+         ++i, address = addresses.upper_bound(*address)) {
+      if (!address->empty() && backlog_.spares(*address)) spared.insert(*address);
+    }
+  };
+  if (culprits.contains("")) {
+    spare_some(expected_);
+    spare_some(familiar_);
   }
   if (culprits != kept_waiting_ || spared != spared_) keep_newcomers_waiting(socket_.listener(), culprits, spared);
   kept_waiting_ = std::move(culprits);

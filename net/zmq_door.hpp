@@ -115,9 +115,10 @@ class Door {
   DoorBacklog backlog_;
   std::set<std::string> kept_waiting_, spared_;     // addresses
   std::map<std::uint32_t, std::string> came_from_;  // by owner
-  std::multiset<std::string> familiar_;             // those addresses, and the expected ones
-  std::optional<Id> reading_;                       // its channel may hold whole messages
-  Bytes room_;                                      // the buffer for the current message
+  std::multiset<std::string> expected_;
+  std::multiset<std::string> familiar_;  // those addresses, and the expected ones
+  std::optional<Id> reading_;            // its channel may hold whole messages
+  Bytes room_;                           // the buffer for the current message
   Connections connections_;
   HandshakeQueue handshakes_;
   ReadPace pace_;

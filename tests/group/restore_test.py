@@ -121,6 +121,14 @@ class Restore(HarborTest):
         shutil.copytree(self.dir, self.home / name, ignore=shutil.ignore_patterns("replica-*"))
         return self.home / name
 
+    def edit_desks_key(self, harbor):
+        text = (harbor / "cluster.toml").read_text()
+        key = re.search(r'name = "desk-1"\nrole = .*\nkey = "(\w+)"', text)[1]
+        (harbor / "cluster.toml").write_text(text.replace(key, key[::-1]))
+
+    def fingerprint_from_restore(self, *words, **where):
+        return re.search(r"has the fingerprint (\w+)", self.run_words("group", "restore", self.home / "snapshot", *words, **where)[1])[1]
+
     def test_nobody_signs_keys_that_a_revoked_operator_made(self):
         self.start("--engine", "raft")
         self.add_operators("bob", "carol")
@@ -136,18 +144,20 @@ class Restore(HarborTest):
             (self.dir / "restore.pending").write_bytes(given)
             self.assertIn("no operator who counts", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
         (self.dir / "restore.pending").unlink()
-        # The first signer may move its draft away, and still finishes with the last signer's cluster.toml.
         carols = self.machine_of("carol")
         self.restore("snapshot", "--as", "operator", expect=1)
         (self.dir / "restore.pending").rename(carols / "restore.pending")
-        self.restore("snapshot", "--as", "carol", harbor=carols)
-        # The last signer writes that file, so it could put its own key in the place of a desk's or an operator's.
-        signed = (carols / "cluster.toml").read_text()
-        key = re.search(r'name = "desk-1"\nrole = .*\nkey = "(\w+)"', signed)[1]
-        (self.dir / "cluster.toml").write_text(signed.replace(key, key[::-1]))
-        self.assertIn("not what was signed", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
+        self.edit_desks_key(carols)
+        forged = self.fingerprint_from_restore("--as", "carol", harbor=carols)
+        # The first signer makes its own cluster.toml, so the last signer's edit gets no further.
+        own = (self.dir / "cluster.toml").read_text()
         shutil.copy(carols / "cluster.toml", self.dir)
-        self.assertEqual(self.restore("snapshot", "--as", "operator")["outcome"], "restored")
+        self.assertIn("not finished on this machine", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
+        (self.dir / "cluster.toml").write_text(own)
+        shutil.copy(carols / "restore.signed", self.dir / "restore.pending")
+        honest = self.fingerprint_from_restore("--as", "operator")
+        self.assertNotEqual(honest, forged)
+        self.assertIn(honest, self.run_words("store", "import", "--replica", 60, self.home / "snapshot")[1])
         self.run_words("start", "--detach")
         self.reserve(1)
 

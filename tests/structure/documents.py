@@ -8,7 +8,8 @@ PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|jso
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 COMMAND = re.compile(r"(?:\bbreakwater|\$B)[ \t]+([a-z][a-z-]*)\b")
 CODE_SPAN = re.compile(r"`([^`\n]+)`|^(?: {4}|```)(.*)$", re.MULTILINE)
-TEST_NAME = re.compile(r"`([a-z0-9]+(?:_[a-z0-9]+){3,})`")  # other names have fewer words, or are in the code too
+# Other names have fewer words, or are in the code too. tests/watch checks the metrics against a live gateway.
+TEST_NAME = re.compile(r"`(?!breakwater_)([a-z0-9]+(?:_[a-z0-9]+){3,})`")
 DOCUMENT_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b")
 
 

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "net/handshake_queue.hpp"
+
 namespace breakwater::connections_test {
 namespace {
 
@@ -83,6 +85,27 @@ BOOST_AUTO_TEST_CASE(a_liar_that_moves_on_leaves_no_familiar_connections_behind)
     BOOST_REQUIRE((connections.came(id, "liar " + std::to_string(id), true) != 1u));
     connections.no_longer_familiar("liar " + std::to_string(id));
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_that_counts_its_addresses_up_takes_nobodys_turn) {
+  HandshakeQueue queue;
+  Connections::Id id = 1000;
+  const auto flood = [&] {
+    ++id;
+    queue.add({"flood " + std::to_string(id), false}, id);
+  };
+  for (int i = 0; i < 20; ++i) flood();
+  HandshakeQueue::Clock::time_point now = HandshakeQueue::Clock::now();
+  BOOST_REQUIRE(queue.take(now).has_value());
+  queue.add({"a desk", false}, 1);
+  queue.add({"a member", false}, 2, true);
+  std::vector<Connections::Id> served;
+  for (int i = 0; i < 25; ++i) {
+    flood();
+    served.push_back(queue.take(now).value());
+  }
+  BOOST_TEST(served.front() == 2u);
+  BOOST_TEST(std::ranges::count(served, 1) == 1);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

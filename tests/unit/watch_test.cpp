@@ -109,6 +109,14 @@ BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, E
   BOOST_TEST((diagnose(checkup).verdict == Verdict::stuck));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_working, Examined) {
+  checkup.trial = Trial::not_sent;
+  silence(2);
+  report(3).role = "paused";  // a lie
+  checkup.group.quorum_healthy = false;
+  BOOST_TEST((diagnose(checkup).verdict == Verdict::cannot_tell));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_liar_chooses_neither_the_open_slot_nor_who_is_missing, Examined) {
   checkup.trial = Trial::unanswered;
   report(0).open = report(1).open = OpenSlot{SequenceNumber(7), "commit", {ReplicaId(2)}};

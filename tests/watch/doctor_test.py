@@ -79,6 +79,19 @@ class Doctor(WatchTest):
         self.assertIn("replica 2 says that it hears nothing from replica 1", said["findings"][-1]["what"])
         self.expect_alert("LinkSilent", replica=2, peer=1)
 
+    def test_under_raft_a_follower_that_the_leader_does_not_hear_is_no_spare(self):
+        self.start("--engine", "raft")
+        roles = {replica["role"]: replica["id"] for replica in self.ask("status", "--wait")["replicas"]}
+        self.with_own_file(roles["follower"], rf'(id = {roles["leader"]}\nhost = .*\nreplica_port = )\d+', rf"\g<1>{free_port()}")
+        self.expect("degraded", ("silent", roles["follower"]), where=lambda said: said["faults_left"] == 0)
+
+    def test_under_raft_readiness_needs_the_disks(self):
+        self.start("--engine", "raft")
+        self.start_gateway("--timeout", 60)
+        before = self.ask("status", "--wait")["replicas"][0]["executed"]
+        self.assertEqual(get(self.url + "/readyz")[0], 200)
+        self.assertGreater(self.ask("status", "--wait")["replicas"][0]["executed"], before)
+
     def test_bad_hosts(self):
         self.start("--replicas", 7)
         self.start_prometheus()
