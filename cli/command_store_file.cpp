@@ -65,9 +65,7 @@ int run_export(const GlobalOptions& options, const FileArguments& a) {
 int run_import(const GlobalOptions& options, const FileArguments& a) {
   const Harbor harbor = open_harbor(options.harbor());
   const CheckpointFile file = import_checkpoint(harbor.dir, a.replica, a.file, std::cerr);
-  if (harbor.config.history && harbor.config.history->borders().back().is_break)
-    std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(harbor.config)
-              << "; check that with the signers\n";
+  std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(harbor.config) << "\n";
   tell(options, file, (harbor.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }

@@ -107,7 +107,7 @@ std::string fingerprint(const ClusterConfig& config) {
   Writer out;
   encode(out, chain.eras().front().configuration);
   out.text(to_hex(chain.latest().name.view())).text(to_toml(shared));
-  return to_hex(hash("fingerprint of cluster.toml", out.take()).view().first(12));
+  return to_hex(hash("fingerprint of cluster.toml", out.take()).view().first(20));
 }
 
 std::string who_restores(const CheckpointFile& file, const Harbor& harbor) {

@@ -18,6 +18,7 @@ namespace breakwater {
 
 namespace {
 
+constexpr const char* kToBeginAnew = "To give that one up and begin anew, remove the files restore.* of this harbor";
 constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
 // A replica keeps its directory until a restore is signed. The keys of its successor wait here.
@@ -64,16 +65,6 @@ std::uint64_t next_lowest_request(std::uint64_t before) {
   const auto now =
       std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch());
   return std::max(before + kRequestsPerSecond, static_cast<std::uint64_t>(now.count()));
-}
-
-// The break as far as it is signed. The next operator takes this file along.
-std::optional<Border> draft_in(const Note& note, const audit::CheckpointFile& checkpoint) {
-  const Bytes bytes = note.read();
-  Reader in(bytes);
-  const Border border = decode_border(in);
-  const bool fits =
-      in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root;
-  return fits ? std::optional(border) : std::nullopt;
 }
 
 // A replica that began anew under keys that have voted would not remember its promises.
@@ -141,7 +132,7 @@ std::optional<std::string> difference(const Configuration& drafted, Configuratio
 void expect_as_wished(const Harbor& harbor, const Note& note, const Border& draft, const Border& own) {
   if (const auto what = difference(draft.next, own.next, harbor.config.protocol.lowest_request)) {
     throw refused(note.file().string() + " differs from what your options and your cluster.toml lead to, in " + *what +
-                  ". Nothing was signed; to begin anew, remove that file");
+                  ". Nothing was signed. " + kToBeginAnew);
   }
   expect_unused_keys(harbor, draft.next);
 }
@@ -153,7 +144,6 @@ struct OperatorKey {
   Signature on(const Border& border) const {
     return SigningKey::from_seed(keys.seed).sign(border.statement(id).encode());
   }
-  bool has_signed(const Border& border) const { return border.votes.contains(id) && border.votes.at(id) == on(border); }
 };
 
 // Returns the keys that the checkpoint names, because only those can direct the restored group.
@@ -194,23 +184,42 @@ void expect_keys_of_a_signer(const Note& note, const Border& draft, std::size_t 
     return;
   throw refused(note.file().string() +
                 " has keys for members without a request, perhaps from no operator who counts. " +
-                "Nothing was signed; to begin anew, remove that file");
+                "Nothing was signed. " + kToBeginAnew);
+}
+
+// The files of a restore that is under way. Only `pending` and `complete` travel between operators.
+struct Papers {
+  Papers(const Harbor& harbor, const Digest& wishes)
+      : pending(harbor.dir / "restore.pending", wishes),
+        complete(harbor.dir / "restore.signed", wishes),
+        own(harbor.dir / "restore.own", wishes),
+        finishing(harbor.dir / "restore.finishing", wishes) {}
+
+  Note pending, complete;
+  Note own;        // the break that was signed on this machine. Until that is finished, no other is signed here.
+  Note finishing;  // the fingerprint of the cluster.toml that was made here
+};
+
+// Returns nothing only if there is no such file. To begin anew would erase the keys of a break that others have signed.
+std::optional<Border> break_in(const Note& note, const audit::CheckpointFile& checkpoint) {
+  if (!std::filesystem::exists(note.file())) return std::nullopt;
+  const Bytes bytes = note.read();
+  Reader in(bytes);
+  const Border border = decode_border(in);
+  if (in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root)
+    return border;
+  throw refused(note.file().string() +
+                " is about another restore; give the same snapshot and options, in the same order. " + kToBeginAnew);
 }
 
 // Another signer could have put anything into its cluster.toml, so each signer makes its own.
-void expect_own_cluster_file(const Harbor& harbor, const audit::CheckpointFile& file,
-                             const std::optional<Border>& draft) {
-  const Chain chain = harbor.config.chain();
-  if (chain.borders().empty() || !chain.borders().back().is_break || chain.borders().back().slot != file.sequence)
-    return;
-  const auto waits_here = [&](ReplicaId id) { return std::filesystem::exists(successor_keys_dir(harbor, id)); };
-  const bool is_unfinished =
-      draft ? draft->next.number <= harbor.config.number : std::ranges::any_of(harbor.homes(), waits_here);
-  if (!is_unfinished) return;
+void expect_own_cluster_file(const Harbor& harbor, const Border& signed_here) {
+  if (signed_here.next.number > harbor.config.number) return;
   throw refused(harbor.cluster_file().string() +
-                " has a restore that was not finished on this machine. Put your cluster.toml.given-up-at-" +
-                std::to_string(file.sequence.value) +
-                " in its place, and the last signer's restore.signed in that of restore.pending");
+                " has gone past a restore that was not finished on this machine. To finish it, put your "
+                "cluster.toml.given-up-at-" +
+                std::to_string(signed_here.slot.value) +
+                " in its place, and the last signer's restore.signed in that of restore.pending. " + kToBeginAnew);
 }
 
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
@@ -261,6 +270,38 @@ void restore_home(const Harbor& harbor, const Member& member, const audit::Check
     advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
 }
 
+// Saves the signatures so far. With enough of them, it saves and returns the new cluster.toml. Otherwise it throws.
+ClusterConfig record(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border,
+                     const Papers& papers, std::ostream& advice) {
+  const Chain given_up = harbor.config.chain();
+  Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
+  if (const auto added = chain.add(border, Chain::Breaks::trusted); !added) throw refused(added.error());
+  if (const auto refusal = audit::refusal_of(file, chain))
+    throw refused("the hosts could not import this snapshot: " + *refusal + ". Nothing was changed");
+  keep_given_up_file(harbor, file.sequence);
+  Writer signed_so_far;
+  encode(signed_so_far, border);
+  for (const Note* note : {&papers.own, &papers.pending}) note->write(signed_so_far.bytes());
+  if (audit::refusal_of_break(file, chain, harbor.config.clients)) {
+    throw NotDone(NotDone::Because::waits_for_operators, "more operators must sign this restore; the next one copies " +
+                                                             papers.pending.file().string() +
+                                                             ", and runs the same command with their own --as");
+  }
+  ClusterConfig restored = harbor.config;
+  restored.clients = clients_in(file, harbor);
+  restored.move_to(chain);
+  tell_of_clients(harbor.config.clients, restored.clients, advice);
+  if (border.votes.size() > 1) {
+    papers.complete.write(signed_so_far.bytes());
+    advice << "breakwater: each signer on another machine copies " << papers.complete.file().string()
+           << " over their restore.pending, and runs the command again\n";
+  }
+  papers.finishing.write(to_bytes(fingerprint(restored)));
+  if (const auto saved = save_cluster_config(harbor.cluster_file(), restored); !saved)
+    throw UserError(saved.error().message);
+  return restored;
+}
+
 }  // namespace
 
 std::optional<Border> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
@@ -271,71 +312,45 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
   Harbor harbor = open_harbor(dir);
   const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
   harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
-  const Note draft(harbor.dir / "restore.pending", wishes.digest());
-  const Note finishing(harbor.dir / "restore.finishing", wishes.digest());  // names the cluster.toml that was made here
-  const bool is_recorded =
-      finishing.read() == to_bytes(fingerprint(harbor.config)) && harbor.config.chain().latest().base == file.sequence;
-  std::optional<Border> border = is_recorded ? harbor.config.chain().borders().back() : draft_in(draft, file);
+  const Papers papers(harbor, wishes.digest());
+  const bool is_recorded = papers.finishing.read() == to_bytes(fingerprint(harbor.config)) &&
+                           harbor.config.chain().latest().base == file.sequence;
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
   if (!is_recorded) {
-    const Border own = sketch_break(harbor, file, wishes);
-    expect_own_cluster_file(harbor, file, border);
+    const std::optional<Border> signed_here = break_in(papers.own, file), given = break_in(papers.pending, file);
+    if (signed_here) expect_own_cluster_file(harbor, *signed_here);
+    const Border wished = sketch_break(harbor, file, wishes);
     const OperatorKey signer = key_at(harbor, file, as);
+    Border border = given.value_or(signed_here.value_or(wished));
+    const bool is_known = signed_here && signed_here->name() == border.name();
     // The last signer has found the group stopped, and the restored group may run already.
-    const bool only_finishes = border && signer.has_signed(*border) &&
-                               border->votes.size() >= std::max(2u, authority_over(file, harbor).signers);
+    const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority_over(file, harbor).signers);
     if (!is_dry_run) expect_standstill(harbor, only_finishes);
-    if (!border || border->next.number <= harbor.config.number) {
-      if (std::filesystem::exists(draft.file()))
-        advice << "breakwater: " << draft.file().string() << " is about another restore; its signatures do not count\n";
-      border = own;
-      if (!is_dry_run) make_missing_keys(harbor, border->next);
-    } else {
-      if (!signer.has_signed(*border)) expect_as_wished(harbor, draft, *border, own);
-      const std::size_t given_votes = border->votes.size();
-      keep_only_votes_that_count(*border, authority_over(file, harbor), advice);
-      expect_keys_of_a_signer(draft, *border, given_votes, own);
+    if (given && !is_known) expect_as_wished(harbor, papers.pending, border, wished);
+    if (signed_here && !is_known)
+      throw refused(papers.pending.file().string() +
+                    " is not the restore that was signed on this machine; get that one back. " + kToBeginAnew);
+    if (given || signed_here) {
+      const std::size_t given_votes = border.votes.size();
+      keep_only_votes_that_count(border, authority_over(file, harbor), advice);
+      expect_keys_of_a_signer(papers.pending, border, given_votes, wished);
+    } else if (!is_dry_run) {
+      make_missing_keys(harbor, border.next);
     }
     warn_if_unsigned(harbor, file, advice);
-    shown(plan_of(harbor, file, *border, own));
+    shown(plan_of(harbor, file, border, wished));
     if (is_dry_run) return std::nullopt;
-    const Chain given_up = harbor.config.chain();
-    Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
-    Harbor restored = harbor;
-    restored.config.clients = clients_in(file, harbor);
-    border->votes[signer.id] = signer.on(*border);
-    if (const auto added = chain.add(*border, Chain::Breaks::trusted); !added) throw refused(added.error());
-    if (const auto refusal = audit::refusal_of(file, chain))
-      throw refused("the hosts could not import " + checkpoint_file + ": " + *refusal + ". Nothing was changed");
-    keep_given_up_file(harbor, file.sequence);
-    Writer signed_so_far;
-    encode(signed_so_far, *border);
-    draft.write(signed_so_far.bytes());
-    if (audit::refusal_of_break(file, chain, harbor.config.clients)) {
-      throw NotDone(NotDone::Because::waits_for_operators,
-                    "more operators must sign this restore; the next one copies " + draft.file().string() +
-                        ", and runs the same command with their own --as");
-    }
-    tell_of_clients(harbor.config.clients, restored.config.clients, advice);
-    restored.config.move_to(chain);
-    if (border->votes.size() > 1) {
-      const Note for_the_others(harbor.dir / "restore.signed", wishes.digest());
-      for_the_others.write(signed_so_far.bytes());
-      advice << "breakwater: each other signer copies " << for_the_others.file().string()
-             << " over their restore.pending, and runs the command again\n";
-    }
-    finishing.write(to_bytes(fingerprint(restored.config)));
-    if (const auto saved = save_cluster_config(harbor.cluster_file(), restored.config); !saved)
-      throw UserError(saved.error().message);
-    harbor = std::move(restored);
+    border.votes[signer.id] = signer.on(border);
+    harbor.config = record(harbor, file, border, papers, advice);
   }
+  const Border border = harbor.config.chain().borders().back();
   for (const ReplicaId id : harbor.homes()) {
-    if (const Member* const member = border->next.member(id)) restore_home(harbor, *member, file, advice);
+    if (const Member* const member = border.next.member(id)) restore_home(harbor, *member, file, advice);
     else clear_home(harbor, id, place_for_given_up_store(harbor.replica_dir(id), file.sequence));
     give_up_former_stores(harbor.replica_dir(id), file.sequence);
+    std::filesystem::remove_all(successor_keys_dir(harbor, id));  // of a restore that was given up
   }
-  draft.remove();
-  finishing.remove();
+  for (const Note* note : {&papers.pending, &papers.own, &papers.finishing}) note->remove();
   advice << "breakwater: the new cluster.toml has the fingerprint " << fingerprint(harbor.config) << "\n";
   return border;
 }

@@ -154,7 +154,15 @@ class Restore(HarborTest):
         shutil.copy(carols / "cluster.toml", self.dir)
         self.assertIn("not finished on this machine", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
         (self.dir / "cluster.toml").write_text(own)
+        # Nor can the last signer hand back a restore of its own, with keys that it has made.
+        other = self.machine_of("other")
+        for file in other.glob("restore.*"):
+            file.unlink()
+        self.restore("snapshot", "--as", "carol", harbor=other, expect=1)
+        shutil.copy(other / "restore.pending", self.dir)
+        self.assertIn("not the restore that was signed", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
         shutil.copy(carols / "restore.signed", self.dir / "restore.pending")
+        self.assertIn("another restore", self.restore("snapshot", "--as", "operator", "--set", "pipeline=3", expect=1)["reason"])
         honest = self.fingerprint_from_restore("--as", "operator")
         self.assertNotEqual(honest, forged)
         self.assertIn(honest, self.run_words("store", "import", "--replica", 60, self.home / "snapshot")[1])
@@ -205,6 +213,8 @@ class Restore(HarborTest):
         self.export("border")
         self.run_words("stop")
         for name, harbor in (("border", stale), ("border", self.dir), ("older", self.dir)):
+            for given_up in harbor.glob("restore.*"):
+                given_up.unlink()
             self.assertEqual(self.restore(name, harbor=harbor, expect=1)["outcome"], "approvals_missing")
         self.assertEqual(self.restore("older", "--as", "bob")["outcome"], "restored")
 

@@ -374,14 +374,17 @@ def restore(site):
     assert "more operators" in site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *requests,
                                        expect=(1,))
     second.take(site.office, "restore.pending", move=True)
+    own_requests = requests
     requests = [word if word == "--request" else second.take(site.office, word.name) for word in requests]
     snapshot = second.take(site.office, "backup.bwc")
     assert "operators_needed will be 2" in site.do(second, "group", "restore", snapshot, *requests, "--dry-run")
-    site.do(second, "group", "restore", snapshot, *requests)
-    site.office.take(second, CLUSTER)
+    fingerprint = re.search(r"has the fingerprint \w+", site.do(second, "group", "restore", snapshot, *requests))[0]
+    site.office.take(second, "restore.signed")
+    (site.office.files / "restore.signed").rename(site.office.files / "restore.pending")
+    assert fingerprint in site.do(site.office, "group", "restore", site.office.dir / "backup.bwc", *own_requests)
     for number, host in site.hosts.items():
         host.take(site.office, CLUSTER)
-        site.do(host, "store", "import", "--replica", number, host.take(site.office, "backup.bwc"))
+        assert fingerprint in site.do(host, "store", "import", "--replica", number, host.take(site.office, "backup.bwc"))
         host.start(number)
     site.counter.take(site.office, CLUSTER)
     site.all_vote()
