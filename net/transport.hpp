@@ -86,6 +86,8 @@ struct ReplicaTransportConfig {
   };
   std::map<ReplicaId, Peer> peers;             // all others
   std::map<ClientId, CurvePublicKey> clients;  // who may connect to the client port
+  // The endpoints of members that are no peers. The doors keep room for their hosts, as they do for the peers'.
+  std::set<std::string> expected;
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
   // A key pair that everybody knows. The client door admits it as client kGuest. A guest that knows no current key of

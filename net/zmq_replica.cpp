@@ -216,6 +216,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
   config_.bind_clients = std::move(config.bind_clients);
   config_.peers = std::move(config.peers);
   config_.clients = std::move(config.clients);
+  config_.expected = std::move(config.expected);
 
   replica_door_.admit(keys_of_replicas(config_), has_new_keys);
   client_door_.admit(keys_of_clients(config_), has_new_keys);
@@ -295,6 +296,8 @@ void ZmqReplicaTransport::expect_peers(Clock::time_point now) {
   next_expectation_ = now + std::chrono::seconds(1);
   std::multiset<std::string> addresses;
   for (const auto& [id, peer] : peers_) addresses.insert(address_in(peer.link->endpoint()));
+  for (const std::string& endpoint : config_.expected)
+    addresses.insert(address_in(resolver_.resolve(endpoint, now).value_or("")));
   for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses);
 }
 

@@ -85,6 +85,8 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   }
   const bool learns = duty_ == Duty::learns;
   for (const auto& [id, peer] : latest_.configuration.replicas) {
+    if (duty_ == Duty::leaves)
+      config.expected.insert(tcp_endpoint(peer.host, peer.replica_port));  // they fetch from it
     if (duty_ == Duty::leaves || peer.is_vacant() || peer.curve_key == keys_.public_key) continue;
     config.peers[id] = {tcp_endpoint(peer.host, learns ? peer.client_port : peer.replica_port), peer.curve_key, learns};
   }
