@@ -1,7 +1,5 @@
 #include "harbor/given_up_files.hpp"
 
-#include <algorithm>
-
 #include "node/former_stores.hpp"
 
 namespace breakwater {
@@ -25,7 +23,8 @@ std::vector<ClusterConfig> given_up_files(const Harbor& harbor, SequenceNumber c
 }
 
 void keep_given_up_file(const Harbor& harbor, SequenceNumber checkpoint) {
-  if (std::ranges::count(given_up_files(harbor, checkpoint), to_toml(harbor.config), to_toml) > 0) return;
+  const std::vector<ClusterConfig> kept = given_up_files(harbor, checkpoint);
+  if (!kept.empty() && to_toml(kept.back()) == to_toml(harbor.config)) return;
   const auto saved = save_cluster_config(unused(first_given_up_file(harbor, checkpoint)), harbor.config);
   if (!saved) throw UserError(saved.error().message);
 }

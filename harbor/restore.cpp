@@ -18,7 +18,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr const char* kToBeginAnew = "To give that one up and begin anew, remove the files restore.* of this harbor";
+constexpr const char* kToBeginAnew =
+    "To give that one up, with any keys that were made for it, remove restore.pending and restore.own";
 constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
 // A replica keeps its directory until a restore is signed. The keys of its successor wait here.
@@ -212,14 +213,19 @@ std::optional<Border> break_in(const Note& note, const audit::CheckpointFile& ch
                 " is about another restore; give the same snapshot and options, in the same order. " + kToBeginAnew);
 }
 
-// Another signer could have put anything into its cluster.toml, so each signer makes its own.
-void expect_own_cluster_file(const Harbor& harbor, const Border& signed_here) {
-  if (signed_here.next.number > harbor.config.number) return;
-  throw refused(harbor.cluster_file().string() +
-                " has gone past a restore that was not finished on this machine. To finish it, put your "
-                "cluster.toml.given-up-at-" +
-                std::to_string(signed_here.slot.value) +
-                " in its place, and the last signer's restore.signed in that of restore.pending. " + kToBeginAnew);
+// The signer has taken the last signer's cluster.toml, which may hold anything. This returns only its break, and goes
+// back to the signer's own file. It refuses once the group has moved on, because the directories here may be in use.
+Border take_only_the_break(Harbor& harbor, const Papers& papers, const Border& signed_here) {
+  const Chain chain = harbor.config.chain();
+  const std::vector<ClusterConfig> kept = given_up_files(harbor, signed_here.slot);
+  if (chain.latest().name != signed_here.name() || kept.empty() || kept.back().number >= signed_here.next.number) {
+    throw refused("cluster.toml is at configuration " + std::to_string(harbor.config.number) +
+                  ", so the restore that was signed on this machine cannot be finished any more. If the group works, "
+                  "leave it so, and remove " +
+                  papers.own.file().string() + " and restore.pending");
+  }
+  harbor.config = kept.back();
+  return chain.borders().back();
 }
 
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
@@ -291,11 +297,7 @@ ClusterConfig record(const Harbor& harbor, const audit::CheckpointFile& file, co
   restored.clients = clients_in(file, harbor);
   restored.move_to(chain);
   tell_of_clients(harbor.config.clients, restored.clients, advice);
-  if (border.votes.size() > 1) {
-    papers.complete.write(signed_so_far.bytes());
-    advice << "breakwater: each signer on another machine copies " << papers.complete.file().string()
-           << " over their restore.pending, and runs the command again\n";
-  }
+  if (border.votes.size() > 1) papers.complete.write(signed_so_far.bytes());
   papers.finishing.write(to_bytes(fingerprint(restored)));
   if (const auto saved = save_cluster_config(harbor.cluster_file(), restored); !saved)
     throw UserError(saved.error().message);
@@ -317,8 +319,10 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
                            harbor.config.chain().latest().base == file.sequence;
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
   if (!is_recorded) {
-    const std::optional<Border> signed_here = break_in(papers.own, file), given = break_in(papers.pending, file);
-    if (signed_here) expect_own_cluster_file(harbor, *signed_here);
+    const std::optional<Border> signed_here = break_in(papers.own, file);
+    const bool has_foreign_file = signed_here && signed_here->next.number <= harbor.config.number;
+    const std::optional<Border> given =
+        has_foreign_file ? take_only_the_break(harbor, papers, *signed_here) : break_in(papers.pending, file);
     const Border wished = sketch_break(harbor, file, wishes);
     const OperatorKey signer = key_at(harbor, file, as);
     Border border = given.value_or(signed_here.value_or(wished));
@@ -342,6 +346,10 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     if (is_dry_run) return std::nullopt;
     border.votes[signer.id] = signer.on(border);
     harbor.config = record(harbor, file, border, papers, advice);
+    if (border.votes.size() > 1 && !only_finishes) {
+      advice << "breakwater: each signer on another machine copies " << papers.complete.file().string()
+             << " over their restore.pending, and runs the command again\n";
+    }
   }
   const Border border = harbor.config.chain().borders().back();
   for (const ReplicaId id : harbor.homes()) {

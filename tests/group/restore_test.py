@@ -149,12 +149,7 @@ class Restore(HarborTest):
         (self.dir / "restore.pending").rename(carols / "restore.pending")
         self.edit_desks_key(carols)
         forged = self.fingerprint_from_restore("--as", "carol", harbor=carols)
-        # The first signer makes its own cluster.toml, so the last signer's edit gets no further.
-        own = (self.dir / "cluster.toml").read_text()
-        shutil.copy(carols / "cluster.toml", self.dir)
-        self.assertIn("not finished on this machine", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
-        (self.dir / "cluster.toml").write_text(own)
-        # Nor can the last signer hand back a restore of its own, with keys that it has made.
+        # The last signer cannot hand back a restore of its own, with keys that it has made.
         other = self.machine_of("other")
         for file in other.glob("restore.*"):
             file.unlink()
@@ -163,11 +158,19 @@ class Restore(HarborTest):
         self.assertIn("not the restore that was signed", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
         shutil.copy(carols / "restore.signed", self.dir / "restore.pending")
         self.assertIn("another restore", self.restore("snapshot", "--as", "operator", "--set", "pipeline=3", expect=1)["reason"])
+        late = self.machine_of("late")
+        # The first signer makes its own cluster.toml, even if it has taken the last signer's.
+        shutil.copy(carols / "cluster.toml", self.dir)
         honest = self.fingerprint_from_restore("--as", "operator")
         self.assertNotEqual(honest, forged)
         self.assertIn(honest, self.run_words("store", "import", "--replica", 60, self.home / "snapshot")[1])
+        self.assertEqual(self.fingerprint_from_restore("--as", "operator", harbor=shutil.copytree(late, self.home / "in-time")), honest)
         self.run_words("start", "--detach")
         self.reserve(1)
+        self.change("--rotate", 1, "--as", "operator", expect=1)
+        self.change("--rotate", 1, "--as", "carol")
+        shutil.copy(self.dir / "cluster.toml", late)
+        self.assertIn("cannot be finished", self.restore("snapshot", "--as", "operator", harbor=late, expect=1)["reason"])
 
     def test_a_violation_stays_known_after_a_second_restore_from_the_same_snapshot(self):
         self.start()
