@@ -61,7 +61,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void close() {
     stop_waiting();
     Failure ignored;
-    socket_.close(ignored);
+    static_cast<void>(socket_.close(ignored));
   }
   std::chrono::steady_clock::time_point until() const { return until_; }
 
@@ -149,12 +149,11 @@ HttpServer::HttpServer(const std::string& listen) : inner_(std::make_unique<Inne
   if (failure || error != std::errc() || end != digits.data() + digits.size())
     throw UserError("--listen " + listen + ": give an address and a port, such as 127.0.0.1:8080");
   const Tcp::endpoint place(address, port);
-  Tcp::acceptor& acceptor = inner_->acceptor;
-  acceptor.open(place.protocol(), failure);
-  if (!failure) acceptor.set_option(Tcp::acceptor::reuse_address(true), failure);
-  if (!failure) acceptor.bind(place, failure);
-  if (!failure) acceptor.listen(Tcp::acceptor::max_listen_connections, failure);
-  if (failure) throw UserError("--listen " + listen + ": " + failure.message() + "; choose another address or port");
+  try {
+    inner_->acceptor = Tcp::acceptor(inner_->io, place);  // it may reuse the address
+  } catch (const boost::system::system_error& refusal) {
+    throw UserError("--listen " + listen + ": " + refusal.code().message() + "; choose another address or port");
+  }
 }
 
 HttpServer::~HttpServer() = default;

@@ -206,7 +206,7 @@ std::optional<Border> break_in(const Note& note, const audit::CheckpointFile& ch
   if (!std::filesystem::exists(note.file())) return std::nullopt;
   const Bytes bytes = note.read();
   Reader in(bytes);
-  const Border border = decode_border(in);
+  Border border = decode_border(in);
   if (in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root)
     return border;
   throw refused(note.file().string() +
@@ -214,15 +214,19 @@ std::optional<Border> break_in(const Note& note, const audit::CheckpointFile& ch
 }
 
 // The signer has taken the last signer's cluster.toml, which may hold anything. This returns only its break, and goes
-// back to the signer's own file. It refuses once the group has moved on, because the directories here may be in use.
-Border take_only_the_break(Harbor& harbor, const Papers& papers, const Border& signed_here) {
+// back to the signer's own file. It refuses once the group or its clients have changed, because that would be lost.
+Border take_only_the_break(Harbor& harbor, const audit::CheckpointFile& file, const Papers& papers,
+                           const Border& signed_here) {
   const Chain chain = harbor.config.chain();
   const std::vector<ClusterConfig> kept = given_up_files(harbor, signed_here.slot);
-  if (chain.latest().name != signed_here.name() || kept.empty() || kept.back().number >= signed_here.next.number) {
-    throw refused("cluster.toml is at configuration " + std::to_string(harbor.config.number) +
-                  ", so the restore that was signed on this machine cannot be finished any more. If the group works, "
-                  "leave it so, and remove " +
-                  papers.own.file().string() + " and restore.pending");
+  const bool is_at_the_break =
+      chain.latest().name == signed_here.name() && !kept.empty() && kept.back().number < signed_here.next.number;
+  Clients restored = is_at_the_break ? clients_in(file, {harbor.dir, kept.back()}) : Clients();
+  if (!is_at_the_break || merge(restored, harbor.config.clients)) {
+    throw refused(
+        "cluster.toml has changes from after the restore that was signed here, so that cannot be finished any more. If "
+        "the group works, leave it so, and remove " +
+        papers.own.file().string() + " and restore.pending");
   }
   harbor.config = kept.back();
   return chain.borders().back();
@@ -318,11 +322,12 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
   const bool is_recorded = papers.finishing.read() == to_bytes(fingerprint(harbor.config)) &&
                            harbor.config.chain().latest().base == file.sequence;
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
+  std::set<ReplicaId> homes = harbor.homes();
   if (!is_recorded) {
     const std::optional<Border> signed_here = break_in(papers.own, file);
     const bool has_foreign_file = signed_here && signed_here->next.number <= harbor.config.number;
     const std::optional<Border> given =
-        has_foreign_file ? take_only_the_break(harbor, papers, *signed_here) : break_in(papers.pending, file);
+        has_foreign_file ? take_only_the_break(harbor, file, papers, *signed_here) : break_in(papers.pending, file);
     const Border wished = sketch_break(harbor, file, wishes);
     const OperatorKey signer = key_at(harbor, file, as);
     Border border = given.value_or(signed_here.value_or(wished));
@@ -330,6 +335,8 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     // The last signer has found the group stopped, and the restored group may run already.
     const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority_over(file, harbor).signers);
     if (!is_dry_run) expect_standstill(harbor, only_finishes);
+    // With that file, other directories may already belong to learners or newcomers of the restored group.
+    if (has_foreign_file) std::erase_if(homes, [&](ReplicaId id) { return !harbor.config.replicas.contains(id); });
     if (given && !is_known) expect_as_wished(harbor, papers.pending, border, wished);
     if (signed_here && !is_known)
       throw refused(papers.pending.file().string() +
@@ -351,8 +358,9 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
              << " over their restore.pending, and runs the command again\n";
     }
   }
-  const Border border = harbor.config.chain().borders().back();
-  for (const ReplicaId id : harbor.homes()) {
+  Border border = harbor.config.chain().borders().back();
+  for (const auto& [id, member] : border.next.replicas) homes.insert(id);
+  for (const ReplicaId id : homes) {
     if (const Member* const member = border.next.member(id)) restore_home(harbor, *member, file, advice);
     else clear_home(harbor, id, place_for_given_up_store(harbor.replica_dir(id), file.sequence));
     give_up_former_stores(harbor.replica_dir(id), file.sequence);

@@ -21,6 +21,10 @@ class HandshakeQueue {
     const auto [found, is_new] = lanes_.try_emplace(lane);
     Waiting& waiting = found->second;
     if (is_new) waiting = {{}, is_familiar, turns_[is_familiar].insert(turns_[is_familiar].end(), lane)};
+    if (waiting.is_familiar != is_familiar) {
+      turns_[is_familiar].splice(turns_[is_familiar].end(), turns_[waiting.is_familiar], waiting.turn);
+      waiting.is_familiar = is_familiar;
+    }
     waiting.ids.insert(id);
   }
   void remove(const Lane& lane, Connections::Id id) {

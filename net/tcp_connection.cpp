@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cstring>
 #include <vector>
 
 namespace breakwater {
@@ -52,13 +53,15 @@ End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
 
 constexpr sock_filter kPass = BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), kDrop = BPF_STMT(BPF_RET | BPF_K, 0);
 
-// Compares the sender's address in the IP header, byte by byte. At the first difference it jumps past these steps.
+// Compares the sender's address in the IP header, word by word. At the first difference it jumps past these steps.
 void judge_from(const std::string& address, sock_filter verdict, std::vector<sock_filter>& steps) {
   const std::uint32_t first = static_cast<std::uint32_t>(SKF_NET_OFF) + (address.size() == 4 ? 12 : 8);
-  for (std::uint32_t i = 0; i < address.size(); ++i) {
-    const auto steps_left = static_cast<std::uint8_t>(2 * (address.size() - i) - 1);
-    steps.push_back(BPF_STMT(BPF_LD | BPF_B | BPF_ABS, first + i));
-    steps.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, static_cast<std::uint8_t>(address[i]), 0, steps_left));
+  for (std::uint32_t i = 0; i < address.size(); i += 4) {
+    const auto steps_left = static_cast<std::uint8_t>((address.size() - i) / 2 - 1);
+    std::uint32_t word = 0;
+    std::memcpy(&word, &address[i], sizeof word);
+    steps.push_back(BPF_STMT(BPF_LD | BPF_W | BPF_ABS, first + i));
+    steps.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(word), 0, steps_left));
   }
   steps.push_back(verdict);
 }
@@ -127,13 +130,15 @@ void discard_at_close(int descriptor) {
   ::setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &none, sizeof none);
 }
 
-std::string address_of(std::string_view host) {
+std::string address_of(std::string_view host) { return whole_address_of(host).substr(0, 8); }
+
+std::string whole_address_of(std::string_view host) {
   const std::string text(host.substr(0, host.find('%')));  // an interface name follows %
   in6_addr address{};
   const auto* const bytes = reinterpret_cast<const char*>(&address);
   if (::inet_pton(AF_INET, text.c_str(), &address) == 1) return {bytes, 4};
   if (::inet_pton(AF_INET6, text.c_str(), &address) != 1) return {};
-  return IN6_IS_ADDR_V4MAPPED(&address) ? std::string(bytes + 12, 4) : std::string(bytes, 8);
+  return IN6_IS_ADDR_V4MAPPED(&address) ? std::string(bytes + 12, 4) : std::string(bytes, 16);
 }
 
 // Drops only SYN packets, because accepted connections inherit the filter.
@@ -145,7 +150,9 @@ void keep_newcomers_waiting(int listener, const std::set<std::string>& addresses
   for (const std::string& address : addresses) judge_from(address, kDrop, steps);
   steps.push_back(kPass);
   const sock_fprog filter{static_cast<unsigned short>(steps.size()), steps.data()};
-  ::setsockopt(listener, SOL_SOCKET, addresses.empty() ? SO_DETACH_FILTER : SO_ATTACH_FILTER, &filter, sizeof filter);
+  const int option = addresses.empty() ? SO_DETACH_FILTER : SO_ATTACH_FILTER;
+  const bool is_set = ::setsockopt(listener, SOL_SOCKET, option, &filter, sizeof filter) == 0;
+  if (!is_set && !spared.empty()) keep_newcomers_waiting(listener, addresses);  // it was too long for this kernel
 }
 
 }  // namespace breakwater

@@ -60,6 +60,8 @@ void discard_at_close(int descriptor);
 // Returns the bytes that identify an unknown peer: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address (a
 // host has millions of IPv6 addresses). The result is empty if `host` is neither.
 std::string address_of(std::string_view host);
+// The same with all 16 bytes of an IPv6 address. It tells a member from a stranger in its network.
+std::string whole_address_of(std::string_view host);
 
 // Until the next call, the kernel drops connection attempts from these addresses to this listener. The empty address
 // stands for all addresses. The sender's kernel tries again a second later. Attempts from `spared` always pass.

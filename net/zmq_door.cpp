@@ -6,7 +6,7 @@
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kMostSpared = 64;                        // addresses; the kernel limits the size of a filter
+constexpr std::size_t kMostSpared = 32;                        // addresses; the kernel limits the size of a filter
 constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
 constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the door moves
 constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
@@ -132,6 +132,14 @@ bool Door::is_early(Connection& guest) {
   return false;
 }
 
+// Strangers of one network count as one, but a familiar address counts by itself.
+std::string Door::source_of_last_piece() {
+  const std::string_view host = socket_.host_of_last_piece();
+  std::string whole = whole_address_of(host);
+  if (whole.size() <= 4 || familiar_.contains(whole)) return whole;
+  return address_of(host);
+}
+
 void Door::on_piece(const StreamSocket::Piece& piece) {
   const auto known = ids_.find(piece.route);
   if (piece.bytes.empty()) {
@@ -139,7 +147,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
     if (to_shut_down_.erase(piece.route) + shut_down_.erase(piece.route) == 0) accept(piece.route);
     return;
   }
-  if (known == ids_.end()) return backlog_.piece_of_new_or_ended(address_of(socket_.host_of_last_piece()));
+  if (known == ids_.end()) return backlog_.piece_of_new_or_ended(source_of_last_piece());
   const Id id = known->second;
   Connection& connection = by_id_.at(id);
   if (connection.is_retired) return;
@@ -167,11 +175,12 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
 void Door::accept(StreamSocket::Route route) {
   const Id id = ++last_id_;
   const TcpConnection tcp = socket_.connection_of_last_piece();
-  const std::string address = address_of(socket_.host_of_last_piece());
+  const std::string address = source_of_last_piece(), whole_address = whole_address_of(socket_.host_of_last_piece());
   backlog_.piece_of_new_or_ended(address);
   Channel channel = Channel::of_server(keys_, rules_.most_bytes, rules_.guest);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
-  by_id_.emplace(id, Connection{route, tcp, address, std::move(channel), Clock::now() + handshake_time_});
+  by_id_.emplace(id,
+                 Connection{route, tcp, address, whole_address, std::move(channel), Clock::now() + handshake_time_});
   ids_.emplace(route, id);
   displace(connections_.came(id, address, familiar_.contains(address)));
   if (buffers_grow() && by_id_.contains(id)) limit_stranger(id, tcp);
@@ -206,7 +215,7 @@ void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   if (connection.is_guest()) {
     let_guest_in(connection);
   } else {
-    remember_address(owner, connection.address);
+    remember_address(owner, connection.whole_address);
     std::shared_ptr<Receiver>& receiver = receivers_[owner];
     if (receiver == nullptr)
       receiver = std::make_shared<Receiver>(unread_, Connections::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
@@ -265,7 +274,7 @@ void Door::pace_newcomers() {
       if (!address->empty() && backlog_.spares(*address)) spared.insert(*address);
     }
   };
-  if (culprits.contains("")) {
+  if (!culprits.empty()) {
     spare_some(expected_);
     spare_some(familiar_);
   }

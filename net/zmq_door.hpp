@@ -64,7 +64,7 @@ class Door {
   struct Connection {
     StreamSocket::Route route;
     TcpConnection tcp;
-    std::string address;
+    std::string address, whole_address;
     Channel channel;
     Clock::time_point until;  // the end of a connection that is retired or has no owner
     std::optional<std::uint32_t> owner = {};
@@ -82,6 +82,7 @@ class Door {
   };
   // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
+  std::string source_of_last_piece();
   void on_piece(const StreamSocket::Piece& piece);
   void accept(StreamSocket::Route route);
   void limit_stranger(Id id, const TcpConnection& tcp);

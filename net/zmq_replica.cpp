@@ -61,7 +61,7 @@ std::string address_in(const std::string& endpoint) {
   std::string host = endpoint.substr(0, endpoint.rfind(':'));
   host.erase(0, host.rfind('/') + 1);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  return address_of(host);
+  return whole_address_of(host);
 }
 
 Door::Rules rules_for_replicas(const ReplicaTransportConfig& config) {

@@ -167,10 +167,11 @@ class Restore(HarborTest):
         self.assertEqual(self.fingerprint_from_restore("--as", "operator", harbor=shutil.copytree(late, self.home / "in-time")), honest)
         self.run_words("start", "--detach")
         self.reserve(1)
-        self.change("--rotate", 1, "--as", "operator", expect=1)
-        self.change("--rotate", 1, "--as", "carol")
-        shutil.copy(self.dir / "cluster.toml", late)
-        self.assertIn("cannot be finished", self.restore("snapshot", "--as", "operator", harbor=late, expect=1)["reason"])
+        for change in (("client", "revoke", "bob"), ("group", "change", "--rotate", 1)):
+            self.ask(*change, "--as", "operator", expect=1)
+            self.ask(*change, "--as", "carol")
+            shutil.copy(self.dir / "cluster.toml", late)
+            self.assertIn("cannot be finished", self.restore("snapshot", "--as", "operator", harbor=late, expect=1)["reason"])
 
     def test_a_violation_stays_known_after_a_second_restore_from_the_same_snapshot(self):
         self.start()
