@@ -178,14 +178,27 @@ void keep_only_votes_that_count(Border& border, const RestoreAuthority& authorit
   border.votes = std::move(counting);
 }
 
-// Whoever made the members' keys can run the group twice. That is the first signer, so every signature must count.
-void expect_keys_of_a_signer(const Note& note, const Border& draft, std::size_t given_votes, const Border& own) {
-  const auto is_vacant = [](const auto& member) { return member.second.is_vacant(); };
-  if ((given_votes > 0 && draft.votes.size() == given_votes) || std::ranges::none_of(own.next.replicas, is_vacant))
-    return;
+// Whoever made the members' keys can run the group twice. That is the first signer, who may be any earlier one.
+void expect_requests_from_all(const Note& note, const Border& wished) {
+  if (std::ranges::none_of(wished.next.replicas, [](const auto& member) { return member.second.is_vacant(); })) return;
   throw refused(note.file().string() +
                 " has keys for members without a request, perhaps from no operator who counts. " +
-                "Nothing was signed. " + kToBeginAnew);
+                "Nothing was signed; use a request for each member, or sign first yourself. " + kToBeginAnew);
+}
+
+// Operators sign with the keys that they had at the checkpoint. Keys that were replaced since may be a thief's.
+// Returns how many such signatures there are.
+std::size_t warn_of_replaced_keys(const Border& border, const RestoreAuthority& authority, const Clients& latest,
+                                  std::ostream& advice) {
+  std::size_t replaced = 0;
+  for (const auto& [id, then] : authority.operators) {
+    const auto now = latest.find(id);
+    if (!border.votes.contains(id.value) || now == latest.end() || now->second.version <= then.version) continue;
+    advice << "breakwater: WARNING: " << then.name << "'s signature is by keys that were replaced since; ask "
+           << then.name << " whether it is theirs\n";
+    ++replaced;
+  }
+  return replaced;
 }
 
 // The files of a restore that is under way. Only `pending` and `complete` travel between operators.
@@ -226,10 +239,19 @@ Border take_only_the_break(Harbor& harbor, const audit::CheckpointFile& file, co
     throw refused(
         "cluster.toml has changes from after the restore that was signed here, so that cannot be finished any more. If "
         "the group works, leave it so, and remove " +
-        papers.own.file().string() + " and restore.pending");
+        papers.own.file().string() +
+        " and restore.pending. A member whose keys were made here needs 'breakwater group change --replace ID'");
   }
   harbor.config = kept.back();
   return chain.borders().back();
+}
+
+std::set<ReplicaId> ever_members(const Chain& chain) {
+  std::set<ReplicaId> ids;
+  for (const Era& era : chain.eras()) {
+    for (const auto& [id, member] : era.configuration.replicas) ids.insert(id);
+  }
+  return ids;
 }
 
 RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
@@ -260,7 +282,8 @@ void tell_of_clients(const Clients& latest, const Clients& restored, std::ostrea
                                                        (client.is_revoked && !then->second.is_revoked);
     if (!is_later) continue;
     const char* const what = then == restored.end() ? "added" : client.is_revoked ? "revoked" : "given new keys";
-    advice << "breakwater: the client " << client.name << " was " << what << " after this checkpoint; do that again\n";
+    advice << "breakwater: the client " << client.name << " was " << what
+           << " after this checkpoint; after a restore, do that again\n";
   }
 }
 
@@ -282,7 +305,7 @@ void restore_home(const Harbor& harbor, const Member& member, const audit::Check
 
 // Saves the signatures so far. With enough of them, it saves and returns the new cluster.toml. Otherwise it throws.
 ClusterConfig record(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border,
-                     const Papers& papers, std::ostream& advice) {
+                     const Papers& papers) {
   const Chain given_up = harbor.config.chain();
   Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
   if (const auto added = chain.add(border, Chain::Breaks::trusted); !added) throw refused(added.error());
@@ -300,7 +323,6 @@ ClusterConfig record(const Harbor& harbor, const audit::CheckpointFile& file, co
   ClusterConfig restored = harbor.config;
   restored.clients = clients_in(file, harbor);
   restored.move_to(chain);
-  tell_of_clients(harbor.config.clients, restored.clients, advice);
   if (border.votes.size() > 1) papers.complete.write(signed_so_far.bytes());
   papers.finishing.write(to_bytes(fingerprint(restored)));
   if (const auto saved = save_cluster_config(harbor.cluster_file(), restored); !saved)
@@ -336,7 +358,8 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority_over(file, harbor).signers);
     if (!is_dry_run) expect_standstill(harbor, only_finishes);
     // With that file, other directories may already belong to learners or newcomers of the restored group.
-    if (has_foreign_file) std::erase_if(homes, [&](ReplicaId id) { return !harbor.config.replicas.contains(id); });
+    if (has_foreign_file)
+      std::erase_if(homes, [old = ever_members(harbor.config.chain())](ReplicaId id) { return !old.contains(id); });
     if (given && !is_known) expect_as_wished(harbor, papers.pending, border, wished);
     if (signed_here && !is_known)
       throw refused(papers.pending.file().string() +
@@ -344,15 +367,19 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     if (given || signed_here) {
       const std::size_t given_votes = border.votes.size();
       keep_only_votes_that_count(border, authority_over(file, harbor), advice);
-      expect_keys_of_a_signer(papers.pending, border, given_votes, wished);
+      const std::size_t doubtful =
+          is_known ? 0 : warn_of_replaced_keys(border, authority_over(file, harbor), harbor.config.clients, advice);
+      const bool do_all_count = given_votes > 0 && border.votes.size() == given_votes && doubtful == 0;
+      if (!do_all_count) expect_requests_from_all(papers.pending, wished);
     } else if (!is_dry_run) {
       make_missing_keys(harbor, border.next);
     }
     warn_if_unsigned(harbor, file, advice);
+    tell_of_clients(harbor.config.clients, clients_in(file, harbor), advice);
     shown(plan_of(harbor, file, border, wished));
     if (is_dry_run) return std::nullopt;
     border.votes[signer.id] = signer.on(border);
-    harbor.config = record(harbor, file, border, papers, advice);
+    harbor.config = record(harbor, file, border, papers);
     if (border.votes.size() > 1 && !only_finishes) {
       advice << "breakwater: each signer on another machine copies " << papers.complete.file().string()
              << " over their restore.pending, and runs the command again\n";

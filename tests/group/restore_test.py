@@ -173,6 +173,19 @@ class Restore(HarborTest):
             shutil.copy(self.dir / "cluster.toml", late)
             self.assertIn("cannot be finished", self.restore("snapshot", "--as", "operator", harbor=late, expect=1)["reason"])
 
+    def test_nobody_signs_keys_that_the_thief_of_a_replaced_key_made(self):
+        self.start("--engine", "raft")
+        self.add_operators("bob")
+        self.change("--set", "operators_needed=2")
+        self.export("snapshot")
+        thiefs = self.machine_of("thief")
+        self.ask("client", "rotate", "bob", "--as", "operator", expect=1)
+        self.ask("client", "rotate", "bob", "--as", "bob")
+        self.run_words("stop")
+        self.restore("snapshot", "--as", "bob", harbor=thiefs, expect=1)
+        shutil.copy(thiefs / "restore.pending", self.dir)
+        self.assertIn("no operator who counts", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
+
     def test_a_violation_stays_known_after_a_second_restore_from_the_same_snapshot(self):
         self.start()
         self.change("--rotate", 1)
