@@ -108,6 +108,15 @@ BOOST_AUTO_TEST_CASE(a_flood_that_counts_its_addresses_up_takes_nobodys_turn) {
   BOOST_TEST(std::ranges::count(served, 1) == 1);
 }
 
+BOOST_AUTO_TEST_CASE(on_a_busy_port_a_flood_does_not_displace_a_guest) {
+  Connections connections(kRoomForClients);
+  Connections::Id id = 0;
+  for (; id < kRoomForClients.all * 3 / 4; ++id) connections.belongs_to(id, static_cast<std::uint32_t>(id));
+  const Connections::Id guest = id;
+  connections.belongs_to(guest, Connections::kGuests);
+  while (++id < 4000) BOOST_REQUIRE(connections.came(id, "flood").value_or(id) > guest);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
