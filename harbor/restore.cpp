@@ -186,19 +186,22 @@ void expect_requests_from_all(const Note& note, const Border& wished) {
                 "Nothing was signed; use a request for each member, or sign first yourself. " + kToBeginAnew);
 }
 
-// Operators sign with the keys that they had at the checkpoint. Keys that were replaced since may be a thief's.
-// Returns how many such signatures there are.
-std::size_t warn_of_replaced_keys(const Border& border, const RestoreAuthority& authority, const Clients& latest,
-                                  std::ostream& advice) {
-  std::size_t replaced = 0;
-  for (const auto& [id, then] : authority.operators) {
+// Operators sign with the keys that they had at the checkpoint. Keys that were replaced or revoked since may be a
+// thief's, even where the restore needs them. Returns how many such signatures there are.
+std::size_t warn_of_doubtful_votes(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border,
+                                   std::ostream& advice) {
+  Clients latest = harbor.config.clients;
+  for (const ClusterConfig& kept : given_up_files(harbor, file.sequence))
+    merge(latest, kept.clients);  // a restore undid those
+  std::size_t doubtful = 0;
+  for (const auto& [id, then] : authority_over(file, harbor).operators) {
     const auto now = latest.find(id);
-    if (!border.votes.contains(id.value) || now == latest.end() || now->second.version <= then.version) continue;
-    advice << "breakwater: WARNING: " << then.name << "'s signature is by keys that were replaced since; ask "
-           << then.name << " whether it is theirs\n";
-    ++replaced;
+    if (!border.votes.contains(id.value) || now == latest.end()) continue;
+    if (!now->second.is_revoked && now->second.version <= then.version) continue;
+    advice << "breakwater: WARNING: " << then.name << " has signed with keys that were replaced or revoked since\n";
+    ++doubtful;
   }
-  return replaced;
+  return doubtful;
 }
 
 // The files of a restore that is under way. Only `pending` and `complete` travel between operators.
@@ -367,9 +370,8 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     if (given || signed_here) {
       const std::size_t given_votes = border.votes.size();
       keep_only_votes_that_count(border, authority_over(file, harbor), advice);
-      const std::size_t doubtful =
-          is_known ? 0 : warn_of_replaced_keys(border, authority_over(file, harbor), harbor.config.clients, advice);
-      const bool do_all_count = given_votes > 0 && border.votes.size() == given_votes && doubtful == 0;
+      const bool is_doubtful = warn_of_doubtful_votes(harbor, file, border, advice) > 0 && !is_known;
+      const bool do_all_count = given_votes > 0 && border.votes.size() == given_votes && !is_doubtful;
       if (!do_all_count) expect_requests_from_all(papers.pending, wished);
     } else if (!is_dry_run) {
       make_missing_keys(harbor, border.next);
