@@ -150,7 +150,7 @@ void print_restore(const GlobalOptions& options, const RestorePlan& plan, bool i
   if (!options.json) {
     print_plan(plan.change, plan.given_up, all);
     if (!plan.without_request.empty())
-      std::cout << "  without a request, so the first signer makes and holds their keys: "
+      std::cout << "  without a request, so this machine makes their keys, and all must sign here: "
                 << listed(plan.without_request) << "\n";
     std::cout << "  operators that must sign: " << plan.signers << "; operators_needed will be " << needed << std::endl;
   } else if (is_dry_run) {

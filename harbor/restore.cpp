@@ -178,30 +178,32 @@ void keep_only_votes_that_count(Border& border, const RestoreAuthority& authorit
   border.votes = std::move(counting);
 }
 
-// Whoever made the members' keys can run the group twice. That is the first signer, who may be any earlier one.
+// Whoever made the members' keys can run the group twice, and no signature shows who that was.
 void expect_requests_from_all(const Note& note, const Border& wished) {
   if (std::ranges::none_of(wished.next.replicas, [](const auto& member) { return member.second.is_vacant(); })) return;
   throw refused(note.file().string() +
-                " has keys for members without a request, perhaps from no operator who counts. " +
-                "Nothing was signed; use a request for each member, or sign first yourself. " + kToBeginAnew);
+                " has keys that another machine made. Nothing was signed; operators on several machines need a request "
+                "for each member. " +
+                kToBeginAnew);
+}
+
+// A restore undoes the later changes of clients, so the files from before it count too.
+Clients latest_clients(const Harbor& harbor, const audit::CheckpointFile& file) {
+  Clients latest = harbor.config.clients;
+  for (const ClusterConfig& kept : given_up_files(harbor, file.sequence)) merge(latest, kept.clients);
+  return latest;
 }
 
 // Operators sign with the keys that they had at the checkpoint. Keys that were replaced or revoked since may be a
-// thief's, even where the restore needs them. Returns how many such signatures there are.
-std::size_t warn_of_doubtful_votes(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border,
-                                   std::ostream& advice) {
-  Clients latest = harbor.config.clients;
-  for (const ClusterConfig& kept : given_up_files(harbor, file.sequence))
-    merge(latest, kept.clients);  // a restore undid those
-  std::size_t doubtful = 0;
-  for (const auto& [id, then] : authority_over(file, harbor).operators) {
+// thief's, even where the restore needs them.
+void warn_of_doubtful_votes(const Border& border, const RestoreAuthority& authority, const Clients& latest,
+                            std::ostream& advice) {
+  for (const auto& [id, then] : authority.operators) {
     const auto now = latest.find(id);
     if (!border.votes.contains(id.value) || now == latest.end()) continue;
-    if (!now->second.is_revoked && now->second.version <= then.version) continue;
-    advice << "breakwater: WARNING: " << then.name << " has signed with keys that were replaced or revoked since\n";
-    ++doubtful;
+    if (now->second.is_revoked || now->second.version > then.version)
+      advice << "breakwater: WARNING: " << then.name << " has signed with keys that were replaced or revoked since\n";
   }
-  return doubtful;
 }
 
 // The files of a restore that is under way. Only `pending` and `complete` travel between operators.
@@ -242,8 +244,7 @@ Border take_only_the_break(Harbor& harbor, const audit::CheckpointFile& file, co
     throw refused(
         "cluster.toml has changes from after the restore that was signed here, so that cannot be finished any more. If "
         "the group works, leave it so, and remove " +
-        papers.own.file().string() +
-        " and restore.pending. A member whose keys were made here needs 'breakwater group change --replace ID'");
+        papers.own.file().string() + " and restore.pending");
   }
   harbor.config = kept.back();
   return chain.borders().back();
@@ -354,11 +355,12 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     const std::optional<Border> given =
         has_foreign_file ? take_only_the_break(harbor, file, papers, *signed_here) : break_in(papers.pending, file);
     const Border wished = sketch_break(harbor, file, wishes);
+    const RestoreAuthority authority = authority_over(file, harbor);
     const OperatorKey signer = key_at(harbor, file, as);
     Border border = given.value_or(signed_here.value_or(wished));
     const bool is_known = signed_here && signed_here->name() == border.name();
     // The last signer has found the group stopped, and the restored group may run already.
-    const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority_over(file, harbor).signers);
+    const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority.signers);
     if (!is_dry_run) expect_standstill(harbor, only_finishes);
     // With that file, other directories may already belong to learners or newcomers of the restored group.
     if (has_foreign_file)
@@ -367,17 +369,13 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     if (signed_here && !is_known)
       throw refused(papers.pending.file().string() +
                     " is not the restore that was signed on this machine; get that one back. " + kToBeginAnew);
-    if (given || signed_here) {
-      const std::size_t given_votes = border.votes.size();
-      keep_only_votes_that_count(border, authority_over(file, harbor), advice);
-      const bool is_doubtful = warn_of_doubtful_votes(harbor, file, border, advice) > 0 && !is_known;
-      const bool do_all_count = given_votes > 0 && border.votes.size() == given_votes && !is_doubtful;
-      if (!do_all_count) expect_requests_from_all(papers.pending, wished);
-    } else if (!is_dry_run) {
-      make_missing_keys(harbor, border.next);
-    }
+    if (given && !is_known) expect_requests_from_all(papers.pending, wished);
+    if (!given && !signed_here && !is_dry_run) make_missing_keys(harbor, border.next);
+    keep_only_votes_that_count(border, authority, advice);
+    const Clients latest = latest_clients(harbor, file);
+    warn_of_doubtful_votes(border, authority, latest, advice);
     warn_if_unsigned(harbor, file, advice);
-    tell_of_clients(harbor.config.clients, clients_in(file, harbor), advice);
+    tell_of_clients(latest, clients_in(file, harbor), advice);
     shown(plan_of(harbor, file, border, wished));
     if (is_dry_run) return std::nullopt;
     border.votes[signer.id] = signer.on(border);

@@ -12,7 +12,7 @@ namespace breakwater {
 struct RestorePlan {
   PlannedChange change;
   Configuration given_up;
-  std::set<ReplicaId> without_request;  // the first signer makes their keys; until then they are vacant
+  std::set<ReplicaId> without_request;  // this machine makes their keys; until then they are vacant
   std::uint32_t signers;                // how many operators must sign
 };
 

@@ -6,19 +6,20 @@
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kStrangersAlwaysKept = 32;
+constexpr std::size_t kStrangersAlwaysKept = 64;
 bool bounds_connections_of_a_key() { return !mutant(Mutant::connections_unbounded); }
 }  // namespace
 
 std::optional<Connections::Id> Connections::came(Id id, const std::string& address, bool is_from_familiar) {
   left(id);
   add(id, Address(address, is_from_familiar));
-  const auto is_unfamiliar = [](const Holder& holder) { return is_stranger(holder) && !is_familiar(holder); };
-  if (strangers_ > room_.strangers)
-    return drop_oldest_of(greediest(2 * familiar_ > room_.strangers ? is_familiar : +is_unfamiliar));
-  if (holders_.size() <= room_.all) return std::nullopt;
-  // A member that missed a border comes as a guest. A flood must not take its place.
-  if (strangers_ - familiar_ > kStrangersAlwaysKept) return drop_oldest_of(greediest(is_unfamiliar));
+  // A member that missed a border comes as a guest. So on a full port, strangers lose most of their room first.
+  const bool is_full = holders_.size() > room_.all;
+  if (strangers_ > room_.strangers || (is_full && strangers_ > kStrangersAlwaysKept)) {
+    const auto is_unfamiliar = [](const Holder& holder) { return is_stranger(holder) && !is_familiar(holder); };
+    return drop_oldest_of(greediest(2 * familiar_ > strangers_ ? is_familiar : +is_unfamiliar));
+  }
+  if (!is_full) return std::nullopt;
   for (const Holder& first : {Holder(kGuests), Holder(Retired())}) {
     if (const auto held = held_.find(first); held != held_.end()) return drop_oldest_of(held);
   }

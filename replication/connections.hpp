@@ -16,7 +16,7 @@ namespace breakwater {
 // returns after a crash always gets in, even while its old connections look alive. An owner that keeps opening
 // connections cuts off only itself. Until its handshake is done, a connection belongs to a stranger and counts against
 // its source address. Half of the strangers' room is kept for familiar addresses, so that a flood from elsewhere cannot
-// end a member's handshake. When the port is full, all but a few unfamiliar strangers go first, then guests, and then
+// end a member's handshake. When the port is full, all but a few strangers go first, then guests, and then
 // retired connections. Uses no sockets and no clock. One thread.
 class Connections {
  public:

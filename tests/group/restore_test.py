@@ -129,7 +129,7 @@ class Restore(HarborTest):
     def fingerprint_from_restore(self, *words, **where):
         return re.search(r"has the fingerprint (\w+)", self.run_words("group", "restore", self.home / "snapshot", *words, **where)[1])[1]
 
-    def test_nobody_signs_keys_that_a_revoked_operator_made(self):
+    def test_nobody_signs_keys_that_another_machine_made(self):
         self.start("--engine", "raft")
         self.add_operators("bob", "carol")
         self.change("--set", "operators_needed=2")
@@ -137,54 +137,46 @@ class Restore(HarborTest):
         bobs = self.machine_of("bob")
         self.ask("client", "revoke", "bob", "--as", "operator", expect=1)
         self.ask("client", "revoke", "bob", "--as", "carol")
-        self.run_words("stop")
-        self.assertEqual(self.restore("snapshot", "--as", "bob", harbor=bobs, expect=1)["outcome"], "approvals_missing")
-        draft = (bobs / "restore.pending").read_bytes()
-        for given in (draft, draft[:-72] + bytes(4)):  # with his vote, and without
-            (self.dir / "restore.pending").write_bytes(given)
-            self.assertIn("no operator who counts", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
-        (self.dir / "restore.pending").unlink()
-        carols = self.machine_of("carol")
-        self.restore("snapshot", "--as", "operator", expect=1)
-        (self.dir / "restore.pending").rename(carols / "restore.pending")
+        requests = self.lose_disks(0, 1, 2)
+        for some, outcome in ((requests[:4], "another machine made"), (requests, "more operators must sign")):
+            for given_up in bobs.glob("restore.*"):
+                given_up.unlink()
+            self.assertEqual(self.restore("snapshot", *some, "--as", "bob", harbor=bobs, expect=1)["outcome"], "approvals_missing")
+            shutil.copy(bobs / "restore.pending", self.dir)
+            self.assertIn(outcome, self.restore("snapshot", *some, "--as", "operator", expect=1)["reason"])  # bob does not count
+
+    def test_each_signer_makes_its_own_cluster_file(self):
+        self.start("--engine", "raft")
+        self.add_operators("carol")
+        self.change("--set", "operators_needed=2")
+        self.export("snapshot")
+        requests = self.lose_disks(0, 1, 2)
+        first, second = (*requests, "--as", "operator"), (*requests, "--as", "carol")
+        carols, other = self.machine_of("carol"), self.machine_of("other")
+        self.restore("snapshot", *first, expect=1)
+        shutil.copy(self.dir / "restore.pending", carols)
         self.edit_desks_key(carols)
-        forged = self.fingerprint_from_restore("--as", "carol", harbor=carols)
-        # The last signer cannot hand back a restore of its own, with keys that it has made.
-        other = self.machine_of("other")
-        for file in other.glob("restore.*"):
-            file.unlink()
-        self.restore("snapshot", "--as", "carol", harbor=other, expect=1)
+        forged = self.fingerprint_from_restore(*second, harbor=carols)
+        # The last signer cannot hand back another restore, and a slip in the options begins none.
+        self.restore("snapshot", *second, harbor=other, expect=1)
         shutil.copy(other / "restore.pending", self.dir)
-        self.assertIn("not the restore that was signed", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
+        self.assertIn("not the restore that was signed", self.restore("snapshot", *first, expect=1)["reason"])
         shutil.copy(carols / "restore.signed", self.dir / "restore.pending")
-        self.assertIn("another restore", self.restore("snapshot", "--as", "operator", "--set", "pipeline=3", expect=1)["reason"])
+        self.assertIn("another restore", self.restore("snapshot", *first, "--set", "pipeline=3", expect=1)["reason"])
         late = self.machine_of("late")
-        # The first signer makes its own cluster.toml, even if it has taken the last signer's.
-        shutil.copy(carols / "cluster.toml", self.dir)
-        honest = self.fingerprint_from_restore("--as", "operator")
+        honest = self.fingerprint_from_restore(*first, harbor=self.machine_of("in-time"))
         self.assertNotEqual(honest, forged)
-        self.assertIn(honest, self.run_words("store", "import", "--replica", 60, self.home / "snapshot")[1])
-        self.assertEqual(self.fingerprint_from_restore("--as", "operator", harbor=shutil.copytree(late, self.home / "in-time")), honest)
+        shutil.copy(carols / "cluster.toml", self.dir)  # against the recipe
+        self.assertEqual(self.fingerprint_from_restore(*first), honest)
+        for number in range(3):
+            self.assertIn(honest, self.run_words("store", "import", "--replica", number, self.home / "snapshot")[1])
         self.run_words("start", "--detach")
         self.reserve(1)
-        for change in (("client", "revoke", "bob"), ("group", "change", "--rotate", 1)):
+        for change in (("client", "revoke", "desk-2"), ("group", "change", "--rotate", 1)):
             self.ask(*change, "--as", "operator", expect=1)
             self.ask(*change, "--as", "carol")
             shutil.copy(self.dir / "cluster.toml", late)
-            self.assertIn("cannot be finished", self.restore("snapshot", "--as", "operator", harbor=late, expect=1)["reason"])
-
-    def test_nobody_signs_keys_that_the_thief_of_a_replaced_key_made(self):
-        self.start("--engine", "raft")
-        self.add_operators("bob")
-        self.change("--set", "operators_needed=2")
-        self.export("snapshot")
-        thiefs = self.machine_of("thief")
-        self.ask("client", "rotate", "bob", "--as", "operator", expect=1)
-        self.ask("client", "rotate", "bob", "--as", "bob")
-        self.run_words("stop")
-        self.restore("snapshot", "--as", "bob", harbor=thiefs, expect=1)
-        shutil.copy(thiefs / "restore.pending", self.dir)
-        self.assertIn("no operator who counts", self.restore("snapshot", "--as", "operator", expect=1)["reason"])
+            self.assertIn("cannot be finished", self.restore("snapshot", *first, harbor=late, expect=1)["reason"])
 
     def test_a_violation_stays_known_after_a_second_restore_from_the_same_snapshot(self):
         self.start()

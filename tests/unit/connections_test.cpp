@@ -114,7 +114,8 @@ BOOST_AUTO_TEST_CASE(on_a_busy_port_a_flood_does_not_displace_a_guest) {
   for (; id < kRoomForClients.all * 3 / 4; ++id) connections.belongs_to(id, static_cast<std::uint32_t>(id));
   const Connections::Id guest = id;
   connections.belongs_to(guest, Connections::kGuests);
-  while (++id < 4000) BOOST_REQUIRE(connections.came(id, "flood").value_or(id) > guest);
+  while (++id < 4000)
+    BOOST_REQUIRE(connections.came(id, id < 2500 ? "flood" : "a desk's flood", id >= 2500).value_or(id) > guest);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
