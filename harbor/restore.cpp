@@ -179,8 +179,12 @@ void keep_only_votes_that_count(Border& border, const RestoreAuthority& authorit
 }
 
 // Whoever made the members' keys can run the group twice, and no signature shows who that was.
-void expect_requests_from_all(const Note& note, const Border& wished) {
-  if (std::ranges::none_of(wished.next.replicas, [](const auto& member) { return member.second.is_vacant(); })) return;
+void expect_no_foreign_keys(const Harbor& harbor, const Note& note, const Border& draft, const Border& wished) {
+  const auto is_sound = [&](const auto& entry) {
+    const Member* const drafted = draft.next.member(entry.first);
+    return !entry.second.is_vacant() || (drafted != nullptr && has_successor_keys(harbor, *drafted));
+  };
+  if (std::ranges::all_of(wished.next.replicas, is_sound)) return;
   throw refused(note.file().string() +
                 " has keys that another machine made. Nothing was signed; operators on several machines need a request "
                 "for each member. " +
@@ -320,9 +324,10 @@ ClusterConfig record(const Harbor& harbor, const audit::CheckpointFile& file, co
   encode(signed_so_far, border);
   for (const Note* note : {&papers.own, &papers.pending}) note->write(signed_so_far.bytes());
   if (audit::refusal_of_break(file, chain, harbor.config.clients)) {
-    throw NotDone(NotDone::Because::waits_for_operators, "more operators must sign this restore; the next one copies " +
-                                                             papers.pending.file().string() +
-                                                             ", and runs the same command with their own --as");
+    throw NotDone(NotDone::Because::waits_for_operators,
+                  "more operators must sign this restore; the next one runs the same command with their own --as. On "
+                  "another machine, that needs a copy of " +
+                      papers.pending.file().string() + ", and a request for each member");
   }
   ClusterConfig restored = harbor.config;
   restored.clients = clients_in(file, harbor);
@@ -365,11 +370,13 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     // With that file, other directories may already belong to learners or newcomers of the restored group.
     if (has_foreign_file)
       std::erase_if(homes, [old = ever_members(harbor.config.chain())](ReplicaId id) { return !old.contains(id); });
-    if (given && !is_known) expect_as_wished(harbor, papers.pending, border, wished);
+    const bool has_signed =
+        is_known && signed_here->votes.contains(signer.id) && signed_here->votes.at(signer.id) == signer.on(border);
+    if ((given || signed_here) && !has_signed) expect_as_wished(harbor, papers.pending, border, wished);
     if (signed_here && !is_known)
       throw refused(papers.pending.file().string() +
                     " is not the restore that was signed on this machine; get that one back. " + kToBeginAnew);
-    if (given && !is_known) expect_requests_from_all(papers.pending, wished);
+    if (given || signed_here) expect_no_foreign_keys(harbor, papers.pending, border, wished);
     if (!given && !signed_here && !is_dry_run) make_missing_keys(harbor, border.next);
     keep_only_votes_that_count(border, authority, advice);
     const Clients latest = latest_clients(harbor, file);

@@ -149,8 +149,8 @@ BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
   const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
   queue.add({"modest", false}, 0);
   for (Connections::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
-  BOOST_TEST(queue.take(now).value() == 10'000u);
   BOOST_TEST(queue.take(now).value() == 0u);
+  BOOST_TEST(queue.take(now).value() == 10'000u);
   int steps = 2;
   while (queue.take(now)) ++steps;
   BOOST_TEST(steps == kHandshakeStepsPerS + 1);
