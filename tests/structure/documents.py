@@ -36,7 +36,7 @@ def missing(root):
     known = subcommands(root)
     sources = [file for folder in re.findall(r"[a-z]+", TOP[3:-1])
                for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
-    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/group/*.py")]
+    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/group/*.py"), *root.glob("tests/watch/*.py")]
     words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):
         text = document.read_text(encoding="utf-8")

@@ -139,14 +139,14 @@ class Doctor(WatchTest):
                          ['convicted{replica="0"}'])
 
     def test_a_replica_that_fetches_state(self):
+        """It has missed a border, and no donor runs. So it goes on trying for as long as the test needs."""
         self.start()
-        self.change("--set", "checkpoint_interval=8", "--set", "log_window=32")
         self.run_words("status", "--wait")
         self.kill(3)
-        for _ in range(4):
-            self.fill(10_000)
-        self.run_replica(3, LD_PRELOAD=os.environ["BREAKWATER_BAD_HOST"], BW_SYNC_MS="300")
-        self.expect("degraded", ("fetches_state", 3))
+        self.change("--absent", 3, "--set", "pipeline=4")
+        self.run_words("stop")
+        self.run_replica(3)
+        self.expect("stuck", ("fetches_state", 3), *(("down", number) for number in range(3)))
 
     def test_an_old_cluster_file(self):
         self.start("--engine", "raft")
