@@ -42,6 +42,13 @@ std::optional<BoxKey> BoxKey::between(const CurvePublicKey& theirs, const CurveS
 
 BoxKey::~BoxKey() { sodium_memzero(key_.data(), key_.size()); }
 
+BoxKey BoxKey::joined_with(const BoxKey& other) const {
+  BoxKey joined;
+  BW_ASSERT(crypto_generichash(joined.key_.data(), joined.key_.size(), other.key_.data(), other.key_.size(),
+                               key_.data(), key_.size()) == 0);
+  return joined;
+}
+
 void BoxKey::seal_in_place(const Nonce& nonce, std::span<std::uint8_t> box) const {
   BW_ASSERT(box.size() >= kTagBytes);
   const std::span<std::uint8_t> text = box.subspan(kTagBytes);

@@ -115,10 +115,14 @@ void HarborClient::drive(Client::Clock::time_point now, bool may_inquire) {
 
 void HarborClient::inquire(Client::Clock::time_point now) {
   constexpr std::chrono::seconds kBetweenInquiries{5};
-  if (transport_->open_links() >= chain_.latest().configuration.quorums().quorum) {
+  const Quorums quorums = chain_.latest().configuration.quorums();
+  // A correct member tells of a border by itself. While one is heard, links to new members get time to open.
+  const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
+  const std::chrono::milliseconds patience(hears_correct ? 800 : 0);
+  if (transport_->open_links() >= quorums.quorum) {
     inquiry_.reset();
     next_inquiry_ = now + Inquiry::kAfter;
-  } else if (now >= next_inquiry_) {
+  } else if (now >= next_inquiry_ + patience) {
     // Only the file can tell of a restore, or of a group that has left all its hosts.
     if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
     inquiry_.emplace(chain_, Inquiry::Asks::anybody, limits_, io_);

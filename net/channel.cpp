@@ -64,7 +64,7 @@ Bytes Channel::opening() {
 void Channel::arrived(ByteView bytes) {
   // A server's farewell may arrive in the same read as its READY.
   const std::size_t most = state_ == State::ready ? kUsualRoom : kMostHandshakeBytes;
-  if (!is_open() && input_.size() - consumed_ + bytes.size() > most) fail();
+  if (!is_open() && !waits_for_renewal() && input_.size() - consumed_ + bytes.size() > most) fail();
   if (is_broken()) return;
   input_.insert(input_.end(), bytes.begin(), bytes.end());
   if (state_ == State::greeting && !input_.empty()) read_greeting();
@@ -98,13 +98,17 @@ std::optional<ByteView> Channel::peek_frame() {
     return std::nullopt;
   }
   // libzmq does not mark the commands of its handshake as commands.
-  const int allowed = is_open() ? kLong : kLong | kCommand;
-  if ((flags & ~allowed) != 0 || size > (is_open() ? most_bytes_ + kMessageOverhead : kMostHandshakeBytes))
+  const int allowed = is_open() && is_server_ ? kLong : kLong | kCommand;
+  const bool is_message = (is_open() || waits_for_renewal()) && (flags & kCommand) == 0;
+  if ((flags & ~allowed) != 0 || size > (is_message ? most_bytes_ + kMessageOverhead : kMostHandshakeBytes))
     return fail();
   if (size <= in.remaining()) return in.raw(size);
   make_room(size);
   return std::nullopt;
 }
+
+// About the frame that peek_frame() has just returned.
+bool Channel::is_at_command() const { return (input_[consumed_] & kCommand) != 0; }
 
 void Channel::consume(ByteView frame) {
   consumed_ = static_cast<std::size_t>(frame.data() - input_.data()) + frame.size();
@@ -118,7 +122,26 @@ void Channel::make_room(std::size_t frame_bytes) {
   if (frame_bytes > kMostHandshakeBytes) input_.reserve(frame_bytes + kUsualRoom);
 }
 
-bool Channel::has_step() { return state_ != State::greeting && !is_open() && !is_broken() && peek_frame(); }
+bool Channel::has_step() {
+  if (state_ == State::greeting || is_open() || is_broken()) return false;
+  std::optional<ByteView> frame = peek_frame();
+  for (; frame && waits_for_renewal() && !is_at_command(); frame = peek_frame()) consume(*frame);
+  return frame.has_value();
+}
+
+Bytes Channel::offer_renewal() {
+  BW_ASSERT(is_server_ && is_open() && !serves_as_guest());
+  state_ = State::renew;
+  Writer out;
+  write_command(as_bytes(kOffer), out);
+  return out.take();
+}
+
+void Channel::expect_renewal(const CurvePublicKey& server) {
+  BW_ASSERT(!is_server_ && is_open());
+  state_ = State::offer;
+  peer_ = server;
+}
 
 Bytes Channel::step() {
   BW_ASSERT(has_step());
@@ -154,6 +177,9 @@ std::optional<BoxKey::Nonce> Channel::read_nonce(std::string_view prefix, Reader
 std::optional<ByteView> Channel::next_message(Bytes& room) {
   const std::optional<ByteView> frame = is_open() ? peek_frame() : std::nullopt;
   if (!frame) return std::nullopt;
+  // An offer stays in the buffer until the client knows the new key. Nothing may follow it.
+  if (is_at_command())
+    return as_text(*frame) == kOffer && frame->end() == ByteView(input_).end() ? std::nullopt : fail();
   consume(*frame);
   Reader in(*frame);
   if (frame->size() < kMessageOverhead || as_text(in.raw(kMessage.size())) != kMessage) return fail();

@@ -14,6 +14,12 @@ namespace breakwater {
 //   INITIATE  the client's own key, which vouches for that one   ->
 //                                                                <-  READY
 //
+// When the server takes new keys, an open channel can go on (docs/adr/0012-connections-outlive-a-border.md):
+//
+//                                                                <-  OFFER
+//   RENEW     boxed by the old key joined with the two own keys  ->
+//                                                                <-  READY
+//
 // Each side accepts only the next command in this order, and after that only single-part messages. Anything else breaks
 // the channel permanently. The channel learns a message's size before it buffers the message. No clock; one thread.
 class Channel {
@@ -40,6 +46,13 @@ class Channel {
   // The peer's key, which is authenticated once the channel is open.
   const CurvePublicKey& peer() const { return peer_; }
 
+  // These two begin a renewal of an open channel. Until it is open again, they drop the peer's messages unread.
+  // The server calls this after `own` has changed, and sends the result.
+  Bytes offer_renewal();
+  // The client calls this when it learns the server's new key, before or after the offer arrives.
+  void expect_renewal(const CurvePublicKey& server);
+  bool waits_for_renewal() const { return state_ == State::offer || state_ == State::renew; }
+
   void limit_messages(std::size_t most_bytes) { most_bytes_ = most_bytes; }
   // Decrypts the next complete message into `room`, aligned to 8 bytes. Call it until it returns nothing.
   std::optional<ByteView> next_message(Bytes& room);
@@ -49,13 +62,16 @@ class Channel {
   std::size_t held_bytes() const { return input_.capacity(); }
 
  private:
-  enum class State : std::uint8_t { greeting, hello, welcome, initiate, ready, open, broken };  // what it waits for
+  // What it waits for.
+  enum class State : std::uint8_t { greeting, hello, welcome, initiate, offer, renew, ready, open, broken };
+  static constexpr std::string_view kOffer = "\x05OFFER";
   Channel(const CurveKeyPair& own, bool is_server, std::size_t most_bytes)
       : own_(&own), is_server_(is_server), most_bytes_(most_bytes) {}
 
   // --- channel.cpp
   void read_greeting();
   std::optional<ByteView> peek_frame();
+  bool is_at_command() const;
   void consume(ByteView frame);
   void make_room(std::size_t frame_bytes);
   std::nullopt_t fail();
@@ -69,7 +85,11 @@ class Channel {
   std::optional<Bytes> on_hello(Reader& in);
   std::optional<Bytes> on_welcome(Reader& in);
   std::optional<Bytes> on_initiate(Reader& in);
+  std::optional<Bytes> on_offer();
+  std::optional<Bytes> on_renew(Reader& in);
   std::optional<Bytes> on_ready(Reader& in);
+  Bytes ready();
+  void renew_key();
   void write_box(std::string_view prefix, ByteView text, Writer& out);
   std::optional<Bytes> read_box(std::string_view prefix, Reader& in);
   void agree_on_key();

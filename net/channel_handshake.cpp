@@ -13,6 +13,7 @@ using namespace std::string_view_literals;
 constexpr std::string_view kHello = "\x05HELLO\x01\0"sv, kHelloNonce = "CurveZMQHELLO---";
 constexpr std::string_view kWelcome = "\x07WELCOME", kWelcomeNonce = "WELCOME-";
 constexpr std::string_view kInitiate = "\x08INITIATE", kInitiateNonce = "CurveZMQINITIATE", kVouchNonce = "VOUCH---";
+constexpr std::string_view kRenew = "\x05RENEW", kRenewNonce = "BreakwaterRENEW-";
 constexpr std::string_view kReady = "\x05READY", kReadyNonce = "CurveZMQREADY---";
 constexpr std::size_t kPaddingBytes = 72, kHelloZeros = 64, kCookieBytes = 96, kRandomNonceBytes = 16;
 constexpr std::size_t kVouchBytes = BoxKey::kTagBytes + 2 * CurvePublicKey::kSize;
@@ -48,6 +49,8 @@ std::optional<Bytes> Channel::answer(ByteView command) {
   if (state_ == State::hello && is(kHello)) return on_hello(in);
   if (state_ == State::welcome && is(kWelcome)) return on_welcome(in);
   if (state_ == State::initiate && is(kInitiate)) return on_initiate(in);
+  if (state_ == State::offer && is(kOffer)) return on_offer();
+  if (state_ == State::renew && is(kRenew)) return on_renew(in);
   if (state_ == State::ready && is(kReady)) return on_ready(in);
   return std::nullopt;
 }
@@ -128,10 +131,37 @@ std::optional<Bytes> Channel::on_initiate(Reader& in) {
   if (vouching->open(nonce_of(kVouchNonce, nonce), vouch) != vouch_for(peer_transient_, own_->public_key)) {
     return std::nullopt;
   }
+  return ready();
+}
+
+Bytes Channel::ready() {
   Writer out;
   write_box(kReadyNonce, as_bytes(kRouter), out.raw(as_bytes(kReady)));
   state_ = State::open;
   return out.take();
+}
+
+// The old key makes the new one fresh, and secret after C and S are stolen. The key between C and the new S shuts out
+// a thief of the old S, and one who read the old key from the server's memory.
+void Channel::renew_key() {
+  const std::optional<BoxKey> lasting = BoxKey::between(peer_, own_->secret_key);
+  key_ = lasting ? std::optional(key_->joined_with(*lasting)) : std::nullopt;
+}
+
+// RENEW: nonce | box of metadata
+std::optional<Bytes> Channel::on_offer() {
+  renew_key();
+  if (!key_) return std::nullopt;
+  Writer out;
+  write_box(kRenewNonce, as_bytes(kDealer), out.raw(as_bytes(kRenew)));
+  state_ = State::ready;
+  return out.take();
+}
+
+std::optional<Bytes> Channel::on_renew(Reader& in) {
+  renew_key();
+  if (!read_box(kRenewNonce, in)) return std::nullopt;
+  return ready();
 }
 
 std::optional<Bytes> Channel::on_ready(Reader& in) {

@@ -134,6 +134,7 @@ class ReplicaTransport {
   // (unless empty) on every open connection of the client door and on every open link that is not `answers`.
   // - A connection stays if the keys of both ends, its owner and its address stay. Any other delivers nothing more and
   //   takes no more frames. It is closed a second later, so that the peer can read what was sent.
+  //   Within that second, a client that follows to our new key gets its connection back.
   // - For two seconds, a new link retries quickly and queues its frames, because its peer may switch a moment later.
   // - The old secret key is wiped. A door whose address changes may block briefly, until the address is free.
   // After an error, the rest of `config` is in effect all the same. A handler of poll() may call this.
@@ -182,8 +183,9 @@ class ClientTransport {
   // Like ReplicaTransport::poll. The connection's CURVE server key identifies the replica.
   virtual std::size_t poll(std::chrono::milliseconds timeout,
                            const std::function<void(ReplicaId, ByteView frame)>& on_frame) = 0;
-  // Replaces the servers. Drops all unsent frames, and the links whose endpoint or key changes. For two seconds, a new
-  // link retries quickly. After an error, the other servers are in effect. Never call it from poll()'s callback.
+  // Replaces the servers. Drops all unsent frames, and the links whose endpoint changes. A server with a new key is not
+  // heard until it has proved that key. For two seconds, a new link retries quickly. After an error, the other servers
+  // are in effect. Never call it from poll()'s callback.
   virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers,
                                               std::size_t liars) = 0;
   // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().

@@ -48,12 +48,20 @@ class ClientIo {
     }
   }
 
+  // The time for a new link that nobody waits for. Hundreds of handshakes at once would delay the first answers.
+  std::chrono::steady_clock::time_point next_turn() {
+    constexpr std::chrono::milliseconds kFirst{100}, kBetween{2}, kLast{600};
+    const auto now = std::chrono::steady_clock::now();
+    return last_turn_ = std::clamp(last_turn_ + kBetween, now + kFirst, now + kLast);
+  }
+
   zmq::context_t context{1};
   Resolver resolver;
   std::size_t clients = 0;
 
  private:
   int epoll_fd_;
+  std::chrono::steady_clock::time_point last_turn_;
 };
 std::shared_ptr<ClientIo> make_client_io() { return std::make_shared<ClientIo>(); }
 
@@ -117,7 +125,8 @@ class ZmqClientTransport final : public ClientTransport {
  private:
   std::size_t place_of(const Server& server) const { return static_cast<std::size_t>(&server - servers_.data()); }
   std::uint64_t room_of(const Server& server) const { return pace_.room(place_of(server), io_->clients); }
-  std::optional<TransportError> connect(ReplicaId id, const ClientTransportConfig::Server& server);
+  std::optional<TransportError> connect(ReplicaId id, const ClientTransportConfig::Server& server,
+                                        std::optional<Clock::time_point> start_at = {});
   void send_pack(Server& server) const;
   std::size_t hand_over(Server& server, const FrameHandler& on_frame);
 
@@ -138,11 +147,12 @@ std::optional<TransportError> ZmqClientTransport::start() {
   return std::nullopt;
 }
 
-std::optional<TransportError> ZmqClientTransport::connect(ReplicaId id, const ClientTransportConfig::Server& server) {
+std::optional<TransportError> ZmqClientTransport::connect(ReplicaId id, const ClientTransportConfig::Server& server,
+                                                          std::optional<Clock::time_point> start_at) {
   const TransportLimits& limits = config_.limits;
   const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
   auto link = Link::open(io_->context, io_->resolver, config_.keys, peer, limits,
-                         {kPiecesAheadOfClient, 0, kKernelBufferOfClient});
+                         {kPiecesAheadOfClient, 0, kKernelBufferOfClient}, start_at);
   if (!link) return link.error();
   io_->add((*link)->socket());
   servers_.push_back({id, std::move(*link), FramePack(limits.client_message_bytes)});
@@ -153,9 +163,17 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
                                                         std::size_t liars) {
   for (Server& server : std::exchange(servers_, {})) {
     const auto next = servers.find(server.id);
-    if (next == servers.end() || next->second != config_.servers.at(server.id)) {
+    const ClientTransportConfig::Server& before = config_.servers.at(server.id);
+    const bool stays = next != servers.end() && next->second.endpoint == before.endpoint;
+    const bool has_new_key = stays && next->second.key != before.key;
+    if (!stays || (has_new_key && !server.link->is_connected())) {
       io_->remove(server.link->socket());
       continue;
+    }
+    if (has_new_key) {
+      server.unread.clear();
+      server.link->hurry();
+      server.link->follow(next->second.key);
     }
     server.waiting.clear();
     server.unsent.clear();
@@ -164,10 +182,13 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
   config_.servers = std::move(servers);
   config_.liars = liars;
   pace_ = AnswerPace(config_.servers.size(), liars);
+  // Where servers may lie, any of them passes a request on, and one more than the liars are enough for an answer.
+  const bool can_go_on = liars > 0 && servers_.size() > liars;
   std::optional<TransportError> failure;
   for (const auto& [id, server] : config_.servers) {
     if (std::ranges::find(servers_, id, &Server::id) != servers_.end()) continue;
-    if (auto error = connect(id, server)) failure = std::move(error);
+    if (auto error = connect(id, server, can_go_on ? std::optional(io_->next_turn()) : std::nullopt))
+      failure = std::move(error);
     else servers_.back().link->hurry();
   }
   return failure;

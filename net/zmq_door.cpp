@@ -30,12 +30,17 @@ void Door::admit(Admitted admitted, bool has_new_keys) {
   rules_.admitted = std::move(admitted);
   std::vector<Id> unfinished;
   for (auto& [id, connection] : by_id_) {
-    const Channel& channel = connection.channel;
+    Channel& channel = connection.channel;
     const bool has_old_key = has_new_keys && !channel.serves_as_guest();
     if (has_old_key && channel.has_answered_hello()) unfinished.push_back(id);
     if (!connection.is_in_use()) continue;
     const auto entry = rules_.admitted.find(channel.peer());
-    if (has_old_key || entry == rules_.admitted.end() || entry->second != connection.owner) retire(id, connection);
+    const bool keeps_right = entry != rules_.admitted.end() && entry->second == connection.owner;
+    if (has_old_key || !keeps_right) retire(id, connection);
+    if (has_old_key && keeps_right && rules_.renews && !connection.is_guest() && channel.is_open()) {
+      connection.handshake_reads = 0;
+      socket_.send(connection.route, channel.offer_renewal());
+    }
   }
   counters_.refused_handshakes += unfinished.size();
   for (const Id id : unfinished) end(id);
@@ -150,7 +155,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   if (known == ids_.end()) return backlog_.piece_of_new_or_ended(source_of_last_piece());
   const Id id = known->second;
   Connection& connection = by_id_.at(id);
-  if (connection.is_retired) return;
+  if (connection.is_retired) return look_for_renewal(id, connection, piece.bytes);
   // The wait does not stop what is buffered already, and one client may have many connections full of junk.
   if (rules_.has_pace && connection.waits && pace_.has_wasted_most(*connection.owner)) return displace(id);
   connection.channel.arrived(piece.bytes);
@@ -168,6 +173,13 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
     ++counters_.refused_handshakes;
     end(id);
   }
+}
+
+// A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
+void Door::look_for_renewal(Id id, Connection& connection, ByteView bytes) {
+  if (!connection.channel.waits_for_renewal() || ++connection.handshake_reads > kMostReadsOfHandshake) return;
+  connection.channel.arrived(bytes);
+  if (connection.channel.has_step()) handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
 }
 
 // --- admitting connections
@@ -210,6 +222,7 @@ void Door::shake_hands(Id id) {
 
 void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
+  connection.is_retired = false;
   if (buffers_grow()) connection.tcp.let_buffer_grow();
   keep_pace(connection);
   if (connection.is_guest()) {

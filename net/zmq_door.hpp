@@ -23,6 +23,7 @@ class Door {
     bool has_pace;           // an owner that sends too fast has to wait, even if its frames are useful
     StreamSocket::Options socket;
     const CurveKeyPair* guest = nullptr;  // see Channel::of_server; it must outlive the door
+    bool renews = false;  // when the door takes new keys, its owners may prove them and keep their connections
   };
   Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
        TransportCounters& counters);
@@ -84,6 +85,7 @@ class Door {
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
   std::string source_of_last_piece();
   void on_piece(const StreamSocket::Piece& piece);
+  void look_for_renewal(Id id, Connection& connection, ByteView bytes);
   void accept(StreamSocket::Route route);
   void limit_stranger(Id id, const TcpConnection& tcp);
   void shake_hands(Id id);

@@ -10,6 +10,7 @@ constexpr int kLongestPauseMs = 1000;
 constexpr int kConnectTimeoutMs = 3000;
 constexpr milliseconds kBetweenLooksAtFirst{20};  // while it connects
 constexpr milliseconds kHurry{2000}, kHurriedPause{10};
+constexpr milliseconds kPatienceForOffer{200};  // another process may have taken the peer's address
 constexpr int kPiecesPerTend = 64;
 }  // namespace
 
@@ -27,10 +28,12 @@ Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys
 std::expected<std::unique_ptr<Link>, TransportError> Link::open(zmq::context_t& context, Resolver& resolver,
                                                                 const CurveKeyPair& keys, Peer peer,
                                                                 const TransportLimits& limits,
-                                                                StreamSocket::Options options) {
+                                                                StreamSocket::Options options,
+                                                                std::optional<Clock::time_point> start_at) {
   try {
     std::unique_ptr<Link> link(new Link(context, resolver, keys, std::move(peer), limits, options));
-    if (auto error = link->start()) return std::unexpected(std::move(*error));
+    link->connect_at_ = start_at;
+    if (auto error = start_at ? std::nullopt : link->start()) return std::unexpected(std::move(*error));
     return link;
   } catch (const zmq::error_t& error) {
     return std::unexpected(setup_error(error));
@@ -49,6 +52,24 @@ std::optional<TransportError> Link::start() {
 }
 
 void Link::hurry() { hurried_until_ = Clock::now() + kHurry; }
+
+void Link::follow(const CurvePublicKey& key) {
+  const Clock::time_point now = Clock::now();
+  peer_.key = key;
+  handshake_reads_ = 0;
+  handshake_until_ = now + kPatienceForOffer;
+  next_look_ = now + kBetweenLooksAtFirst;
+  channel_->expect_renewal(key);
+  shake_hands();
+  if (channel_->is_broken()) hang_up();
+}
+
+void Link::shake_hands() {
+  while (channel_->has_step()) {
+    if (channel_->waits_for_renewal()) handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
+    if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
+  }
+}
 
 void Link::tend(Clock::time_point now) {
   const bool looks = now >= next_look_;
@@ -117,9 +138,7 @@ std::size_t Link::read_piece() {
   if (!channel_ || piece->route != route_) return cost;  // the rest of an earlier connection
   channel_->arrived(piece->bytes);
   has_unread_ = true;
-  while (channel_->has_step()) {
-    if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
-  }
+  shake_hands();
   const bool drips = !is_open() && ++handshake_reads_ > kMostReadsOfHandshake;
   if (piece->bytes.empty() || channel_->is_broken() || drips) hang_up();
   return cost;

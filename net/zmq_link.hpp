@@ -17,15 +17,19 @@ class Link {
     CurvePublicKey key;
     std::size_t most_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
   };
-  // Makes a link and starts its first connection.
+  // Makes a link and starts its first connection, at once or at `start_at`.
   static std::expected<std::unique_ptr<Link>, TransportError> open(zmq::context_t& context, Resolver& resolver,
                                                                    const CurveKeyPair& keys, Peer peer,
                                                                    const TransportLimits& limits,
-                                                                   StreamSocket::Options options);
+                                                                   StreamSocket::Options options,
+                                                                   std::optional<Clock::time_point> start_at = {});
 
   // For the next two seconds the link retries quickly, because its peer is about to get the same configuration.
   void hurry();
   bool is_hurried(Clock::time_point now) const { return now < hurried_until_; }
+  // The peer has a new key. The link must be connected. It is not open until the peer has proved that key, on this
+  // connection or on a new one.
+  void follow(const CurvePublicKey& key);
   // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kBetweenLooks.
   void tend(Clock::time_point now);
   bool has_work() const { return socket_.may_have_ended() || (!is_open() && socket_.may_have_input()); }
@@ -52,12 +56,13 @@ class Link {
        StreamSocket::Options options);
   std::optional<TransportError> start();
   std::size_t read_piece();
+  void shake_hands();
   bool talks_back();
   void hang_up();
 
   Resolver& resolver_;
   const CurveKeyPair& keys_;
-  const Peer peer_;
+  Peer peer_;
   std::string address_;  // the endpoint that ZeroMQ was given
   const TransportLimits limits_;
   StreamSocket socket_;

@@ -78,7 +78,8 @@ Door::Rules rules_for_clients(const ReplicaTransportConfig& config) {
           .most_bytes = most_pack_bytes(config.limits.client_message_bytes),
           .has_pace = true,
           .socket = {kPiecesAheadOfClient, kThreadOfClients, kKernelBufferOfClient},
-          .guest = config.guest ? &*config.guest : nullptr};
+          .guest = config.guest ? &*config.guest : nullptr,
+          .renews = true};
 }
 
 ClientRoute route_of(Door::Id connection) { return {Writer().u64(connection).take()}; }

@@ -50,6 +50,47 @@ struct Pair {
 
 BOOST_AUTO_TEST_SUITE(channel)
 
+BOOST_FIXTURE_TEST_CASE(a_renewal_changes_the_key_in_both_directions, Pair) {
+  BOOST_REQUIRE(shake_hands());
+  Channel stolen_server = server, stolen_client = client;  // a thief has read the key of the connection
+  const Bytes late_answer = server.seal(Bytes(5000));
+  server_keys = new_curve_key_pair();
+  const Bytes offer = server.offer_renewal();
+  BOOST_TEST(answer_of(server, client.seal(Bytes(5000))).empty());
+  client.expect_renewal(server_keys.public_key);
+  BOOST_TEST(answer_of(client, late_answer).empty());
+  answer_of(client, answer_of(server, answer_of(client, offer)));
+  BOOST_REQUIRE((client.is_open() && server.is_open()));
+  for (auto [receiver, sender, thief] :
+       {std::tuple(&client, &server, &stolen_server), {&server, &client, &stolen_client}}) {
+    receiver->arrived(sender->seal(as_bytes("new")));
+    BOOST_TEST(receiver->next_message(room).has_value());
+    for (int i = 0; i < 10; ++i) thief->seal({});  // so that its nonce is high enough
+    receiver->arrived(thief->seal(as_bytes("old")));
+    Channel judge = *receiver;
+    BOOST_TEST((!judge.next_message(room) && judge.is_broken()));
+  }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_server_without_the_new_key_cannot_renew, Pair) {
+  BOOST_REQUIRE(shake_hands());
+  client.expect_renewal(new_curve_key_pair().public_key);
+  const Bytes offer = server.offer_renewal();
+  BOOST_TEST(answer_of(server, answer_of(client, offer)).empty());
+  BOOST_TEST((server.is_broken() && !client.is_open()));
+}
+
+BOOST_FIXTURE_TEST_CASE(an_offer_waits_for_the_client_and_nothing_may_follow_it, Pair) {
+  BOOST_REQUIRE(shake_hands());
+  client.arrived(server.offer_renewal());
+  BOOST_TEST((!client.next_message(room) && client.is_open()));
+  Channel patient = client;
+  patient.expect_renewal(server_keys.public_key);
+  BOOST_TEST(patient.has_step());
+  client.arrived(Bytes(1));
+  BOOST_TEST((!client.next_message(room) && client.is_broken()));
+}
+
 BOOST_FIXTURE_TEST_CASE(messages_of_any_size_arrive_and_leave_no_memory_behind, Pair) {
   BOOST_REQUIRE(shake_hands());
   BOOST_TEST((server.peer() == client_keys.public_key));

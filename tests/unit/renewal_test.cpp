@@ -166,6 +166,50 @@ BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Border) {
   BOOST_TEST(!zero.heard_client("stale"));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Border) {
+  Caller& caller = desk(0);
+  for (const std::string round : {"first", "second"}) {
+    caller.say("before the " + round);
+    BOOST_REQUIRE(soon([&] { return zero.heard_client("before the " + round); }));
+    const ClientRoute route = zero.from_clients.front().route;
+    zero.transport->reply(route, as_bytes("old answer"));
+    plan_new_keys();
+    renew(zero, "farewell");
+    caller.say("old question");
+    let_go(*caller.transport);
+    follow(caller, zero.config.bind_clients);
+    caller.say("after the " + round);
+    BOOST_REQUIRE(soon([&] { return zero.heard_client("after the " + round); }));
+    BOOST_TEST(zero.from_clients.back().route.routing_id == route.routing_id);
+    zero.transport->reply(route, as_bytes(round));
+    BOOST_TEST(soon([&] { return caller.has_heard(round); }));
+  }
+  BOOST_TEST(!zero.heard_client("old question"));
+  BOOST_TEST(!caller.has_heard("old answer"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_back, Border) {
+  Caller& caller = desk(0);
+  plan_new_keys();
+  renew(zero);
+  zero.transport->admit_clients({});
+  follow(caller, zero.config.bind_clients);
+  caller.say("request");
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST((zero.from_clients.empty() && caller.transport->open_links() == 0));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Border) {
+  Caller& caller = desk(0);
+  caller.say("before");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
+  plan_new_keys();
+  follow(caller, zero.config.bind_clients);
+  zero.transport->reply(zero.from_clients.front().route, as_bytes("trust me"));
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST(caller.heard.empty());
+}
+
 BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_dropped, Border) {
   plan_new_keys();
   renew(zero);
