@@ -15,6 +15,9 @@ constexpr std::size_t kCheckpointsPerSource = 4;
 // a checkpoint unless it gets this many in kStuckTicks.
 constexpr std::uint64_t kLeastSlots = 128;
 constexpr std::uint64_t kFetchPauseTicks = 20;  // after a fetch that found no donor
+// Each answer costs a member a turn, and the learner a synced write. So a reader of a busy group asks less often.
+constexpr std::size_t kBusyBytesPerTick = 2048;
+constexpr std::uint64_t kBusyTicks = 10;
 
 bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
 
@@ -64,9 +67,15 @@ void Learner::step(Verified<MessagePtr> verified) {
   if (m.slots) take_slots(message.sender(), m);
   const bool was_asked = m.slots && asked_ == message.sender();
   if (was_asked) asked_.reset();
+  if (was_asked && parts_.wants_every_slot) rest_if_busy();
   was_useful_ = taken() > before || (m.slots && needs_witnesses());
-  if (was_asked && taken() > before && taken() < m.executed) ask_for_slots();  // otherwise at the next tick
+  if (was_asked && taken() > before && taken() < m.executed) ask_for_slots();  // otherwise at a later tick
   consider_fetch();
+}
+
+void Learner::rest_if_busy() {
+  const std::uint64_t ticks = std::max<std::uint64_t>(1, ticks_ - std::exchange(answered_at_, ticks_));
+  if (std::exchange(taken_bytes_, 0) >= ticks * kBusyBytesPerTick) next_question_at_ = ticks_ + kBusyTicks;
 }
 
 void Learner::take_slots(ReplicaId from, const Followed& m) {
@@ -84,6 +93,7 @@ void Learner::take_slots(ReplicaId from, const Followed& m) {
       break;
     }
     waiting_.push_back({std::move(*slot), record});
+    taken_bytes_ += record.size();
     progress_at_ = ticks_;
     if (parts_.wants_every_slot || n.value % kLeastSlots == 0) kept_pace_at_ = ticks_;
   }
@@ -131,7 +141,7 @@ void Learner::tick(AgreedTime) {
     sources_.at(*asked_).passed_over_until = ticks_ + kStuckTicks;
     asked_.reset();
   }
-  if (!asked_) ask_for_slots();
+  if (!asked_ && ticks_ >= next_question_at_) ask_for_slots();
   consider_fetch();
 }
 

@@ -72,6 +72,7 @@ class Learner final : public Engine {
   void ask(ReplicaId source, bool with_slots, bool with_checkpoint);
   void ask_for_slots();
   std::optional<ReplicaId> next_source() const;
+  void rest_if_busy();
   void take_slots(ReplicaId from, const Followed& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
   void deliver();
@@ -94,6 +95,8 @@ class Learner final : public Engine {
   std::optional<ReplicaId> asked_;  // for slots; it has not answered yet
   ReplicaId last_asked_;
   std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, kept_pace_at_ = 0, next_fetch_at_ = 0;
+  std::uint64_t answered_at_ = 0, next_question_at_ = 0;
+  std::size_t taken_bytes_ = 0;  // since the last answer
   std::optional<Snapshot> fetching_;
   bool has_moved_ = false, was_useful_ = false;
   bool has_run_ = false;  // its owner has had the chance to replace it
