@@ -38,7 +38,7 @@ void Door::admit(Admitted admitted, bool has_new_keys) {
     const bool keeps_right = entry != rules_.admitted.end() && entry->second == connection.owner;
     if (has_old_key || !keeps_right) retire(id, connection);
     if (has_old_key && keeps_right && rules_.renews && !connection.is_guest() && channel.is_open()) {
-      connection.handshake_reads = 0;
+      connection.bytes_since_offer = 0;
       socket_.send(connection.route, channel.offer_renewal());
     }
   }
@@ -177,7 +177,8 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
 
 // A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
 void Door::look_for_renewal(Id id, Connection& connection, ByteView bytes) {
-  if (!connection.channel.waits_for_renewal() || ++connection.handshake_reads > kMostReadsOfHandshake) return;
+  connection.bytes_since_offer += std::max(bytes.size(), kLeastReadBytes);
+  if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.most_bytes) return;
   connection.channel.arrived(bytes);
   if (connection.channel.has_step()) handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
 }

@@ -73,6 +73,7 @@ class Door {
     std::size_t short_reads = 0;  // since its last message
     int handshake_reads = 0;
     bool is_retired = false;
+    std::size_t bytes_since_offer = 0;        // what its owner sent before it heard of the new keys is skipped
     std::shared_ptr<Receiver> receiver = {};  // its owner's, or a guest's own
     Clock::time_point next_message = {};      // of a guest
     int early_messages = 0;

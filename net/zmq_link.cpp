@@ -10,7 +10,8 @@ constexpr int kLongestPauseMs = 1000;
 constexpr int kConnectTimeoutMs = 3000;
 constexpr milliseconds kBetweenLooksAtFirst{20};  // while it connects
 constexpr milliseconds kHurry{2000}, kHurriedPause{10};
-constexpr milliseconds kPatienceForOffer{200};  // another process may have taken the peer's address
+// For each step of a renewal, beside the round trip. It is short, because a new connection is always possible.
+constexpr milliseconds kPatienceForRenewal{200};
 constexpr int kPiecesPerTend = 64;
 }  // namespace
 
@@ -57,16 +58,21 @@ void Link::follow(const CurvePublicKey& key) {
   const Clock::time_point now = Clock::now();
   peer_.key = key;
   handshake_reads_ = 0;
-  handshake_until_ = now + kPatienceForOffer;
+  wait_for_renewal();
   next_look_ = now + kBetweenLooksAtFirst;
   channel_->expect_renewal(key);
   shake_hands();
   if (channel_->is_broken()) hang_up();
 }
 
+void Link::wait_for_renewal() {
+  const std::chrono::microseconds round_trip = tcp_.round_trip().value_or(milliseconds(0));
+  handshake_until_ = Clock::now() + kPatienceForRenewal + std::min<Clock::duration>(2 * round_trip, kLastWords);
+}
+
 void Link::shake_hands() {
   while (channel_->has_step()) {
-    if (channel_->waits_for_renewal()) handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
+    if (channel_->waits_for_renewal()) wait_for_renewal();
     if (Bytes answer = channel_->step(); !answer.empty()) socket_.send(route_, std::move(answer));
   }
 }

@@ -56,6 +56,7 @@ class Link {
        StreamSocket::Options options);
   std::optional<TransportError> start();
   std::size_t read_piece();
+  void wait_for_renewal();
   void shake_hands();
   bool talks_back();
   void hang_up();

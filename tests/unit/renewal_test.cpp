@@ -175,8 +175,11 @@ BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new
     zero.transport->reply(route, as_bytes("old answer"));
     plan_new_keys();
     renew(zero, "farewell");
-    caller.say("old question");
-    let_go(*caller.transport);
+    caller.say(std::string(200'000, 'x'));
+    for (int i = 0; i < 40; ++i) {
+      caller.say("old question");
+      let_go(*caller.transport);
+    }
     follow(caller, zero.config.bind_clients);
     caller.say("after the " + round);
     BOOST_REQUIRE(soon([&] { return zero.heard_client("after the " + round); }));
