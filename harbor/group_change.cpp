@@ -399,7 +399,8 @@ std::optional<Changed> change_group(Console& console, const Wishes& wishes,
   }
   if (!changed) {
     console.progress()
-        << "an earlier run of this command has ordered that already; for a second change, run it once more"
+        << "an earlier run of this command has ordered that already, or another operator has; for a second change, "
+           "run it once more"
         << std::endl;
     changed = wait_until_begun(console, noted->ends, std::nullopt);
   }

@@ -75,7 +75,8 @@ void Learner::step(Verified<MessagePtr> verified) {
 
 void Learner::rest_if_busy() {
   const std::uint64_t ticks = std::max<std::uint64_t>(1, ticks_ - std::exchange(answered_at_, ticks_));
-  if (std::exchange(taken_bytes_, 0) >= ticks * kBusyBytesPerTick) next_question_at_ = ticks_ + kBusyTicks;
+  const bool is_busy = std::exchange(taken_bytes_, 0) >= ticks * kBusyBytesPerTick;
+  if (is_busy && taken() >= group_executed()) next_question_at_ = ticks_ + kBusyTicks;  // a liar cannot claim that
 }
 
 void Learner::take_slots(ReplicaId from, const Followed& m) {
