@@ -65,8 +65,9 @@ breakwater_library(raft bw_replication bw_crypto)
 breakwater_library(store bw_replication bw_crypto PkgConfig::LMDB)
 breakwater_library(replica bw_chain bw_store bw_crypto bw_replication)
 breakwater_library(adversary bw_pbft bw_raft bw_replica)
+breakwater_library(events bw_replica bw_booking bw_pbft bw_raft nlohmann_json::nlohmann_json)
 breakwater_library(net bw_chain bw_pbft bw_raft bw_crypto bw_replication PkgConfig::ZMQ)
-breakwater_library(node bw_net bw_store bw_replica bw_adversary bw_booking bw_pbft bw_raft spdlog::spdlog Threads::Threads
+breakwater_library(node bw_events bw_net bw_store bw_replica bw_adversary bw_booking bw_pbft bw_raft spdlog::spdlog Threads::Threads
                    tomlplusplus::tomlplusplus)
 breakwater_library(audit bw_replica bw_store bw_booking bw_pbft bw_raft bw_crypto)
 breakwater_library(client bw_net bw_crypto bw_replication)
@@ -80,7 +81,7 @@ breakwater_library(cli bw_bench_live bw_gateway CLI11::CLI11 nlohmann_json::nloh
 # Smaller groups for the engines, so that a change there is quick to try.
 set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
 # The codecs use the same names for different schemas, and CLI11 and Beast stay behind their walls.
-file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp gateway/http.cpp)
+file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp gateway/http.cpp events/event.cpp)
 set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Code that only parses, prints or tests is optimized less, because that compiles much faster.
@@ -107,6 +108,18 @@ foreach(schema ${schemas})
 endforeach()
 target_sources(bw_net PRIVATE ${generated})
 target_include_directories(bw_net SYSTEM PRIVATE ${generated_dir})
+
+# The board's files become part of the program.
+find_path(DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs REQUIRED)
+file(GLOB board CONFIGURE_DEPENDS board/*)
+list(APPEND board ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
+add_custom_command(OUTPUT ${generated_dir}/board_files.cpp
+                   COMMAND ${CMAKE_COMMAND} "-DFILES=${board}" -DOUT=${generated_dir}/board_files.cpp
+                           -P ${CMAKE_SOURCE_DIR}/gateway/embed.cmake
+                   DEPENDS ${board} gateway/embed.cmake VERBATIM)
+target_sources(bw_gateway PRIVATE ${generated_dir}/board_files.cpp)
+set_source_files_properties(${generated_dir}/board_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+                            COMPILE_OPTIONS -Wno-overlength-strings)
 
 add_executable(breakwater cli/main/main.cpp)
 breakwater_link_all(breakwater)

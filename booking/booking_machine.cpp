@@ -342,6 +342,21 @@ void BookingMachine::sweep_noted() {
   });
 }
 
+std::optional<BookingMachine::Glance> BookingMachine::glance_at(std::string_view name, std::size_t most,
+                                                                AgreedTime now) const {
+  if (inventory_.voyages().empty()) return std::nullopt;
+  const auto last = static_cast<VoyageIndex>(inventory_.voyages().size() - 1);
+  const Voyage& voyage = inventory_.voyage(inventory_.find(name).value_or(last));
+  Glance glance{{voyage.name(), {}}, voyage.size()};
+  for (const auto& [class_name, position] : voyage.classes()) {
+    for (const SuiteIndex index : voyage.suite_class(position).suites) {
+      if (glance.first.suites.size() == most) return glance;
+      glance.first.suites.push_back(line_of(voyage, voyage.suite(index), now));
+    }
+  }
+  return glance;
+}
+
 std::vector<BookingMachine::Occupied> BookingMachine::occupied() const {
   std::vector<Occupied> out;
   for (const auto& [voyage_name, at] : inventory_.voyages()) {

@@ -66,6 +66,13 @@ class BookingMachine final : public StateMachine {
   };
   // Every suite that is not free, by voyage and suite.
   std::vector<Occupied> occupied() const;
+  // The first `most` suites of a voyage, and how many it has. An unknown name stands for the voyage that this machine
+  // added last. Returns nothing if there is no voyage.
+  struct Glance {
+    VoyageView first;
+    std::size_t suites;
+  };
+  std::optional<Glance> glance_at(std::string_view name, std::size_t most, AgreedTime now) const;
 
  private:
   enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4 };

@@ -88,7 +88,7 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_audit_command(app, options);
   add_evidence_command(app, options);
   add_receipt_command(app, options);
-  add_partition_command(app, options);
+  add_links_command(app, options);
   add_contrast_command(app, options);
   add_bench_command(app, options);
   add_store_command(app, options);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <sstream>
 
+#include "adversary/strategies.hpp"
 #include "bench/live/contrast.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
@@ -18,7 +19,7 @@ namespace breakwater::cli {
 namespace {
 
 struct ContrastArguments {
-  std::string keep, only;
+  std::string keep, only, lie;
   bool over_budget = false;
 };
 
@@ -160,11 +161,16 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
 
 int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   catch_interrupts();
-  const std::vector<FaultModel> faults = chosen_faults(a);
+  for (const adversary::Group group : {adversary::Group::pbft, adversary::Group::raft}) {
+    const auto strategy = adversary::parse_strategy(a.lie, group);
+    if (!a.lie.empty() && !strategy) throw UserError("--lie: " + strategy.error());
+  }
+  const std::vector<FaultModel> faults = a.lie.empty() ? chosen_faults(a) : std::vector<FaultModel>();
   const Place place(a.keep);
   std::vector<Row> rows;
   try {
     for (const FaultModel& fault : faults) rows.push_back(play(fault, place));
+    if (!a.lie.empty()) rows.push_back({tell_both(place.path(), a.lie), {"byzantine", a.lie, nullptr}});
   } catch (const ExperimentFailed& failure) {
     if (was_interrupted()) {
       std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
@@ -195,8 +201,9 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
   command.add_option("--keep", a->keep, "keep the harbors in this new directory for an audit");
-  command.add_option("--only", a->only,
-                     "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
+  const Option only = command.add_option(
+      "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
+  command.add_option("--lie", a->lie, "run one row, in which replica 0 plays this strategy").excludes(only);
   command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives");
   command.runs([&options, a] { return contrast(options, *a); });
 }

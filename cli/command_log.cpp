@@ -4,6 +4,7 @@
 
 #include "audit/history.hpp"
 #include "cli/commands.hpp"
+#include "cli/log_trace.hpp"
 #include "cli/output.hpp"
 #include "harbor/offline_store.hpp"
 #include "harbor/reading_apart.hpp"
@@ -19,6 +20,7 @@ struct LogArguments {
   std::uint32_t replica = 0;
   std::uint64_t from = 1;
   std::optional<std::uint64_t> to;
+  std::string trace;
 };
 
 using Answers = std::optional<std::vector<Application::Answer>>;
@@ -157,6 +159,13 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   audit::Group group = audit_group(harbor.config, file->store(), options.program);
   if (!harbor.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
   bool first = true;
+  if (!arguments.trace.empty()) {
+    write_log_trace(arguments.trace, id, file->store(), group, {arguments.from, arguments.to.value_or(UINT64_MAX)},
+                    problems);
+    if (options.json) print_json({{"trace", arguments.trace}});
+    else std::cout << "see it in a browser: breakwater gateway --play " << arguments.trace << "\n";
+    return kDone;
+  }
   if (options.json) {
     std::cout << R"({"replica":)" << id.value << R"(,"engine":)"
               << Json(group.latest().era->configuration.engine).dump() << R"(,"slots":[)";
@@ -207,6 +216,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--replica", a->replica, "the replica whose store to read").required();
   command.add_option("--from", a->from, "first slot").show_default();
   command.add_option("--to", a->to, "last slot");
+  command.add_option("--trace", a->trace, "write the slots as events to this file, for 'gateway --play'");
   command.runs([&options, a] {
     go_on_apart();
     return log(options, *a);

@@ -132,8 +132,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
     plan = sim::shrink(std::move(plan), property, kAttempts);
     outcome = sim::run(plan);
   }
-  std::filesystem::path diagram;
-  if (!a.trace.empty()) diagram = write_sim_trace(a.trace, seed, plan);
+  if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
   if (options.json) {
     nlohmann::json violations = nlohmann::json::array();
     if (outcome.violation) {
@@ -164,7 +163,7 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
       std::cout << "seed " << seed << ": nothing violated; " << outcome.slots << " slots, " << outcome.commands
                 << " commands, " << outcome.simulated_ms / 1000 << " simulated seconds\n";
     }
-    if (!a.trace.empty()) std::cout << "trace: " << a.trace << ", sequence diagram: " << diagram.string() << "\n";
+    if (!a.trace.empty()) std::cout << "see it in a browser: breakwater gateway --play " << a.trace << "\n";
   }
   return outcome.violation ? kRefused : kDone;
 }
@@ -230,9 +229,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
       .add_option("--seed", a->seed,
                   "run one seed and show its schedule; if it fails, show a shorter one that still fails")
       .excludes(seeds);
-  command.add_option("--trace", a->trace,
-                     "with --seed: write a readable trace to this file, and a sequence diagram "
-                     "of its last part to the same name with .mmd");
+  command.add_option("--trace", a->trace, "with --seed: write its events to this file, for 'gateway --play'");
   command.add_flag("--first", a->first, "stop at the first violation");
   command.runs([&options, a] {
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");

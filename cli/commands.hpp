@@ -29,7 +29,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options);
 void add_audit_command(Subcommand app, const GlobalOptions& options);
 void add_evidence_command(Subcommand app, const GlobalOptions& options);
 void add_receipt_command(Subcommand app, const GlobalOptions& options);
-void add_partition_command(Subcommand app, const GlobalOptions& options);
+void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);
 void add_bench_command(Subcommand app, const GlobalOptions& options);
 void add_store_command(Subcommand app, const GlobalOptions& options);

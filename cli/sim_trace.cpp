@@ -1,108 +1,147 @@
 #include "cli/sim_trace.hpp"
 
-#include <algorithm>
-#include <fstream>
-#include <vector>
-
-#include "cli/app.hpp"
+#include "cli/trace_writer.hpp"
+#include "events/narrator.hpp"
 #include "sim/run.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-constexpr std::string_view kFirstWords = "%% seed";  // of a diagram
-constexpr std::size_t kDiagramArrows = 300;          // nobody reads more, so show only the last arrows
-
 std::string contents_of(const Message& message) {
   const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
-  if (s == nullptr) return "";
+  if (s == nullptr) return message.step() ? " n" + std::to_string(message.step()->slot.value) : "";
   return " v" + std::to_string(s->view().value) + " n" + std::to_string(s->sequence().value) + " " +
          to_hex(s->digest().view()).substr(0, 6);
 }
 
-struct TraceLine {
-  std::uint64_t ms;
-  std::string text;     // of the trace
-  std::string diagram;  // Mermaid; empty if the diagram omits this line
+// It only looks, so the world runs as it does without a trace. It must outlive the run.
+class Spectator {
+ public:
+  explicit Spectator(TraceWriter& out) : out_(out) {}
+
+  void watch(sim::Cluster& world) {
+    world_ = &world;
+    tell_configurations();
+    world.on_start = [this](std::uint32_t place, Replica& replica) { on_start(place, replica); };
+    world.on_send = [this](std::uint64_t, std::uint32_t from, std::uint32_t to, const Message& m) {
+      on_send(from, to, m);
+    };
+    world.on_tick = [this] { on_tick(); };
+    world.trace = [this](const std::string& note) {
+      if (!note.starts_with("  ")) add({"note", now(), std::nullopt, {{"text", note}}});
+    };
+  }
+  void add(const events::Event& event) {
+    if (sent_) out_.add(*std::exchange(sent_, std::nullopt));
+    out_.add(event);
+  }
+
+ private:
+  struct Place {
+    std::optional<events::Narrator> narrator;
+    std::optional<events::Event> status;  // the last one told
+    std::uint32_t configuration = 0;
+  };
+
+  std::uint64_t now() const { return sim::Cluster::kEpochUs / 1000 + world_->now_ms(); }
+
+  void on_start(std::uint32_t place, Replica& replica) {
+    events::Narrator& narrator = places_[place].narrator.emplace(
+        world_->id_at(place), events::Narrator::Slots::all, [this] { return now(); },
+        [this](const events::Event& event) { add(event); });
+    narrator.begin_configuration(replica.executed());
+    replica.on_execute = [&narrator, before = replica.on_execute](const Committed& slot, const auto& answers) {
+      if (before) before(slot, answers);
+      narrator.executed(slot, answers);
+    };
+    replica.on_evidence = [&narrator, before = replica.on_evidence](const EvidenceFound& found) {
+      if (before) before(found);
+      narrator.convicted(found.bytes);
+    };
+  }
+
+  // The copies of one message become one event.
+  void on_send(std::uint32_t from, std::uint32_t to, const Message& message) {
+    if (auto& narrator = places_[from].narrator) narrator->sent(message);
+    if (auto& narrator = places_[to].narrator) narrator->heard(message);
+    const std::string what = std::string(message.name()) + contents_of(message);
+    const bool is_copy = sent_ && sent_->ms == now() && sent_->replica == world_->id_at(from) &&
+                         sent_->text("what") == what && recipients().size() < Quorums::kIdLimit;
+    if (!is_copy) {
+      if (sent_) out_.add(*sent_);
+      sent_ = {"sent", now(), world_->id_at(from), {{"what", what}, {"to", events::Numbers()}}};
+    }
+    recipients().push_back(world_->id_at(to).value);
+  }
+  events::Numbers& recipients() { return std::get<events::Numbers>(sent_->fields.at("to")); }
+
+  void tell_configurations() {
+    const auto& eras = world_->history().eras();
+    while (eras_told_ < eras.size()) add(events::group_event(eras[eras_told_++], now(), false));
+  }
+
+  void on_tick() {
+    tell_configurations();
+    for (auto& [number, place] : places_) {
+      if (!place.narrator || world_->id_at(number).value != number) continue;  // the first twin stands for both
+      const events::Event status =
+          world_->is_up(number) ? observe(number, place) : events::Event{"down", now(), ReplicaId(number)};
+      if (!place.status || place.status->fields != status.fields) add(status);
+      place.status = status;
+    }
+  }
+
+  events::Event observe(std::uint32_t number, Place& place) {
+    const EngineStatus s = world_->status(number);
+    const std::uint32_t configuration = world_->succession(number).era().configuration.number;
+    if (std::exchange(place.configuration, configuration) != configuration)
+      place.narrator->begin_configuration(s.executed);
+    place.narrator->observe(s);
+    const auto& liars = world_->options().byzantine;
+    const std::string other_lie = world_->is_byzantine(number) ? "a lie of the simulator" : "";
+    return {"status",
+            now(),
+            ReplicaId(number),
+            {{"role", s.role},
+             {"view", s.view.value},
+             {"chosen", s.chosen.value},
+             {"executed", s.executed.value},
+             {"commands", world_->replica(number).counters().commands},
+             {"waits_for", s.waiting_for},
+             {"strategy", liars.contains(number) ? liars.at(number) : other_lie},
+             {"suspects", events::numbers_of(s.suspects)}}};
+  }
+
+  TraceWriter& out_;
+  sim::Cluster* world_ = nullptr;
+  std::map<std::uint32_t, Place> places_;
+  std::optional<events::Event> sent_;  // more copies may follow
+  std::size_t eras_told_ = 0;
 };
-
-using Lines = std::vector<TraceLine>;
-
-std::ofstream open(const std::filesystem::path& file) {
-  std::ofstream out(file);
-  if (!out) throw UserError("--trace: " + file.string() + " cannot be written; name a file in a directory that exists");
-  return out;
-}
-
-void expect_written(std::ofstream& out, const std::filesystem::path& file) {
-  out.close();
-  if (!out)
-    throw UserError("--trace: " + file.string() +
-                    " cannot be written completely; free some space, or name another file");
-}
-
-void write_text(std::ofstream& out, std::uint64_t seed, const sim::Plan& plan, const Lines& lines,
-                const std::string& end) {
-  out << "seed " << seed << "\n";
-  for (const std::string& line : sim::describe(plan)) out << "# " << line << "\n";
-  for (const TraceLine& line : lines) out << line.ms << " ms  " << line.text << "\n";
-  out << end << "\n";
-}
-
-void write_diagram(std::ofstream& out, std::uint64_t seed, const sim::Plan& plan, const Lines& lines,
-                   const std::string& end) {
-  const std::size_t shown = std::min(lines.size(), kDiagramArrows);
-  out << kFirstWords << " " << seed << ", the last " << shown << " events: " << end.substr(0, end.find('\n'))
-      << "\nsequenceDiagram\n";
-  const std::size_t places = plan.options.hosts() + plan.options.twins.size();
-  for (std::size_t place = 0; place < places; ++place) out << "  participant R" << place << "\n";
-  for (auto line = lines.end() - static_cast<std::ptrdiff_t>(shown); line != lines.end(); ++line) {
-    out << line->diagram << "\n";
-  }
-}
-
-// The user did not name the diagram's file, so it may only overwrite an earlier diagram.
-void expect_no_other(const std::filesystem::path& diagram) {
-  std::string line;
-  if (std::ifstream in(diagram); in && std::getline(in, line) && !line.starts_with(kFirstWords)) {
-    throw UserError("--trace: " + diagram.string() +
-                    ", where the diagram goes, holds something else; name another trace");
-  }
-}
 
 }  // namespace
 
-std::filesystem::path write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan) {
-  std::filesystem::path diagram = file;
-  diagram.replace_extension(".mmd");
-  if (diagram != file) expect_no_other(diagram);
-  std::ofstream text_out;
-  if (diagram != file) text_out = open(file);  // before the run, which may be long
-  std::ofstream diagram_out = open(diagram);
-  Lines lines;
-  const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) {
-    world.on_send = [&](std::uint64_t ms, std::uint32_t from, std::uint32_t to, const Message& message) {
-      const std::string what = std::string(message.name()) + contents_of(message);
-      const std::string arrow = "  R" + std::to_string(from) + "->>R" + std::to_string(to) + ": " + what;
-      lines.push_back({ms, std::to_string(from) + " -> " + std::to_string(to) + " " + what, arrow});
-    };
-    world.trace = [&](const std::string& note) {
-      if (note.starts_with("  ")) return;
-      const std::uint64_t ms = world.now_ms();
-      lines.push_back({ms, note, "  Note over R0: " + std::to_string(ms) + " ms " + note});
-    };
-  });
-  const std::string end = outcome.violation
-                              ? "VIOLATED " + outcome.violation->property + ": " + outcome.violation->detail
-                              : "nothing violated";
-  if (text_out.is_open()) {
-    write_text(text_out, seed, plan, lines, end);
-    expect_written(text_out, file);
-  }
-  write_diagram(diagram_out, seed, plan, lines, end);
-  expect_written(diagram_out, diagram);
-  return diagram;
+void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan) {
+  constexpr std::uint64_t kStartMs = sim::Cluster::kEpochUs / 1000;
+  TraceWriter out(file);  // before the run, which may be long
+  out.note(kStartMs, "simulation, seed " + std::to_string(seed));
+  for (const std::string& line : sim::describe(plan)) out.note(kStartMs, "plan: " + line);
+  Spectator spectator(out);
+  const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) { spectator.watch(world); });
+  const std::string detail = outcome.violation ? outcome.violation->property + ": " + outcome.violation->detail : "";
+  // Beyond the fault budget, a slot may be decided twice although no check fails.
+  const bool is_violated = outcome.violation || outcome.faults.contains("slot-decided-twice");
+  spectator.add({"audited",
+                 kStartMs + outcome.simulated_ms,
+                 std::nullopt,
+                 {{"verdict", is_violated             ? "violated"
+                              : plan.is_beyond_budget ? "indeterminate"
+                                                      : "safe"},
+                  {"from", std::uint64_t{1}},
+                  {"to", outcome.slots},
+                  {"detail", detail.substr(0, TraceWriter::kMostTextBytes)}}});
+  out.close();
 }
 
 }  // namespace breakwater::cli

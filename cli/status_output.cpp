@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iomanip>
 
+#include "events/event.hpp"
 #include "harbor/hosts.hpp"
 #include "node/process_table.hpp"
 
@@ -32,13 +33,10 @@ Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus
             {"executed", nullptr},     {"stable_checkpoint", nullptr},
             {"state_digest", nullptr}, {"suspects", Json::array()},
             {"byzantine", nullptr},    {"cut_off", Json::array()},
-            {"uptime_s", nullptr},     {"rss_bytes", nullptr}};
+            {"slowed", Json::array()}, {"uptime_s", nullptr},
+            {"rss_bytes", nullptr}};
   }
   const StatusReport& r = it->second;
-  Json suspects = Json::array();
-  for (const ReplicaId suspect : r.suspects) suspects.push_back(suspect.value);
-  Json cut_off = Json::array();
-  for (const ReplicaId peer : r.cut_off) cut_off.push_back(peer.value);
   Json counters = Json::object();
   for (const auto& [name, value] : r.counters) counters[name] = value;
   return {{"id", id.value},
@@ -52,9 +50,10 @@ Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus
           {"executed", r.executed.value},
           {"stable_checkpoint", r.stable_checkpoint.value},
           {"state_digest", to_hex(r.state_digest.view())},
-          {"suspects", std::move(suspects)},
+          {"suspects", events::numbers_of(r.suspects)},
           {"byzantine", r.byzantine.empty() ? Json(nullptr) : Json(r.byzantine)},
-          {"cut_off", std::move(cut_off)},
+          {"cut_off", events::numbers_of(r.cut_off)},
+          {"slowed", events::numbers_of(r.slowed)},
           {"uptime_s", r.uptime_s},
           {"rss_bytes", r.rss_bytes},
           {"waiting_for", r.waiting_for},
@@ -106,6 +105,7 @@ void print_replica(std::ostream& out, const Harbor& harbor, const StatusReport& 
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
+  if (!r.slowed.empty()) note("SLOWED to " + spaced(r.slowed));
   const std::set<ReplicaId> liars = group.liars(harbor.quorums());
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
   for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);

@@ -90,8 +90,14 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     is_head_ = in.method() == http::verb::head;
     keeps_alive_ = in.keep_alive();
     const std::string target(in.target());
-    const HttpRequest request{is_head_ ? "GET" : std::string(in.method_string()), target.substr(0, target.find('?')),
-                              std::string(in[http::field::host]), std::string(in[http::field::origin])};
+    const std::size_t mark = std::min(target.find('?'), target.size());
+    const HttpRequest request{is_head_ ? "GET" : std::string(in.method_string()),
+                              target.substr(0, mark),
+                              target.substr(std::min(mark + 1, target.size())),
+                              std::string(in[http::field::host]),
+                              std::string(in[http::field::origin]),
+                              std::string(in[http::field::authorization]),
+                              in.body()};
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
     server_.handler(request, [owner, &io = server_.io](HttpResponse response) {
@@ -163,6 +169,8 @@ std::string HttpServer::address() const {
   const std::string host = place.address().to_string();
   return (place.address().is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(place.port());
 }
+
+bool HttpServer::is_on_loopback() const { return inner_->acceptor.local_endpoint().address().is_loopback(); }
 
 void HttpServer::run(Handler handler, const std::function<bool()>& should_stop) {
   inner_->handler = std::move(handler);

@@ -10,8 +10,9 @@
 namespace breakwater::gateway {
 
 struct HttpRequest {
-  std::string method, path;  // the path has no query
-  std::string host, origin;  // the headers; empty if absent
+  std::string method, path, query;
+  std::string host, origin, authorization;  // the headers; empty if absent
+  std::string body;
 };
 
 struct HttpResponse {
@@ -40,6 +41,7 @@ class HttpServer {
   ~HttpServer();
 
   std::string address() const;  // ADDRESS:PORT
+  bool is_on_loopback() const;
   // Returns soon after `should_stop` does.
   void run(Handler handler, const std::function<bool()>& should_stop);
 

@@ -11,30 +11,30 @@
 
 namespace breakwater::gateway {
 
+// These read cluster.toml each time, because the keys may have changed. `patience` is for each step that waits for
+// replicas. They throw UserError.
+HttpResponse measure_metrics(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+// 200 only if the group has just ordered a command.
+HttpResponse measure_readiness(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+
 // Each answer is measured after its question came. All who wait share one measurement, and the lookout rests between
 // two of them. So no number of callers loads the group more than a few do. Any thread may ask.
 class Lookout {
  public:
   static constexpr std::chrono::milliseconds kRest{100};
 
-  // `patience` is for each step that waits for replicas.
-  Lookout(std::filesystem::path harbor, std::chrono::milliseconds patience);
+  explicit Lookout(std::function<HttpResponse()> measure);
   ~Lookout();  // those that still wait are told that it stops
 
-  void metrics(HttpServer::Respond respond) { add(for_metrics_, std::move(respond)); }
-  // 200 only if the group has just ordered a command.
-  void readiness(HttpServer::Respond respond) { add(for_readiness_, std::move(respond)); }
+  void ask(HttpServer::Respond respond);
 
  private:
-  using Waiting = std::vector<HttpServer::Respond>;
-  void add(Waiting& waiting, HttpServer::Respond respond);
   void work();
-  void answer(Waiting& for_metrics, Waiting& for_readiness) const;
+  HttpResponse measure() const;
 
-  const std::filesystem::path harbor_;
-  const std::chrono::milliseconds patience_;
-  std::mutex mutex_;  // for the next three
-  Waiting for_metrics_, for_readiness_;
+  const std::function<HttpResponse()> measure_;
+  std::mutex mutex_;  // for the next two
+  std::vector<HttpServer::Respond> waiting_;
   bool is_stopping_ = false;
   std::condition_variable has_news_;
   std::thread thread_;

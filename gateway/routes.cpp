@@ -1,7 +1,10 @@
 #include "gateway/routes.hpp"
 
 #include <algorithm>
+#include <charconv>
 
+#include "crypto/digest.hpp"
+#include "gateway/page.hpp"
 #include "net/tcp_connection.hpp"
 
 namespace breakwater::gateway {
@@ -20,26 +23,83 @@ bool is_our_host(const std::string& header, const std::set<std::string>& names) 
   return !address_of(host).empty() || is_it("localhost") || std::ranges::any_of(names, is_it);
 }
 
+std::string settings_of(const Site& site) {
+  std::string settings = std::string(R"({"live":)") + (site.lookouts.empty() ? "false" : "true");
+  if (site.stage != nullptr) settings += R"(,"strategies":)" + strategies_json();
+  if (site.stage != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
+  return settings + "}";
+}
+
+// A foreign page must not show the board in a frame, and trick the viewer into a click.
+HttpResponse page_of(const Site& site) {
+  return {200,
+          "text/html; charset=utf-8",
+          board_page(settings_of(site)),
+          {{"Content-Security-Policy", "frame-ancestors 'none'"}, {"Referrer-Policy", "same-origin"}}};
+}
+
+HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
+  constexpr std::string_view kAfter = "after=";
+  const std::string query = request.query.empty() ? "after=0" : request.query;
+  const char* const end = query.data() + query.size();
+  std::uint64_t after = 0;
+  const auto read =
+      query.starts_with(kAfter) ? std::from_chars(query.data() + kAfter.size(), end, after) : std::from_chars_result{};
+  if (read.ec != std::errc() || read.ptr != end) return problem(400, "malformed", "ask with ?after=NUMBER");
+  return {200, "application/jsonl", chronicle.after(after)};
+}
+
+// Digests are compared, so that the time of the comparison tells nothing about the token.
+HttpResponse play(const HttpRequest& request, const Site& site) {
+  if (hash("token", as_bytes(request.authorization)) != hash("token", as_bytes("Bearer " + site.token))) {
+    HttpResponse refusal = problem(401, "no_token", "open the address that the gateway printed when it started");
+    refusal.headers["WWW-Authenticate"] = "Bearer";
+    return refusal;
+  }
+  auto wish = read_wish(request.body);
+  if (!wish) return problem(400, "malformed", wish.error());
+  if (!site.stage->ask(std::move(*wish))) return problem(429, "overloaded", "earlier wishes still wait; try again");
+  return {202, "text/plain", "the events will say what happened\n"};
+}
+
+struct Route {
+  std::string method;
+  HttpServer::Handler handler;
+};
+
+std::map<std::string, Route> routes_of(const Site& site) {
+  using Respond = const HttpServer::Respond&;
+  std::map<std::string, Route> routes;
+  routes["/"] = {"GET", [page = page_of(site)](const HttpRequest&, Respond respond) { respond(page); }};
+  routes["/healthz"] = {"GET", [](const HttpRequest&, Respond respond) { respond({200, "text/plain", "alive\n"}); }};
+  routes["/board/events"] = {"GET",
+                             [site](const HttpRequest& r, Respond respond) { respond(events_for(r, site.chronicle)); }};
+  if (site.stage != nullptr)
+    routes["/board/play"] = {"POST", [site](const HttpRequest& r, Respond respond) { respond(play(r, site)); }};
+  for (const auto& [path, lookout] : site.lookouts)
+    routes[path] = {"GET", [asked = lookout](const HttpRequest&, Respond respond) { asked->ask(respond); }};
+  return routes;
+}
+
 }  // namespace
 
-HttpServer::Handler make_routes(Lookout& lookout, std::set<std::string> names) {
-  return [&lookout, known = std::move(names)](const HttpRequest& request, const HttpServer::Respond& respond) {
-    if (!is_our_host(request.host, known))
-      return respond(problem(403, "foreign_host", "the gateway does not know this name; start it with --name"));
-    if (!request.origin.empty() && request.origin != "http://" + request.host &&
-        request.origin != "https://" + request.host)
-      return respond(problem(403, "foreign_origin", "pages of other origins may not call the gateway"));
-    if (request.path != "/healthz" && request.path != "/readyz" && request.path != "/metrics")
-      return respond(problem(404, "unknown_path", "the gateway serves /healthz, /readyz and /metrics"));
-    if (request.method != "GET") {
-      HttpResponse refusal = problem(405, "unknown_method", "use GET");
-      refusal.headers["Allow"] = "GET, HEAD";
-      return respond(refusal);
-    }
-    if (request.path == "/metrics") return lookout.metrics(respond);
-    if (request.path == "/readyz") return lookout.readiness(respond);
-    respond({200, "text/plain", "alive\n"});
-  };
+HttpServer::Handler make_routes(const Site& site) {
+  return
+      [routes = routes_of(site), names = site.names](const HttpRequest& request, const HttpServer::Respond& respond) {
+        if (!is_our_host(request.host, names))
+          return respond(problem(403, "foreign_host", "the gateway does not know this name; start it with --name"));
+        if (!request.origin.empty() && request.origin != "http://" + request.host &&
+            request.origin != "https://" + request.host)
+          return respond(problem(403, "foreign_origin", "pages of other origins may not call the gateway"));
+        const auto route = routes.find(request.path);
+        if (route == routes.end())
+          return respond(problem(404, "unknown_path", "this gateway has no such path; the board is at /"));
+        const std::string& method = route->second.method;
+        if (request.method == method) return route->second.handler(request, respond);
+        HttpResponse refusal = problem(405, "unknown_method", "use " + method);
+        refusal.headers["Allow"] = method == "GET" ? "GET, HEAD" : method;
+        respond(refusal);
+      };
 }
 
 }  // namespace breakwater::gateway

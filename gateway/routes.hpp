@@ -4,12 +4,21 @@
 #include <set>
 
 #include "gateway/lookout.hpp"
+#include "gateway/stage.hpp"
 
 namespace breakwater::gateway {
 
-// A foreign page in the user's browser can reach loopback, too. It either shows its Origin, or comes under a name that
-// its owner points here. So callers may use any address, "localhost", and `names`, but no other name.
-// `lookout` must outlive the handler's use.
-HttpServer::Handler make_routes(Lookout& lookout, std::set<std::string> names);
+// What it refers to must outlive the handler's use.
+struct Site {
+  Chronicle& chronicle;
+  std::map<std::string, Lookout*> lookouts;  // by path; empty for a recording
+  Stage* stage;                              // null unless the harbor allows fault injection
+  // A foreign page in the user's browser can reach loopback, too. It either shows its Origin, or comes under a name
+  // that its owner points here. So callers may use any address, "localhost", and these names, but no other name.
+  std::set<std::string> names;
+  std::string token;    // for the stage
+  bool page_has_token;  // only where nobody but this machine's users can get the page
+};
+HttpServer::Handler make_routes(const Site& site);
 
 }  // namespace breakwater::gateway

@@ -44,13 +44,27 @@ bool is_chain_frame(ByteView frame);
 std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame);
 
 // Between a client and a replica.
+struct EventQuestion {
+  std::uint64_t after = 0;  // the number of the last event that the asker has
+  bool with_suites = false;
+};
+inline constexpr std::size_t kMostEventsInReport = 512, kMostEventBytes = 256 * 1024;
 struct StatusQuery {
   bool with_state_digest = true;
   bool silence = false;  // from now on, answer only the requests that arrive on this connection
+  std::optional<EventQuestion> events = {};
 };
-// Fault injection, by the operator only: from now on the replica drops what goes to or comes from these replicas.
-struct PartitionOrder {
-  std::set<ReplicaId> cut_off;
+struct LinkFault {
+  static constexpr std::uint32_t kAllLost = 1'000'000, kLongestMs = 60'000;
+  std::uint32_t delay_ms = 0, jitter_ms = 0, loss_ppm = 0;
+
+  bool is_cut() const { return loss_ppm == kAllLost; }
+  bool operator==(const LinkFault&) const = default;
+};
+inline constexpr LinkFault kCut{.loss_ppm = LinkFault::kAllLost};
+// Fault injection, by an operator only: from now on, the replica's links to these peers are like this.
+struct LinkOrder {
+  std::map<ReplicaId, LinkFault> links;
 };
 // Claims about other replicas are sets, so that each counts once, however often a liar repeats it.
 struct StatusReport {
@@ -65,22 +79,23 @@ struct StatusReport {
   std::string waiting_for;
   std::uint64_t uptime_s = 0, rss_bytes = 0;
   std::vector<std::pair<std::string, std::uint64_t>> counters;  // metrics by name
-  std::set<ReplicaId> cut_off;                                  // by a PartitionOrder
+  std::set<ReplicaId> cut_off, slowed;                          // by a LinkOrder
   RequestNumber last_request;                                   // the asking client's highest executed request number
   std::set<ReplicaId> unheard;                                  // replicas that have been silent for some seconds
   std::uint32_t configuration = 0;  // the latest that it knows; 0 from a program that knows no configurations
   std::string version;              // of its program; empty from an older one
   std::optional<OpenSlot> open;
+  std::string events;  // unchecked lines of events/event.hpp
 };
 
-using ClientFrame = std::variant<RequestPtr, StatusQuery, PartitionOrder>;  // client to replica
-using ReplicaAnswer = std::variant<Reply, StatusReport>;                    // replica to client
+using ClientFrame = std::variant<RequestPtr, StatusQuery, LinkOrder>;  // client to replica
+using ReplicaAnswer = std::variant<Reply, StatusReport>;               // replica to client
 // A reply carries its proof only with `signed_reply`, and its leader only when redirected. A report's texts and lists
 // are truncated to the reader's limits. The decoders refuse as above; a message for the opposite direction is
 // `unexpected_message`.
 Bytes encode_frame(const Request& request);
 Bytes encode_frame(const StatusQuery& query);
-Bytes encode_frame(const PartitionOrder& order);
+Bytes encode_frame(const LinkOrder& order);
 Bytes encode_frame(const Reply& reply);
 Bytes encode_frame(const StatusReport& report);
 // `refuses`, if given, can reject a request before any work is spent on its body.

@@ -100,7 +100,8 @@ std::set<ReplicaId> get_replicas(const flatbuffers::Vector<std::uint32_t>* ids) 
 }
 
 bool texts_fit(const wire::client::StatusReport& in) {
-  return in.engine()->size() <= kMaxShortTextBytes && in.role()->size() <= kMaxShortTextBytes &&
+  return flatbuffers::GetStringView(in.events()).size() <= kMostEventBytes &&
+         in.engine()->size() <= kMaxShortTextBytes && in.role()->size() <= kMaxShortTextBytes &&
          in.byzantine()->size() <= kMaxLongTextBytes && in.waiting_for()->size() <= kMaxLongTextBytes &&
          flatbuffers::GetStringView(in.version()).size() <= kMaxShortTextBytes &&
          flatbuffers::GetStringView(in.open_phase()).size() <= kMaxShortTextBytes;
@@ -109,7 +110,7 @@ bool texts_fit(const wire::client::StatusReport& in) {
 std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport& in, std::size_t frame_bytes) {
   if (!texts_fit(in) || wire::size_of(in.suspects()) > kMaxSigners || wire::size_of(in.cut_off()) > kMaxSigners ||
       wire::size_of(in.unheard()) > kMaxSigners || wire::size_of(in.open_missing()) > kMaxSigners ||
-      wire::size_of(in.counters()) > kMaxCounters) {
+      wire::size_of(in.slowed()) > kMaxSigners || wire::size_of(in.counters()) > kMaxCounters) {
     return std::unexpected(RejectReason::oversized);
   }
   StatusReport report;
@@ -127,6 +128,8 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
   report.rss_bytes = in.rss_bytes();
   report.suspects = get_replicas(in.suspects());
   report.cut_off = get_replicas(in.cut_off());
+  report.slowed = get_replicas(in.slowed());
+  report.events = flatbuffers::GetString(in.events());
   report.unheard = get_replicas(in.unheard());
   report.configuration = in.configuration();
   report.version = flatbuffers::GetString(in.version());
@@ -146,6 +149,25 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport
   return report;
 }
 
+StatusQuery read(const wire::client::StatusQuery& in) {
+  StatusQuery query{in.with_state_digest(), in.silence()};
+  if (in.events_after().has_value()) query.events = {*in.events_after(), in.with_suites()};
+  return query;
+}
+
+std::expected<ClientFrame, RejectReason> read(const wire::client::LinkOrder& in) {
+  if (wire::size_of(in.links()) > kMaxSigners) return std::unexpected(RejectReason::oversized);
+  LinkOrder order;
+  for (std::size_t i = 0; i < wire::size_of(in.links()); ++i) {
+    const wire::client::Link link = wire::element(*in.links(), i);
+    if (std::max(link.delay_ms(), link.jitter_ms()) > LinkFault::kLongestMs || link.loss_ppm() > LinkFault::kAllLost ||
+        link.peer() >= Quorums::kIdLimit)
+      return std::unexpected(RejectReason::malformed);
+    order.links[ReplicaId(link.peer())] = {link.delay_ms(), link.jitter_ms(), link.loss_ppm()};
+  }
+  return order;
+}
+
 std::expected<const wire::client::Envelope*, RejectReason> open(const wire::AlignedFrame& frame) {
   return wire::open_envelope<wire::client::Envelope>(frame, wire::client::EnvelopeIdentifier(), kMaxTables);
 }
@@ -159,14 +181,19 @@ Bytes encode_frame(const Request& request) {
 
 Bytes encode_frame(const StatusQuery& query) {
   FlatBufferBuilder builder(kRoomForTables);
+  flatbuffers::Optional<std::uint64_t> after;
+  if (query.events) after = query.events->after;
   return seal(builder, Kind::StatusQuery,
-              wire::client::CreateStatusQuery(builder, query.with_state_digest, query.silence));
+              wire::client::CreateStatusQuery(builder, query.with_state_digest, query.silence, after,
+                                              query.events && query.events->with_suites));
 }
 
-Bytes encode_frame(const PartitionOrder& order) {
+Bytes encode_frame(const LinkOrder& order) {
   FlatBufferBuilder builder(kRoomForTables);
-  const auto cut_off = put_replicas(builder, order.cut_off);
-  return seal(builder, Kind::PartitionOrder, wire::client::CreatePartitionOrder(builder, cut_off));
+  std::vector<wire::client::Link> links;
+  links.reserve(order.links.size());
+  for (const auto& [peer, f] : order.links) links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm);
+  return seal(builder, Kind::LinkOrder, wire::client::CreateLinkOrder(builder, builder.CreateVectorOfStructs(links)));
 }
 
 Bytes encode_frame(const Reply& reply) {
@@ -207,6 +234,10 @@ Bytes encode_frame(const StatusReport& report) {
   const auto version = text_if_any(report.version), phase = text_if_any(open.phase);
   flatbuffers::Offset<flatbuffers::Vector<std::uint32_t>> missing_at;
   if (report.open) missing_at = put_replicas(builder, open.missing);
+  flatbuffers::Offset<flatbuffers::Vector<std::uint32_t>> slowed_at;
+  if (!report.slowed.empty()) slowed_at = put_replicas(builder, report.slowed);
+  flatbuffers::Offset<flatbuffers::String> events;
+  if (!report.events.empty()) events = put_text(builder, report.events, kMostEventBytes);
   std::vector<flatbuffers::Offset<wire::client::Counter>> counters;
   for (const auto& [name, value] : report.counters) {
     if (counters.size() == kMaxCounters) break;
@@ -220,7 +251,7 @@ Bytes encode_frame(const StatusReport& report) {
                   builder, report.replica.value, engine, role, report.view.value, report.chosen.value,
                   report.executed.value, report.stable_checkpoint.value, &state, suspects_at, byzantine, waiting_for,
                   report.uptime_s, report.rss_bytes, counters_at, cut_off_at, report.last_request.value, unheard_at,
-                  report.configuration, version, open.slot.value, phase, missing_at));
+                  report.configuration, version, open.slot.value, phase, missing_at, slowed_at, events));
 }
 
 std::expected<ClientFrame, RejectReason> decode_client_frame(
@@ -234,12 +265,8 @@ std::expected<ClientFrame, RejectReason> decode_client_frame(
     if (!decoded) return std::unexpected(decoded.error());
     return std::move(*decoded);
   }
-  if (const auto* query = (*in)->message_as_StatusQuery())
-    return StatusQuery{query->with_state_digest(), query->silence()};
-  if (const auto* order = (*in)->message_as_PartitionOrder()) {
-    if (wire::size_of(order->cut_off()) > kMaxSigners) return std::unexpected(RejectReason::oversized);
-    return PartitionOrder{get_replicas(order->cut_off())};
-  }
+  if (const auto* query = (*in)->message_as_StatusQuery()) return read(*query);
+  if (const auto* order = (*in)->message_as_LinkOrder()) return read(*order);
   return std::unexpected(RejectReason::unexpected_message);
 }
 

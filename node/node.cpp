@@ -46,7 +46,8 @@ Node::Node(NodeParts parts)
       replica_(parts_.succession.replica()),
       sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks, parts_.vitals},
       chain_service_({parts_.succession, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
-      events_(parts_.log) {
+      events_(parts_.log),
+      diary_(parts_.self, parts_.clocks, parts_.machine) {
   parts_.host.on_leaving = [this] {
     transport().watch(-1);
     pool_.reset();
@@ -54,11 +55,23 @@ Node::Node(NodeParts parts)
     for (ReplicaId id; id.value < kMostReplicas; id = id.next()) intake_.forget(Payer::of(id));
   };
   parts_.host.on_equipped = [this] { take_station(); };
-  parts_.host.outlet().on_send = [this](const Message& message) { parts_.vitals.note_proposal(message); };
+  parts_.host.outlet().on_send = [this](const Message& message) {
+    parts_.vitals.note_proposal(message);
+    diary_.narrator().sent(message);
+  };
   if (!health_door_.is_open())
     parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
   take_station();
   watch_replica();
+  recall_evidence();
+}
+
+// Damaged evidence is not told. The check of the store has reported it.
+void Node::recall_evidence() {
+  std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
+    diary_.narrator().convicted(evidence);
+    return true;
+  });
 }
 
 void Node::take_station() {
@@ -74,6 +87,7 @@ void Node::take_station() {
   std::vector<ReplicaId> peers;
   std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
   parts_.vitals.begin_configuration(std::move(peers), replica_.executed());
+  diary_.narrator().begin_configuration(replica_.executed());
 }
 
 void Node::watch_replica() {
@@ -83,6 +97,7 @@ void Node::watch_replica() {
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
     parts_.vitals.executed(slot.sequence);
+    diary_.narrator().executed(slot, answers);
     events_.executed(slot.sequence, answers, parts_.host.clients());
     const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
@@ -92,7 +107,10 @@ void Node::watch_replica() {
   replica_.on_read = [this](const Request& read, const Application::Done& done) {
     intake_.charge(Payer::of(read.client), done.work * kNanosecondsPerWork);
   };
-  replica_.on_evidence = [this](const EvidenceFound& found) { events_.evidence(found); };
+  replica_.on_evidence = [this](const EvidenceFound& found) {
+    events_.evidence(found);
+    diary_.narrator().convicted(found.bytes);
+  };
 }
 
 std::expected<int, ConfigError> Node::run() {
@@ -155,7 +173,9 @@ bool Node::take_input() {
 
 // With `may_wait`, waits for input if there is nothing else to do before the next tick.
 std::size_t Node::read_sockets(bool may_wait) {
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick_ - parts_.clocks.steady());
+  const Clock::time_point now = parts_.clocks.steady();
+  parts_.host.outlet().release(now);
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(next_tick_, parts_.host.links().due()) - now);
   const std::chrono::milliseconds none(0);
   return transport().poll(
       may_wait && intake_.empty() ? std::max(left, none) : none, kMaxFramesAtOnce,
@@ -244,6 +264,7 @@ std::expected<void, StoreError> Node::tick() {
   const EngineStatus status = replica_.status();
   events_.observe(status, replica_.counters(), parts_.clocks.steady());
   parts_.vitals.observe(status);
+  diary_.narrator().observe(status);
   return {};
 }
 
@@ -354,7 +375,7 @@ void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
 }
 
 void Node::on_replica_frame(ReplicaId from, ByteView frame) {
-  if (parts_.host.partition().drops(from)) {
+  if (parts_.host.links().is_cut(from)) {
     return replica_.count_rejected(RejectReason::partitioned);
   }
   last_heard_[from] = parts_.clocks.steady();
@@ -371,7 +392,10 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
   parts_.vitals.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message);
   if (!admitted) return replica_.count_rejected(admitted.error());
-  if ((*message)->sender() == from) parts_.vitals.note_proposal(**message);
+  if ((*message)->sender() == from) {
+    parts_.vitals.note_proposal(**message);
+    diary_.narrator().heard(**message);
+  }
   submit(Payer::of(from), *admitted, frame.size());
 }
 
@@ -399,7 +423,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
     transport().wasted(from.client);
     return on_status_query(from, *query);
   }
-  if (auto* order = std::get_if<PartitionOrder>(&*decoded)) return on_partition_order(from, std::move(*order));
+  if (const auto* order = std::get_if<LinkOrder>(&*decoded)) return on_link_order(from, *order);
   submit(Payer::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
 }
 
@@ -458,18 +482,15 @@ void Node::count_throttled(std::size_t dropped) {
   for (std::size_t i = 0; i < dropped; ++i) replica_.count_rejected(RejectReason::throttled);
 }
 
-// Answers with a status report that lists the peers from which this replica is cut off.
-void Node::on_partition_order(const FromClient& from, PartitionOrder order) {
+// A status report confirms the order.
+void Node::on_link_order(const FromClient& from, const LinkOrder& order) {
   if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
     return replica_.count_rejected(RejectReason::not_permitted);
   }
-  if (order.cut_off != parts_.host.partition().peers()) {
-    std::string names;
-    for (const ReplicaId id : order.cut_off) names += " " + std::to_string(id.value);
-    if (names.empty()) parts_.log.warn("*** FAULT INJECTION: this replica hears everybody again ***");
-    else parts_.log.warn("*** FAULT INJECTION: this replica drops all traffic with{} ***", names);
+  if (Links& links = parts_.host.links(); links.set(order)) {
+    parts_.log.warn("*** FAULT INJECTION: cut links to [{}], slow or lossy links to [{}] ***",
+                    listed(links.peers(true)), listed(links.peers(false)));
   }
-  parts_.host.partition().cut_off(std::move(order.cut_off));
   report_.reset();
   on_status_query(from, StatusQuery{false});
 }
@@ -480,6 +501,10 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   StatusReport& report = is_paced ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
   report.last_request =
       std::max(replica_.last_request(from.client), RequestNumber(parts_.host.latest().protocol.lowest_request));
+  // Events show bookings, and a desk may not see those of the others.
+  const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
+                         parts_.host.has_role(from.client, ClientRole::reader);
+  report.events = query.events && may_watch ? diary_.read(*query.events, replica_.executed()) : "";
   transport().reply(from.route, encode_frame(report));
 }
 
@@ -496,6 +521,7 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
   report_ = make_status_report(sources_, with_state_digest);
   report_->unheard = unheard();
+  report_->counters.emplace_back("first_event", diary_.first());
   if (beginning_) {
     report_->role = "joining";
     report_->waiting_for = beginning_->waiting_for();

@@ -9,6 +9,7 @@
 
 #include "node/beginning.hpp"
 #include "node/chain_service.hpp"
+#include "node/diary.hpp"
 #include "node/event_log.hpp"
 #include "node/health.hpp"
 #include "node/serving_time.hpp"
@@ -31,6 +32,7 @@ struct NodeParts {
   StopSignals& signals;
   spdlog::logger& log;
   Vitals& vitals;
+  const StateMachine& machine;
 };
 
 // Each round reads a bounded amount from the sockets into the intake. It takes inputs from there, starting with the
@@ -70,7 +72,7 @@ class Node {
   bool take_about_chain(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
-  void on_partition_order(const FromClient& from, PartitionOrder order);
+  void on_link_order(const FromClient& from, const LinkOrder& order);
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
@@ -84,6 +86,7 @@ class Node {
   void tell_health();
 
   void watch_replica();
+  void recall_evidence();
   void take_station();
   std::expected<int, ConfigError> run_until_stopped();
   bool votes() const { return parts_.succession.duty() == Duty::votes; }
@@ -115,6 +118,7 @@ class Node {
   std::optional<Beginning> beginning_;  // while the replica may not vote yet
   std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
   EventLog events_;
+  Diary diary_;
   HealthDoor health_door_;
   Clock::time_point next_health_, next_notice_;
   std::string told_systemd_;

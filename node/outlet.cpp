@@ -33,17 +33,19 @@ ReplicaId NetOutlet::learner_at(const FromClient& from) {
 }
 
 void NetOutlet::send(std::optional<ReplicaId> to, const MessagePtr& message) {
-  if (to && partition_.drops(*to)) return;
   if (on_send) on_send(*message);
   const Bytes frame = kit_->encode(*message);
   if (to) return send_frame(*to, frame);
-  for (const ReplicaId peer : peers_) {
-    if (!partition_.drops(peer)) send_frame(peer, frame);
-  }
+  for (const ReplicaId peer : peers_) send_frame(peer, frame);
+}
+
+void NetOutlet::release(Links::Clock::time_point until) {
+  links_.release(until, [this](ReplicaId to, ByteView frame) { transport_->send(to, frame); });
 }
 
 void NetOutlet::send_frame(ReplicaId to, ByteView frame) {
   bytes_sent_ += frame.size();
+  if (links_.is_faulty(to)) return links_.hold(to, frame, clocks_.steady());
   if (to < kFirstLearner) return transport_->send(to, frame);
   transport_->reply(learner_routes_.at(to.value - kFirstLearner.value), frame);
 }

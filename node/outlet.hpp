@@ -5,17 +5,19 @@
 
 #include "net/transport.hpp"
 #include "node/client_routes.hpp"
+#include "node/clocks.hpp"
 #include "node/engine_kit.hpp"
-#include "node/partition.hpp"
+#include "node/links.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
 
-// Encodes each message once, however many peers it goes to. Sends nothing across a partition. All arguments except
-// `peers` must outlive their use. One thread.
+// Encodes each message once, however many peers it goes to. Faulty links get their frames late, or never. All arguments
+// except `peers` must outlive their use. One thread.
 class NetOutlet final : public Outlet {
  public:
-  NetOutlet(const ClientRoutes& routes, const Partition& partition) : routes_(routes), partition_(partition) {}
+  NetOutlet(const ClientRoutes& routes, Links& links, Clocks clocks)
+      : routes_(routes), links_(links), clocks_(clocks) {}
   std::function<void(const Message&)> on_send;
   // Call it before any other function, and for each new kit. `peers`: every other replica of the group.
   void connect(ReplicaTransport& transport, const EngineKit& kit, std::vector<ReplicaId> peers);
@@ -29,6 +31,8 @@ class NetOutlet final : public Outlet {
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override;
   std::uint64_t bytes_sent() const override { return bytes_sent_; }
   void flush() override { transport_->flush(); }
+  // Sends the frames that slow links have held back until then.
+  void release(Links::Clock::time_point until);
 
  private:
   void send_frame(ReplicaId to, ByteView frame);
@@ -36,7 +40,8 @@ class NetOutlet final : public Outlet {
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
   const EngineKit* kit_ = nullptr;
-  const Partition& partition_;
+  Links& links_;
+  Clocks clocks_;
   std::vector<ReplicaId> peers_;
   std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last
   std::vector<ClientRoute> learner_routes_;              // by id, from kFirstLearner on

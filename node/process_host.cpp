@@ -13,6 +13,8 @@ ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::
 
 std::expected<Equipment, std::string> ProcessHost::equip(const Station& station) {
   if (on_leaving) on_leaving();
+  outlet_.release(
+      Links::Clock::time_point::max());  // a frame of this configuration must not go out under the next keys
   const Era& latest = station.chain.latest();
   const bool has_crossed = duty_ && latest_.name != latest.name;
   const Bytes farewell = has_crossed ? encode_chain_frame(answer_from(station.chain, latest_.name)) : Bytes();

@@ -23,6 +23,7 @@ class ProcessHost final : public Host {
     std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
     std::uint32_t latest_rules;
     std::filesystem::path home;
+    Clocks clocks;
   };
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
@@ -43,7 +44,7 @@ class ProcessHost final : public Host {
   ReplicaTransport& transport() { return *transport_; }
   NetOutlet& outlet() { return outlet_; }
   ClientRoutes& routes() { return routes_; }
-  Partition& partition() { return partition_; }
+  Links& links() { return links_; }
   const std::optional<Member>& address() const { return address_; }
   std::string byzantine() const { return strategy_ ? strategy_->text : ""; }
 
@@ -75,8 +76,8 @@ class ProcessHost final : public Host {
 
   std::unique_ptr<ReplicaTransport> transport_;
   ClientRoutes routes_;
-  Partition partition_;
-  NetOutlet outlet_{routes_, partition_};
+  Links links_{Reader(random_bytes(8)).u64()};
+  NetOutlet outlet_{routes_, links_, options_.clocks};
 };
 
 }  // namespace breakwater

@@ -96,7 +96,8 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
   if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(Reader(random_bytes(8)).u64());
   KeyFiles keys(in.home);
-  ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home}, log);
+  ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home, options.clocks},
+                   log);
   const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(host.outlet(), *in.strategy) : nullptr;
   notify_systemd("STATUS=loading its state");
   const auto succession = Succession::recover({options.id, store, *machine, liar ? *liar : host.outlet(), keys, host,
@@ -116,7 +117,7 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
   }
   announce(log, in, host, (*succession)->replica());
   return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks,
-               signals, log, vitals})
+               signals, log, vitals, *machine})
       .run();
 }
 

@@ -73,7 +73,8 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   const auto uptime = sources.clocks.steady() - sources.started;
   report.uptime_s = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(uptime).count());
   report.rss_bytes = resident_bytes();
-  report.cut_off = sources.host.partition().peers();
+  report.cut_off = sources.host.links().peers(true);
+  report.slowed = sources.host.links().peers(false);
   add_replica(report.counters, sources.replica.counters());
   const EngineKit::SignatureCounts signatures = sources.host.kit().signatures();
   const auto clock = sources.clocks.wall().time_since_epoch();

@@ -259,6 +259,11 @@ void Cluster::observe(Observer& observer) {
 
 void Cluster::watch(Node& node) {
   if (observer_ == nullptr || node.replica == nullptr) return;
+  tell_observer(node);
+  if (on_start) on_start(node.place, *node.replica);
+}
+
+void Cluster::tell_observer(Node& node) {
   node.replica->on_read = [this, &node](const Request& request, const Application::Done& done) {
     observer_->has_read(node.id, node.replica->executed(), request, done.results);
   };
@@ -393,6 +398,7 @@ void Cluster::tick_all() {
   if (costly_liar_) costly_liar_->act();
   for (const auto& at_work : operators_) at_work->act();
   drive_clients();
+  if (on_tick) on_tick();
   at(now_ms_ + kTickMs, [this] { tick_all(); });
 }
 

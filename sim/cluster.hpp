@@ -178,6 +178,10 @@ class Cluster {
   std::function<void(const std::string&)> trace;
   // The trace for programs: called once per recipient when a message is sent.
   std::function<void(std::uint64_t now_ms, std::uint32_t from, std::uint32_t to, const Message&)> on_send;
+  // Called when the replica in this place starts, also a liar, after observe(). It may add to the replica's callbacks.
+  std::function<void(std::uint32_t place, Replica&)> on_start;
+  std::function<void()> on_tick;                                           // after all replicas have had theirs
+  ReplicaId id_at(std::uint32_t place) const { return nodes_[place].id; }  // a twin has the id of another place
   // Tests only. After a pause, a replica takes its waiting inputs in the order of these numbers, not in arrival order.
   // The argument is null for an input that is not a message from another replica.
   std::function<int(const Message*)> order_after_pause;
@@ -282,6 +286,7 @@ class Cluster {
   bool start(Node& node);   // false: its store is damaged
   void revive(Node& node);  // starts it if it is down, unless it is lost or switched off
   void watch(Node& node);
+  void tell_observer(Node& node);
   // cluster_chain.cpp
   Chain found_group();
   const Protocol& protocol_of(const Era& era);

@@ -96,7 +96,7 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   set_tests_properties(package PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
   add_library(bw_bad_host MODULE watch/bad_host.cpp)
   target_link_libraries(bw_bad_host PRIVATE ${CMAKE_DL_LIBS})
-  foreach(part doctor gateway host)
+  foreach(part board doctor gateway host)
     add_test(NAME watch_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/watch)
     set_tests_properties(watch_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT

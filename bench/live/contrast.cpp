@@ -9,8 +9,8 @@
 #include "crypto/keys.hpp"
 #include "harbor/group_change.hpp"
 #include "harbor/harbor_audit.hpp"
+#include "harbor/link_orders.hpp"
 #include "harbor/live_group.hpp"
-#include "harbor/partition.hpp"
 #include "harbor/process.hpp"
 #include "harbor/store_files.hpp"
 #include "node/process_table.hpp"
@@ -247,7 +247,7 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   others.erase(stale);
 
   const auto since = ContrastLoad::Clock::now();
-  if (!split_network(harbor, {{stale}, others}, 5s).empty()) throw ExperimentFailed("a partition did not come in time");
+  if (!set_links(harbor, {stale}, others, kCut, 5s).empty()) throw ExperimentFailed("a partition did not come in time");
   LoneClient lone(harbor, stale, kVoyage, kRival);
   trial.load.accompany(&lone.client);
   trial.result.recovery = trial.load.run_until_back(since, kRecoveryPatience);
@@ -256,7 +256,7 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   const std::optional<bool> sold = trial.load.reserve(kVoyage, kSuite, kBooking);
   trial.result.live = trial.result.recovery && sold == true;
 
-  if (!heal_network(harbor, 5s).empty()) throw ExperimentFailed("the replicas did not reconnect in time");
+  if (!set_links(harbor, {}, 5s).empty()) throw ExperimentFailed("the replicas did not reconnect in time");
   trial.group.wait_until_level();
   const bool is_fenced = view_of(trial, stale) > old_view;
   conclude(trial);
@@ -477,9 +477,7 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
   const std::set<ReplicaId> liars = {ReplicaId(0), ReplicaId(1)};
   Trial trial(dir, engine, {{ReplicaId(0), "collude:with=1"}, {ReplicaId(1), "collude:with=0"}});
   // Each correct replica can reach only the liars.
-  if (!split_network(trial.group.harbor(),
-                     {{ReplicaId(0), ReplicaId(1), ReplicaId(2)}, {ReplicaId(0), ReplicaId(1), ReplicaId(3)}}, 5s)
-           .empty()) {
+  if (!set_links(trial.group.harbor(), {ReplicaId(2)}, {ReplicaId(3)}, kCut, 5s).empty()) {
     throw ExperimentFailed("a partition did not come in time");
   }
   trial.load.reset_gap();
@@ -508,7 +506,23 @@ ContrastRow collusion_under_pbft(const std::filesystem::path& place, const std::
   return {std::nullopt, collusion(place / ("pbft-" + row), "pbft")};
 }
 
+// Under Raft, any result is what the fault model predicts.
+ContrastResult any_lie(const std::filesystem::path& dir, const std::string& engine, const std::string& strategy) {
+  Trial trial(dir, engine, {{ReplicaId(0), strategy}});
+  trial.load.reset_gap();
+  trial.result.live = race_for_suites(trial);
+  trial.result.recovery = trial.load.longest_gap();
+  conclude(trial);
+  trial.result.detail = "Desks raced for the same suites." + sales_text(trial.result) + trial.result.detail;
+  trial.result.as_expected = !trial.group.harbor().config.kind().signs || (trial.result.safe && trial.result.live);
+  return trial.result;
+}
+
 }  // namespace
+
+ContrastRow tell_both(const std::filesystem::path& place, const std::string& strategy) {
+  return {any_lie(place / "raft-lie", "raft", strategy), any_lie(place / "pbft-lie", "pbft", strategy)};
+}
 
 const std::vector<FaultModel>& fault_models() {
   static const std::vector<FaultModel> kFaults = {

@@ -182,10 +182,13 @@ BOOST_AUTO_TEST_CASE(requests_and_queries_round_trip) {
     BOOST_TEST(std::get<StatusQuery>(*query).with_state_digest == asked.with_state_digest);
     BOOST_TEST(std::get<StatusQuery>(*query).silence == asked.silence);
   }
-  for (const std::set<ReplicaId>& cut_off : {std::set<ReplicaId>{}, {ReplicaId(0), ReplicaId(63)}}) {
-    const auto order = decode_client_frame(encode_frame(PartitionOrder{cut_off}));
+  const auto for_events = decode_client_frame(encode_frame(StatusQuery{false, true, EventQuestion{0, true}}));
+  BOOST_TEST(std::get<StatusQuery>(for_events.value()).events.value().with_suites);
+  BOOST_TEST(!decode_client_frame(encode_frame(LinkOrder{{{ReplicaId(0), {.delay_ms = 60'001}}}})));
+  for (const LinkOrder& sent : {LinkOrder{}, LinkOrder{{{ReplicaId(0), kCut}, {ReplicaId(63), {1, 2, 3}}}}}) {
+    const auto order = decode_client_frame(encode_frame(sent));
     BOOST_REQUIRE(order.has_value());
-    BOOST_TEST((std::get<PartitionOrder>(*order).cut_off == cut_off));
+    BOOST_TEST((std::get<LinkOrder>(*order).links == sent.links));
   }
 }
 

@@ -172,12 +172,12 @@ BOOST_AUTO_TEST_CASE(a_place_that_cannot_be_made_gets_a_line) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_SUITE(partition)
+BOOST_AUTO_TEST_SUITE(links)
 
 BOOST_AUTO_TEST_CASE(needs_fault_injection) {
   const HarborRig rig;
   rig.start();
-  const Finished refused = rig.run({"partition", "0/1,2,3"});
+  const Finished refused = rig.run({"links", "--loss", "1"});
   BOOST_TEST((refused.exit_code == 2 && refused.err.find("fault_injection") != std::string::npos), refused);
 }
 
@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
   const HarborRig rig({"--fault-injection"});
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--suites", "3"});
-  rig.ask({"partition", "0,1/2,3"});
+  rig.ask({"links", "--loss", "1", "--between", "0,1:2,3"});
   const Json split = rig.status();
   BOOST_TEST(split["replicas"][0]["cut_off"] == Json({2, 3}));
   BOOST_TEST(split["replicas"][3]["cut_off"] == Json({0, 1}));
@@ -194,7 +194,7 @@ BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
   const Finished unknown = rig.run(reserve);
   BOOST_TEST(unknown.exit_code == 3, unknown);
   BOOST_TEST(wait_until([&] { return rig.status()["spare"].is_null(); }));  // all are there, and nothing is decided
-  rig.ask({"partition", "--heal"});
+  rig.ask({"links"});
   rig.ask({"book", "reserve", "--voyage", "V", "--class", "S", "--booking", "2"});
   BOOST_TEST(rig.status()["replicas"][0]["cut_off"].empty());
 }
@@ -204,9 +204,9 @@ BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
   const HarborRig rig({"--fault-injection"});
   rig.start();
   BOOST_TEST(rig.status()["spare"] == 1);
-  rig.ask({"partition", "0,1,2/3"});
+  rig.ask({"links", "--loss", "100%", "--between", "0,1,2:3"});
   BOOST_TEST(wait_until([&] { return rig.status()["spare"] == 0; }));
-  rig.ask({"partition", "--heal"});
+  rig.ask({"links"});
   BOOST_TEST(wait_until([&] { return rig.status()["spare"] == 1; }));
 }
 
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
   rig.start();
   BOOST_REQUIRE(!breakwater::crypto_start());
   breakwater::HarborClient client(breakwater::open_harbor(rig.dir().string()), "operator");
-  const breakwater::PartitionOrder order{{breakwater::ReplicaId(1)}};
+  const breakwater::LinkOrder order{{{breakwater::ReplicaId(1), breakwater::kCut}}};
   BOOST_TEST(wait_until([&] {
     client.transport().send(breakwater::ReplicaId(0), breakwater::encode_frame(order));
     client.transport().poll(std::chrono::milliseconds(50), [](auto, auto) {});
@@ -224,10 +224,23 @@ BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
   }));
 }
 
+// A delay gives a lower limit, however busy the machine is: a slot needs three trips between replicas.
+BOOST_AUTO_TEST_CASE(slow_and_lossy_links_still_decide) {
+  const HarborRig rig({"--fault-injection"});
+  rig.start();
+  rig.ask({"links", "--delay-ms", "100", "--jitter-ms", "10", "--loss", "5%"});
+  BOOST_TEST(rig.status()["replicas"][0]["slowed"] == Json({1, 2, 3}));
+  const auto begun = std::chrono::steady_clock::now();
+  rig.ask({"book", "--timeout", "120", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--suites", "3"});
+  BOOST_TEST((std::chrono::steady_clock::now() - begun >= std::chrono::milliseconds(300)));
+  rig.ask({"links", "--between", "0:1"});
+  BOOST_TEST(rig.status()["replicas"][0]["slowed"] == Json({2, 3}));
+}
+
 BOOST_AUTO_TEST_CASE(sides_that_make_no_sense_get_a_line) {
   const HarborRig rig({"--fault-injection"});
-  for (const char* sides : {"0", "0/", "0/7", "0/0,1", "a/b", "0,1"}) {
-    const Finished refused = rig.run({"partition", sides});
+  for (const char* sides : {"0", "0:", "0:7", "0:0,1", "a:b", "0,1", "0:1:2"}) {
+    const Finished refused = rig.run({"links", "--between", sides});
     BOOST_TEST((refused.exit_code == 2 && std::ranges::count(refused.err, '\n') == 1), refused);
   }
 }

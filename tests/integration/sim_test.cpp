@@ -33,24 +33,16 @@ BOOST_AUTO_TEST_CASE(the_costly_liar_works_alone_and_under_pbft) {
   BOOST_TEST(sim({"--profile", "costly", "--byzantine", "1=silent", "--seed", "1"}).exit_code == 2);
 }
 
-BOOST_AUTO_TEST_CASE(one_seed_leaves_a_trace_and_its_diagram) {
+BOOST_AUTO_TEST_CASE(one_seed_leaves_the_same_events_each_time) {
   const TemporaryDirectory place;
-  const std::string text = (place.path() / "run.txt").string(), diagram = (place.path() / "run.mmd").string();
-  const Finished finished = sim({"--seed", "3", "--commands", "20", "--trace", text});
-  BOOST_TEST(finished.exit_code == 0, finished);
-  BOOST_TEST(finished.out.find("trace: " + text + ", sequence diagram: " + diagram) != std::string::npos, finished);
-  const std::string trace = read_file(text), drawn = read_file(diagram);
-  BOOST_TEST(trace.starts_with("seed 3\n"));
-  BOOST_TEST(trace.ends_with("nothing violated\n"));
-  BOOST_TEST(trace.find("0 -> 1 pre-prepare v0 n1 ") != std::string::npos);
-  BOOST_TEST(
-      drawn.starts_with("%% seed 3, the last 300 events: nothing violated\nsequenceDiagram\n  participant R0\n"));
-  BOOST_TEST(std::ranges::count(drawn, '\n') == 2 + 4 + 300);
-  // If the file name is that of a diagram, only the diagram is written.
-  const std::string alone = (place.path() / "alone.mmd").string();
-  BOOST_TEST(sim({"--seed", "3", "--commands", "20", "--trace", alone}).exit_code == 0);
-  BOOST_TEST(read_file(alone) == drawn);
-  BOOST_TEST(std::distance(std::filesystem::directory_iterator(place.path()), {}) == 3);
+  const std::string file = (place.path() / "run.txt").string();
+  const Finished finished = sim({"--seed", "3", "--commands", "20", "--trace", file});
+  BOOST_TEST((finished.exit_code == 0 && finished.out.contains("gateway --play " + file)), finished);
+  const std::string trace = read_file(file);
+  for (const char* part : {"pre-prepare v0 n1 ", R"("type":"voted")", R"("type":"booked")", R"("verdict":"safe")"})
+    BOOST_TEST(trace.contains(part), part);
+  sim({"--seed", "3", "--commands", "20", "--trace", file});
+  BOOST_TEST((read_file(file) == trace));
 }
 
 BOOST_AUTO_TEST_CASE(a_trace_that_cannot_be_written_is_a_line) {

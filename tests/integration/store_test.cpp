@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "harbor/harbor.hpp"
-#include "harbor/partition.hpp"
+#include "harbor/link_orders.hpp"
 #include "node/cluster_config.hpp"
 #include "replication/engine.hpp"
 #include "store/lmdb_check.hpp"
@@ -344,11 +344,9 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   const auto open = rig.run({"book", "--as", "operator", "open", "--voyage", "TWICE", "--class", "C", "--suites", "9"});
   BOOST_TEST(open.exit_code == 0, open);
   using breakwater::ReplicaId;
-  const breakwater::Sides sides = {{ReplicaId(0), ReplicaId(1), ReplicaId(2)},
-                                   {ReplicaId(0), ReplicaId(1), ReplicaId(3)}};
   BOOST_REQUIRE(!breakwater::crypto_start());
   const breakwater::Harbor harbor = breakwater::open_harbor(rig.dir().string());
-  BOOST_REQUIRE(breakwater::split_network(harbor, sides, kPatience).empty());
+  BOOST_REQUIRE(breakwater::set_links(harbor, {ReplicaId(2)}, {ReplicaId(3)}, breakwater::kCut, kPatience).empty());
   bool is_violated = false;
   for (int suite = 1; suite <= 9 && !is_violated; ++suite) {
     std::vector<Process> desks;

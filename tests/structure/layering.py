@@ -12,8 +12,9 @@ ALLOWED = {
     "store": {"replication", "crypto"},
     "replica": {"replication", "crypto", "chain", "store"},
     "adversary": {"replication", "crypto", "chain", "pbft", "raft", "replica"},
+    "events": {"replication", "crypto", "chain", "booking", "pbft", "raft", "replica"},
     "net": {"replication", "crypto", "chain", "pbft", "raft"},
-    "node": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "net"},
+    "node": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "events", "net"},
     "audit": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica"},
     "client": {"replication", "crypto", "chain", "net"},
     "sim": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "audit"},
@@ -21,14 +22,15 @@ ALLOWED = {
     "harbor": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
 }
 ALLOWED["bench/live"] = set(ALLOWED)
-ALLOWED["gateway"] = {"replication", "net", "node", "harbor"}
+ALLOWED["gateway"] = {"replication", "crypto", "booking", "adversary", "events", "net", "node", "harbor"}
 ALLOWED["cli"] = set(ALLOWED)
 # Narrower than the folder: net knows pbft's messages, not its engine.
 ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("net", "raft"): {"raft/messages.hpp", "raft/entry.hpp"}}
 # Third-party headers that one folder alone may use.
 ONLY_USER = {"sodium.h": "crypto", "sodium/": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net",
-             "nlohmann/": "cli", "boost/": "gateway"}
+             "boost/": "gateway"}
+JSON_USERS = {"events", "gateway", "cli"}
 CLI11_USER = "cli/command_line.cpp"
 # node/ gets its clocks from outside.
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
@@ -67,6 +69,8 @@ def violations(root):
                     found.append(f"{name} includes {included}: use a path from the root, and nothing from tests/")
                 if included.startswith("CLI/") and name.as_posix() != CLI11_USER:
                     found.append(f"{name} includes {included}: only {CLI11_USER} may")
+                if included.startswith("nlohmann/") and folder not in JSON_USERS:
+                    found.append(f"{name} includes {included}: only {', '.join(sorted(JSON_USERS))} may")
                 only_user = ONLY_USER.get(included) or ONLY_USER.get(included.split("/")[0] + "/")
                 if only_user not in (None, folder):
                     found.append(f"{name} includes {included}: only {only_user}/ may")

@@ -67,7 +67,8 @@ class Doctor(WatchTest):
     def test_it_names_the_open_slot_and_who_has_not_voted(self):
         self.start("--fault-injection")
         self.run_words("status", "--wait")
-        self.run_words("partition", "0,1/2/3")
+        self.run_words("links", "--loss", 1, "--between", "0,1:2,3")
+        self.run_words("links", "--loss", 1, "--between", "2:3")
         said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), where=lambda said: said["open_slot"])
         self.assertEqual(said["open_slot"], {"slot": 2, "phase": "prepare", "missing": [2, 3]})
 

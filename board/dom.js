@@ -1,0 +1,34 @@
+// Small helpers. Text from events reaches the page only as text nodes, because a liar may have written it.
+
+export const byId = (id) => document.getElementById(id);
+
+function fill(element, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
+  element.append(...children.flat().filter((child) => child || child === 0));
+  return element;
+}
+export const html = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
+export const svg = (tag, attributes = {}, ...children) =>
+  fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+
+// Gives `parent` these children, but keeps each old one that is equal to a new one. So a selection, an animation and
+// a screen reader's place survive, and only what is new is read aloud.
+export function show(parent, ...children) {
+  const wanted = html("div", {}, ...children);
+  const old = [...parent.childNodes];
+  const kept = [...wanted.childNodes].map((child) => {
+    const at = old.findIndex((other) => other.isEqualNode(child));
+    return at < 0 ? child : old.splice(at, 1)[0];
+  });
+  for (const child of old) child.remove();
+  kept.forEach((child, at) => parent.childNodes[at] === child || parent.insertBefore(child, parent.childNodes[at] ?? null));
+}
+
+export const colourOf = (replica, isLiar) => `--own: var(${isLiar ? "--bad" : "--r" + (replica % 7)})`;
+export const number = (value) => Math.round(value).toLocaleString("en");
+export const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;
+export const listed = (items) => new Intl.ListFormat("en-GB").format(items.map(String));
+export const replicas = (ids) => `replica${ids.length === 1 ? "" : "s"} ${listed([...ids].sort((a, b) => a - b))}`;
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+export const clock = (ms) => new Date(ms).toLocaleTimeString("en-GB");
+export const duration = (ms) => (ms < 100 ? `${Math.max(1, Math.round(ms))}\u00a0ms` : `${(ms / 1000).toFixed(1)}\u00a0s`);

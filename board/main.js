@@ -1,0 +1,99 @@
+// The board is a player of events (docs/board.md). They flow from the gateway into the timeline, from there into a
+// world, and from there onto the page.
+import { drawCurves } from "board/curves.js";
+import { drawDeck } from "board/deck.js";
+import { byId, clock, html, show } from "board/dom.js";
+import { drawHeadline } from "board/headline.js";
+import { drawLies } from "board/lies.js";
+import { drawMessages } from "board/messages.js";
+import { makePlay } from "board/play.js";
+import { drawReplicas } from "board/replicas.js";
+import { drawSlots } from "board/slots.js";
+import { Timeline } from "board/timeline.js";
+
+const BETWEEN_QUESTIONS_MS = 300, PATIENCE_MS = 5000;
+const settings = JSON.parse(byId("settings").textContent);
+const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
+const timeline = new Timeline(settings.live);
+const say = (text) => show(byId("latest"), text);
+const offerChoices = settings.strategies && makePlay({ ...settings, token: settings.token ?? inAddress("token") }, say);
+let isRunning = settings.live, isLost = false, player = null, lastNews = null;
+
+function draw() {
+  const { world } = timeline;
+  if (!world.group) return isLost && show(byId("headline"), "The gateway does not answer.");
+  const time = (ms) => (settings.live ? clock(ms) : `${((ms - world.begun) / 1000).toFixed(2)} s`);
+  const isNow = settings.live && isRunning;
+  show(byId("when"), isNow && !isLost ? "Breakwater · live" : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(world.t)}`);
+  byId("when").className = settings.live && (isLost || !isRunning) ? "bad" : "";
+  document.body.className = isNow ? "running" : "";
+  drawHeadline(world, isNow && isLost);
+  for (const part of [drawReplicas, drawSlots, drawLies, drawDeck, drawCurves, drawMessages]) part(world);
+  show(byId("news"), world.news.map(({ n, t, text }) => html("li", { "data-n": n }, html("time", {}, time(t)), " ", text)));
+  const news = world.latest;
+  if (news?.n !== lastNews) say(html("span", { "aria-hidden": "true" }, news?.text));  // the log reads it aloud
+  lastNews = news?.n;
+  show(byId("pause"), isRunning ? "Pause" : settings.live ? "Go live" : "Play");
+  Object.assign(byId("moment"), { max: timeline.events.length, value: timeline.shown });
+  byId("moment").setAttribute("aria-valuetext", time(world.t));
+  byId("link").href = `#at=${timeline.moment}`;
+  if (offerChoices) offerChoices([...timeline.groups.values()].at(-1));
+}
+
+function pauseAnd(move) {
+  clearInterval(player);
+  isRunning = false;
+  move();
+  draw();
+}
+
+function run() {
+  isRunning = true;
+  if (inAddress("at")) history.replaceState(null, "", "#");
+  if (settings.live) {
+    timeline.goTo(Infinity);
+  } else {
+    if (timeline.isAtEnd) timeline.goTo(0);
+    const step = () => (timeline.isAtEnd ? pauseAnd(() => {}) : (timeline.step(), draw()));
+    player = setInterval(step, 1000 / timeline.stepsPerSlot);
+  }
+  draw();
+}
+
+function followLink() {
+  const moment = Number(inAddress("at"));
+  if (!moment) return;
+  const isKept = timeline.events.some((event) => event.n === moment);
+  if (isKept) pauseAnd(() => timeline.goTo(timeline.countUpTo(moment)));
+  else say("The moment of this link is no longer kept.");
+}
+
+// Returns how many events came.
+async function ask() {
+  const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => null);
+  const lines = answer?.ok ? await answer.text().catch(() => null) : null;
+  isLost = lines === null;
+  return timeline.add(lines ?? "");
+}
+
+byId("pause").addEventListener("click", () => (isRunning ? pauseAnd(() => {}) : run()));
+byId("step").addEventListener("click", () => pauseAnd(() => timeline.step()));
+byId("back").addEventListener("click", () => pauseAnd(() => timeline.back()));
+byId("moment").addEventListener("input", ({ target }) => pauseAnd(() => timeline.goTo(Number(target.value))));
+byId("skip").addEventListener("click", (click) => (click.preventDefault(), byId("pause").focus()));
+addEventListener("hashchange", followLink);
+addEventListener("resize", draw);
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
+
+const FEW = 8;  // a live group always has some more events
+if (settings.exported) await timeline.add(byId("events").textContent);
+else for (let rounds = 0; (await ask()) > (settings.live ? FEW : 0) && (!settings.live || rounds < 100); ++rounds);
+timeline.goTo(Infinity);
+draw();
+followLink();
+while (settings.live) {
+  const count = await ask();
+  if (isRunning) timeline.goTo(Infinity);
+  draw();
+  await new Promise((wake) => setTimeout(wake, count > 500 ? 0 : BETWEEN_QUESTIONS_MS));
+}

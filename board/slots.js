@@ -1,0 +1,64 @@
+// The last slots, each with its votes.
+import { byId, colourOf, counted, html, number, show } from "board/dom.js";
+
+const SHOWN = 7, MOST_OPEN = 64;
+
+function mostCommon(items, keyOf) {
+  const count = (item) => items.filter((other) => keyOf(other) === keyOf(item)).length;
+  return items.reduce((best, item) => (count(item) > count(best) ? item : best), items[0]);
+}
+
+function slotsToShow(world) {
+  const told = new Map(), reached = world.believed("executed"), { leader } = world;
+  for (const teller of world.tellers.values()) {
+    for (const [slot, deeds] of teller.slots) told.set(slot, [...(told.get(slot) ?? []), { id: teller.id, ...deeds }]);
+  }
+  const isReal = ([slot, tellers]) => !world.isLive || tellers.length >= world.witnesses ||
+    (tellers[0].id === leader && slot <= reached + MOST_OPEN);
+  return [...told].filter(isReal).sort(([a], [b]) => a - b).slice(-SHOWN);
+}
+
+// Votes for the same thing fill the column from below. A vote for something else does not count.
+function column(world, name, votes, digest, group, turn) {
+  const voters = (matches) => [...new Set(votes.filter((vote) => (!vote.digest || vote.digest === digest) === matches).map((vote) => vote.replica))];
+  const cast = voters(true), others = voters(false).filter((id) => !cast.includes(id));
+  const cell = (_, at) => {
+    const style = `--turn: ${turn + at}; `, other = others[group.members.length - 1 - at];
+    if (at < cast.length) return html("li", { class: "vote cast", style: style + colourOf(cast[at], world.isLiar(cast[at])) }, cast[at]);
+    return other === undefined ? html("li", { class: "vote" }) : html("li", { class: "vote other", style }, `≠ ${other}`);
+  };
+  const label = `${name}: ${counted(cast.length, "vote")}` + (others.length > 0 ? `, and ${others.length} for something else` : "");
+  return html("div", { class: "phase", role: "img", "aria-label": label }, html("ol", {}, group.members.map(cell)), html("p", {}, name));
+}
+
+function drawSlot(world, [slot, tellers]) {
+  const group = [...world.groups.values()].findLast((g) => g.base < slot) ?? world.group, n = group.members.length;
+  const all = tellers.filter(({ id }) => group.members.includes(id)).flatMap((teller) => teller.votes).sort((a, b) => a.n - b.n);
+  const honest = tellers.filter(({ id }) => !world.isLiar(id));
+  const view = Math.max(...all.filter((vote) => honest.length === 0 || !world.isLiar(vote.replica)).map((vote) => vote.view));
+  const votes = all.filter((vote) => vote.view === view);
+  const executed = mostCommon(honest.map((teller) => teller.executed).filter(Boolean), (event) => event.what.join());
+  const content = executed ?? tellers.findLast((teller) => teller.proposed)?.proposed;
+  const digest = executed?.digest ?? mostCommon(votes.filter((vote) => vote.digest), (vote) => vote.digest)?.digest;
+  const witnesses = world.isLive ? world.witnesses : 1;
+  const isDecided = slot <= world.believed("executed") || tellers.filter((teller) => teller.isDecided).length >= witnesses;
+  const phases = group.engine === "raft" ? ["store"] : world.logOwner ? ["commit"] : ["prepare", "commit"];
+  const inPhase = (name) => votes.filter((vote) => vote.phase === name || (vote.phase === "proposal" && name !== "commit"));
+  const what = content?.commands === 0 ? "nothing" : content?.what[0]?.slice(0, 90);
+  return html("li", { class: "slot", style: `--quorum: ${group.quorum}; --cell: ${Math.max(22, Math.round(120 / n))}px; --turn: ${phases.length * n}` },
+    html("h3", {}, `Slot ${number(slot)}`),
+    html("p", { class: isDecided ? "state good" : "state" }, isDecided ? "✓ decided" : "voting"),
+    html("div", { class: "phases" }, phases.map((name, at) => column(world, name, inPhase(name), digest, group, at * n))),
+    html("p", { class: "what" }, what, content?.commands > 1 && html("small", {}, `and ${number(content.commands - 1)} more`)));
+}
+
+export function drawSlots(world) {
+  const slots = slotsToShow(world), { quorum, members } = world.group;
+  show(byId("slots-hint"), world.isSigned
+    ? "the primary proposes; all vote twice: “I saw this” (prepare), then “enough of us saw it” (commit)"
+    : "the leader proposes, and the others store whatever it says");
+  byId("no-slots").hidden = slots.length > 0;
+  show(byId("slots"), slots.map((slot) => drawSlot(world, slot)));
+  show(byId("slots-legend"), slots.length > 0 &&
+    [html("i"), html("b", {}, `${quorum} of ${members.length} are enough.`), " Each box is one replica's vote."]);
+}

@@ -1,0 +1,58 @@
+#include "gateway/page.hpp"
+
+#include "crypto/box.hpp"
+#include "replication/assert.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+std::string as_address(std::string_view module) {
+  std::string address = "data:text/javascript;charset=utf-8,";
+  for (const char c : module) {
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("(){}[].,;:=+-*/_!|").contains(c))
+      address += c;
+    else address += "%" + to_hex(as_bytes({&c, 1}));
+  }
+  return address;
+}
+
+// In JSON, '<' occurs only inside strings. It must not end the script element.
+std::string for_script(std::string_view json) {
+  std::string safe;
+  for (const char c : json) {
+    if (c == '<') safe += "\\u003c";
+    else safe += c;
+  }
+  return safe;
+}
+
+}  // namespace
+
+std::string board_page(const std::string& settings, const std::string& events) {
+  const auto files = board_files();
+  std::string modules;
+  for (const auto& [name, text] : files) {
+    if (!name.ends_with(".js") || name.starts_with("dygraph")) continue;
+    modules +=
+        std::string(modules.empty() ? "" : ",") + "\"board/" + std::string(name) + "\":\"" + as_address(text) + "\"";
+  }
+  const std::map<std::string_view, std::string> parts = {
+      {"nonce", to_hex(random_bytes(16))},
+      {"style", std::string(files.at("dygraph.min.css")) + std::string(files.at("board.css"))},
+      {"dygraphs", std::string(files.at("dygraph.min.js"))},
+      {"modules", "{\"imports\":{" + modules + "}}"},
+      {"settings", for_script(settings)},
+      {"events", for_script(events)}};
+  std::string page;
+  std::string_view rest = files.at("index.html");
+  for (std::size_t open = 0; (open = rest.find("{{")) != std::string_view::npos;) {
+    const std::size_t close = rest.find("}}", open);
+    BW_ASSERT(close != std::string_view::npos);
+    page.append(rest.substr(0, open)).append(parts.at(rest.substr(open + 2, close - open - 2)));
+    rest.remove_prefix(close + 2);
+  }
+  return page.append(rest);
+}
+
+}  // namespace breakwater::gateway
