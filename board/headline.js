@@ -64,7 +64,7 @@ export function drawHeadline(world, isLost) {
   const { members, faults, quorum } = world.group, rate = [...world.points.values()].at(-1)?.rate;
   const survives = world.isSigned ? `${faults} may lie` : `${faults} may crash, but none may lie`;
   show(byId("summary"),
-    `${members.length} replicas keep one list of bookings (${world.group.engine.toUpperCase()}). ${survives}. They need ${quorum} to agree. `,
+    `${members.length} replicas keep one list of bookings (${world.group.engine.toUpperCase()}), and ${survives}. They need ${quorum} to agree. `,
     rate !== undefined && [html("b", { id: "per-second" }, number(rate)), " commands a second."],
     world.isLive && " One slot a second is drawn.",
     world.audit?.detail && html("span", { class: "bad" }, " " + capital(world.audit.detail.split("\n")[0])));

@@ -31,11 +31,18 @@ function column(world, name, votes, digest, group, turn) {
   return html("div", { class: "phase", role: "img", "aria-label": label }, html("ol", {}, group.members.map(cell)), html("p", {}, name));
 }
 
+// A new view repeats votes on slots that are decided already. The view with the most voters tells the story.
+function viewToShow(votes) {
+  const voters = (view, fits) => new Set(votes.filter((vote) => vote.view === view && fits(vote)).map((vote) => vote.replica)).size;
+  const weight = (view) => 100 * voters(view, (vote) => vote.phase === "commit") + voters(view, () => true);
+  return [...new Set(votes.map((vote) => vote.view))].sort((a, b) => weight(b) - weight(a) || b - a)[0];
+}
+
 function drawSlot(world, [slot, tellers]) {
   const group = [...world.groups.values()].findLast((g) => g.base < slot) ?? world.group, n = group.members.length;
   const all = tellers.filter(({ id }) => group.members.includes(id)).flatMap((teller) => teller.votes).sort((a, b) => a.n - b.n);
   const honest = tellers.filter(({ id }) => !world.isLiar(id));
-  const view = Math.max(...all.filter((vote) => honest.length === 0 || !world.isLiar(vote.replica)).map((vote) => vote.view));
+  const view = viewToShow(all);
   const votes = all.filter((vote) => vote.view === view);
   const executed = mostCommon(honest.map((teller) => teller.executed).filter(Boolean), (event) => event.what.join());
   const content = executed ?? tellers.findLast((teller) => teller.proposed)?.proposed;
@@ -47,7 +54,8 @@ function drawSlot(world, [slot, tellers]) {
   const what = content?.commands === 0 ? "nothing" : content?.what[0]?.slice(0, 90);
   return html("li", { class: "slot", style: `--quorum: ${group.quorum}; --cell: ${Math.max(22, Math.round(120 / n))}px; --turn: ${phases.length * n}` },
     html("h3", {}, `Slot ${number(slot)}`),
-    html("p", { class: isDecided ? "state good" : "state" }, isDecided ? "✓ decided" : "voting"),
+    html("p", { class: isDecided ? "state good" : "state" }, isDecided ? "✓ decided" : "voting",
+      isDecided && new Set(inPhase(phases.at(-1)).map((vote) => vote.replica)).size < group.quorum && html("small", {}, " (votes unseen)")),
     html("div", { class: "phases" }, phases.map((name, at) => column(world, name, inPhase(name), digest, group, at * n))),
     html("p", { class: "what" }, what, content?.commands > 1 && html("small", {}, `and ${number(content.commands - 1)} more`)));
 }

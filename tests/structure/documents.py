@@ -22,7 +22,7 @@ def exists(root, path):
 
 def subcommands(root):
     text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/command_*.cpp"))
-    return set(re.findall(r'add(?:_subcommand)?\("([a-z-]+)"', text))
+    return set(re.findall(r'add(?:_subcommand)?\(\s*"([a-z-]+)"', text))
 
 
 def documents(root):
