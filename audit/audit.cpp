@@ -17,9 +17,8 @@ namespace {
 
 class Examination {
  public:
-  Examination(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
-              const std::function<void(ReplicaId, SequenceNumber)>& progress, const std::vector<FormerStore>& former,
-              const Unread& unread)
+  Examination(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
+              const std::vector<FormerStore>& former, const Unread& unread)
       : group_(group), stores_(stores), progress_(progress) {
     report_.doubts = unread;
     if (group.chain() != nullptr) report_.chain = *group.chain();
@@ -104,9 +103,12 @@ class Examination {
       story->voted_in = voted_in(*store, *story->seat, *group_.chain()).value_or(std::set<Digest>{});
     note_foreign_borders(group_, *store, story->findings);
     Occupancy occupancy;
+    const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
+    const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
+    std::uint64_t slots_read = 0;
     const auto visit = [&](const HistorySlot& history) {
       const DecidedSlot& slot = history.slot;
-      progress_(id, slot.sequence);
+      progress_(id, {++slots_read, last.value - std::min(last, slot.sequence).value});
       story->read_to = std::max(story->read_to.value_or(slot.sequence), slot.sequence);
       if (history.standing == Standing::unproven) {
         story->findings.add(store->where() + ": the certificate of slot " + std::to_string(slot.sequence.value) +
@@ -533,7 +535,7 @@ class Examination {
 
   const Group& group_;
   const std::map<ReplicaId, Exhibit>& stores_;
-  const std::function<void(ReplicaId, SequenceNumber)>& progress_;
+  const OnProgress& progress_;
   Signatures signatures_;
   Report report_;
   std::map<ReplicaId, Story> stories_;  // of the members' present stores
@@ -552,9 +554,8 @@ class Examination {
 
 }  // namespace
 
-Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
-               const std::function<void(ReplicaId, SequenceNumber)>& progress, const std::vector<FormerStore>& former,
-               const Unread& unread) {
+Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
+               const std::vector<FormerStore>& former, const Unread& unread) {
   return Examination(group, stores, progress, former, unread).run();
 }
 

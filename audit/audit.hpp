@@ -106,7 +106,13 @@ struct Report {
   void name_accused();
 };
 
-// `progress` is called periodically with the current store and its slots so far. The replicas may be running.
+// How far the audit has read one store.
+struct Progress {
+  std::uint64_t slots_read, slots_left;
+};
+using OnProgress = std::function<void(ReplicaId owner, Progress)>;
+
+// `progress` is called for each slot. The replicas may be running.
 //
 // Each store is read separately, and may be damaged, incomplete or forged. The audit reports its problems and uses the
 // rest of it. If replicas sign, only certificates count: a slot without one decides nothing, and changes no state.
@@ -125,8 +131,7 @@ struct Report {
 // An ended configuration must meet the same conditions. If it does not, the verdict begins after its border, because a
 // lost disk or a leaked old key must not spoil all later audits. Right after that border, the verdict may have no
 // slots.
-Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores,
-               const std::function<void(ReplicaId, SequenceNumber)>& progress,
+Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
                const std::vector<FormerStore>& former = {}, const Unread& unread = {});
 
 }  // namespace breakwater::audit

@@ -3,8 +3,8 @@ import { byId, capital, counted, duration, html, number, replicas, show } from "
 
 // Each replica's own clock measures the time from the proposal to its proof.
 function timeToNotice(world, lie) {
-  const times = [...lie.tellers].filter(([id]) => id !== lie.accused).flatMap(([id, found]) =>
-    world.teller(id).heard
+  const times = lie.tellers.flatMap((found) =>
+    world.teller(found.replica).heard
       .filter((heard) => found.proof.statements.some((statement) => statement.digest.slice(0, 12) === heard.digest))
       .map((heard) => found.t - heard.t));
   return times.length > 0 ? Math.max(0, Math.min(...times)) : null;
@@ -15,7 +15,9 @@ function aboutLies(world) {
   if (!lie) return "";
   const liars = world.convictions.filter((other) => other.group === lie.group).map((other) => other.accused);
   const who = `${capital(replicas(liars))} lied`;
-  if (lie.group !== world.group) return `${who} before the group was changed.`;
+  const isUnproved = ({ isSure, event }) => !isSure && !event.proof.areInConflict;
+  if (world.convictions.some((other) => other.group === lie.group && isUnproved(other))) return `This recording says that ${replicas(liars)} lied.`;
+  if (lie.group !== world.group) return `In an earlier configuration, ${replicas(liars)} lied.`;
   if (liars.length > world.group.faults) return `${who}, which is more than this group survives.`;
   if (liars.length > 1) return `${who}. The others have proof.`;
   const time = timeToNotice(world, lie), [said] = lie.event.proof.statements;
@@ -54,18 +56,20 @@ function aboutSales(world) {
   if (audit.verdict === "violated") return "A promise was broken.";
   if (audit.verdict !== "safe") return "The audit cannot tell if a suite was sold twice.";
   if (audit.to < audit.from) return "";
+  if (audit.from > 1 && audit.from === audit.to) return `No suite was sold twice in slot ${number(audit.to)}.`;
   if (audit.from > 1) return `No suite was sold twice in slots ${number(audit.from)} to ${number(audit.to)}.`;
   return audit.to >= world.believed("executed") ? "No suite was sold twice." : `No suite was sold twice up to slot ${number(audit.to)}.`;
 }
 
-export function drawHeadline(world, isLost) {
+// `doubt` takes the place of the sentences if they may be out of date.
+export function drawHeadline(world, doubt) {
   const sentences = [[aboutLies(world), aboutTrouble(world)].filter(Boolean).join(" ") || aboutCalm(world), aboutSales(world)];
-  show(byId("headline"), isLost ? "The gateway does not answer. The group may still work." : sentences.filter(Boolean).join(" "));
+  show(byId("headline"), doubt || sentences.filter(Boolean).join(" "));
   const { members, faults, quorum } = world.group, rate = [...world.points.values()].at(-1)?.rate;
   const survives = world.isSigned ? `${faults} may lie` : `${faults} may crash, but none may lie`;
   show(byId("summary"),
     `${members.length} replicas keep one list of bookings (${world.group.engine.toUpperCase()}), and ${survives}. They need ${quorum} to agree. `,
-    rate !== undefined && [html("b", { id: "per-second" }, number(rate)), " commands a second."],
+    rate !== undefined && !doubt && html("b", {}, `${counted(Math.round(rate), "command")} a second.`),
     world.isLive && " One slot a second is drawn.",
     world.audit?.detail && html("span", { class: "bad" }, " " + capital(world.audit.detail.split("\n")[0])));
 }

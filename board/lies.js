@@ -17,7 +17,8 @@ const CHECKED = {
 function heardOf(world, lie, statement) {
   const isIt = (heard) => heard.digest === statement.digest.slice(0, 12);
   const hearers = [...world.tellers.values()].filter((teller) => teller.id !== lie.accused && teller.heard.some(isIt));
-  return { ids: hearers.map((teller) => teller.id), content: hearers[0]?.heard.find(isIt) };
+  const contents = hearers.map((teller) => teller.heard.find(isIt)), agree = new Set(contents.map((c) => c.what.join())).size === 1;
+  return { ids: hearers.map((teller) => teller.id), content: agree ? contents[0] : undefined };
 }
 
 // The words for each of two proposals, chosen so that they show a difference.
@@ -47,13 +48,15 @@ function drawLie(world, lie) {
   const { statements } = lie.event.proof, heard = statements.map((statement) => heardOf(world, lie, statement));
   const words = differenceOf(heard.map(({ content }) => content));
   const cards = statements.map((statement, at) => statementCard(statement, heard[at].ids, words[at]));
-  const why = Object.hasOwn(WHY, lie.event.kind) && !lie.event.proof.isProof
-    ? `${WHY[lie.event.kind]} This is what ${replicas([...lie.tellers.keys()])} found; “breakwater audit” writes the whole proof.`
-    : `An honest replica never signs both, and nobody else has the key of replica ${lie.accused}. So this is proof.`;
+  const { areInConflict, isProof } = lie.event.proof, finders = replicas(lie.tellers.map((report) => report.replica));
+  const why = areInConflict
+    ? "An honest replica never signs both" + (isProof ? `, and nobody else has the key of replica ${lie.accused}. So this is proof.` : ".")
+    : `${WHY[lie.event.kind]} That is the word of ${finders}: your browser cannot check it. “breakwater audit” writes the whole proof.`;
+  const between = areInConflict ? html("div", { class: "unequal", role: "img", "aria-label": "contradicts" }, "≠") : html("div");
   const ended = lie.group !== world.group ? ` That was in configuration ${lie.group.configuration}; its keys may have been stolen since.` : "";
   return [
     html("div", { class: cards[1] ? "lie" : "lie alone" }, cards[0],
-      cards[1] && [html("div", { class: "unequal", role: "img", "aria-label": "contradicts" }, "≠"), cards[1]]),
+      cards[1] && [between, cards[1]]),
     html("p", { class: "why" }, why + ended),
   ];
 }
@@ -73,7 +76,7 @@ function drawContrast(world) {
   return [
     counter("sold-here", [html("b", {}, "This group"), ` (${kind(isSigned)})`], own,
       own === null ? "the audit has no count yet" : `${sold(own, isSigned)}, says the audit`),
-    contrast && counter("sold-beside", [`The same lie (${contrast.strategy}) told to `, html("b", {}, "a second, real group"), ` (${kind(!isSigned)})`],
+    contrast && counter("sold-beside", [`The same lie (${contrast.strategy}) in `, html("b", {}, "a second, real group"), ` (${kind(!isSigned)})`],
       other, other !== null ? sold(other, !isSigned) : contrast.state === "running" ? "its desks are booking now …" : contrast.detail),
   ];
 }

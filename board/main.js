@@ -11,23 +11,29 @@ import { drawReplicas } from "board/replicas.js";
 import { drawSlots } from "board/slots.js";
 import { Timeline } from "board/timeline.js";
 
-const BETWEEN_QUESTIONS_MS = 300, PATIENCE_MS = 5000;
+const BETWEEN_QUESTIONS_MS = 500, PATIENCE_MS = 5000, FRESH_MS = 4000;
 const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
 const offerChoices = settings.strategies && makePlay({ ...settings, token: settings.token ?? inAddress("token") }, say);
-let isRunning = settings.live, isLost = false, player = null, lastNews = null;
+let isRunning = settings.live, isLost = false, gatewayTime = 0, player = null, lastNews = null;
+
+function doubt() {
+  if (!settings.live || !isRunning) return "";
+  if (isLost) return "The gateway does not answer. The group may still work.";
+  return gatewayTime - timeline.world.askedAt > FRESH_MS ? "The gateway has no fresh news of the replicas yet." : "";
+}
 
 function draw() {
   const { world } = timeline;
-  if (!world.group) return isLost && show(byId("headline"), "The gateway does not answer.");
+  if (!world.group) return show(byId("headline"), doubt());
   const time = (ms) => (settings.live ? clock(ms) : `${((ms - world.begun) / 1000).toFixed(2)} s`);
   const isNow = settings.live && isRunning;
-  show(byId("when"), isNow && !isLost ? "Breakwater · live" : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(world.t)}`);
-  byId("when").className = settings.live && (isLost || !isRunning) ? "bad" : "";
+  show(byId("when"), isNow && !doubt() ? "Breakwater · live" : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(world.t)}`);
+  byId("when").className = settings.live && (doubt() || !isRunning) ? "bad" : "";
   document.body.className = isNow ? "running" : "";
-  drawHeadline(world, isNow && isLost);
+  drawHeadline(world, doubt());
   for (const part of [drawReplicas, drawSlots, drawLies, drawDeck, drawCurves, drawMessages]) part(world);
   show(byId("news"), world.news.map(({ n, t, text }) => html("li", { "data-n": n }, html("time", {}, time(t)), " ", text)));
   const news = world.latest;
@@ -73,6 +79,7 @@ async function ask() {
   const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => null);
   const lines = answer?.ok ? await answer.text().catch(() => null) : null;
   isLost = lines === null;
+  gatewayTime = Number(answer?.headers.get("Breakwater-Time"));
   return timeline.add(lines ?? "");
 }
 
@@ -92,8 +99,8 @@ timeline.goTo(Infinity);
 draw();
 followLink();
 while (settings.live) {
-  const count = await ask();
+  const before = doubt(), count = await ask();
   if (isRunning) timeline.goTo(Infinity);
-  draw();
+  if (count > 0 || doubt() !== before) draw();
   await new Promise((wake) => setTimeout(wake, count > 500 ? 0 : BETWEEN_QUESTIONS_MS));
 }

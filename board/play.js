@@ -1,8 +1,11 @@
 // The buttons that act on the real group. They exist only if the harbor allows fault injection.
 import { byId, html, show } from "board/dom.js";
 
-const ON_REPLICA = { restart: "Restart, honest", kill: "Kill", cut: "Cut its links", slow: "Slow its links", replace: "Replace", remove: "Remove" };
-const ON_GROUP = { book: "Send bookings", rush: "Send a rush", heal: "Heal all links", add: "Add a replica", engine: "Change the engine" };
+const FIRST = { lie: "Start the attack", kill: "Kill", cut: "Cut its links", book: "Send bookings" };
+const MORE = {
+  restart: "Restart it, honest", slow: "Slow its links", replace: "Replace it", remove: "Remove it",
+  heal: "Heal all links", rush: "Send a rush", add: "Add a replica", engine: "Change the engine",
+};
 const HINTS = { equivocate: "tells each side another story", silent: "says nothing", forge: "invents bookings", slow: "leads slowly" };
 
 // `say` gets one sentence about each wish. Returns a function that keeps the choices up to date.
@@ -22,10 +25,14 @@ export function makePlay({ strategies, token }, say) {
     element.addEventListener("click", () => ask(action, name));
     return element;
   };
+  const more = html("button", { id: "more", "aria-expanded": "false" }, "More");
+  const rest = html("div", { class: "bar", hidden: "" }, Object.entries(MORE).map(button));
+  more.addEventListener("click", () => more.setAttribute("aria-expanded", !rest.toggleAttribute("hidden")));
   const panel = html("details", { id: "play" }, html("summary", {}, "Try it: all of this really happens"),
-    html("div", { class: "bar" }, html("label", {}, "Replica ", replica), strategy, button(["lie", "Start the attack"]),
-      Object.entries({ ...ON_REPLICA, ...ON_GROUP }).map(button)));
-  panel.open = matchMedia("(min-width: 1000px) and (min-height: 850px)").matches;
+    html("div", { class: "bar" }, html("label", {}, "Try it on replica ", replica), strategy, Object.entries(FIRST).map(button), more), rest);
+  const wide = matchMedia("(min-width: 1001px)"), fit = () => (panel.open = wide.matches);
+  wide.addEventListener("change", fit);
+  fit();
   byId("latest").before(panel);
 
   return ({ members, engine }) => {

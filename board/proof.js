@@ -23,6 +23,11 @@ function contradict(a, b) {
   return (a.kind === b.kind || leadsTo(a, b) || leadsTo(b, a)) && a.slot === b.slot && a.digest !== b.digest;
 }
 
+// The other kinds need a body that the page does not get. It can only check that the statements are of the right kinds.
+const WITH_BODY = new Map([
+  ["hidden_prepared", "commit vote,view change"], ["forged_request", "proposal"], ["bad_view_change", "view change"], ["bad_new_view", "new view"],
+]);
+
 // Returns "valid", "invalid", or why it cannot be checked: "no key" or "no Ed25519".
 async function verify(statement, key, signature) {
   if (!key) return "no key";
@@ -47,7 +52,8 @@ export async function check(event, groups) {
     statement.checked = await verify(statement, key, statement.signature);
     if (statement.checked === "invalid") return null;
   }
-  const areInConflict = contradict(...statements);
-  if (event.kind.startsWith("conflicting_") && !areInConflict) return null;
-  return { statements, isProof: areInConflict && statements.every((statement) => statement.checked === "valid") };
+  const areInConflict = contradict(...statements), kinds = statements.map((statement) => statement.kind).join();
+  if (!areInConflict && WITH_BODY.get(event.kind) !== kinds) return null;
+  const isProof = areInConflict && statements.every((statement) => statement.checked === "valid");
+  return { statements, areInConflict, isProof, kind: areInConflict ? kinds : event.kind };
 }

@@ -3,15 +3,17 @@ import { byId, colourOf, html, number, replicas, show } from "board/dom.js";
 
 function tagsOf(world, { id, status, isDown }) {
   const lie = world.convictions.find((other) => other.accused === id), said = lie?.event.proof.statements[0];
-  const where = lie?.group !== world.group ? "before the change" : said.kind.includes("view") ? `in view ${said.view}` : `in slot ${said.slot}`;
+  const where = lie?.group !== world.group ? `in configuration ${lie?.group.configuration}` : said.kind.includes("view") ? `in view ${said.view}` : `in slot ${said.slot}`;
+  const peers = (ids) => world.group.members.filter((member) => ids.includes(member));
+  const quoted = (text) => `“${text.slice(0, 80)}”`;
   const notes = isDown || !status ? [] : [
-    status.strategy && `Told to lie: ${status.strategy}.`,
-    status.cut.length > 0 && `Cut off from ${replicas(status.cut)}.`,
-    status.slow.length > 0 && `Slow links to ${replicas(status.slow)}.`,
-    status.waits_for && status.role !== "primary" && status.role !== "backup" && `Waits for ${status.waits_for}.`,
+    status.strategy && `Told to lie: ${quoted(status.strategy)}.`,
+    peers(status.cut).length > 0 && `Cut off from ${replicas(peers(status.cut))}.`,
+    peers(status.slow).length > 0 && `Slow links to ${replicas(peers(status.slow))}.`,
+    status.waits_for && status.role !== "primary" && status.role !== "backup" && `Waits for ${quoted(status.waits_for)}.`,
     status.missed > 0 && `${number(status.missed)} of its events were missed.`,
   ];
-  return [lie && html("span", { class: "bad" }, `Lied ${where}. Convicted. `), notes.filter(Boolean).join(" ")];
+  return [lie && html("span", { class: "bad" }, lie.isSure || lie.event.proof.areInConflict ? `Lied ${where}. Convicted. ` : `Accused of a lie ${where}. `), notes.filter(Boolean).join(" ")];
 }
 
 function card(world, member) {

@@ -1,21 +1,23 @@
 // The last slots, each with its votes.
 import { byId, colourOf, counted, html, number, show } from "board/dom.js";
 
-const SHOWN = 7, MOST_OPEN = 64;
+const SHOWN = 7;
 
-function mostCommon(items, keyOf) {
-  const count = (item) => items.filter((other) => keyOf(other) === keyOf(item)).length;
-  return items.reduce((best, item) => (count(item) > count(best) ? item : best), items[0]);
+// The event whose key most replicas have told, if at least `least` have.
+function mostTold(events, keyOf, least = 1) {
+  const count = (event) => new Set(events.filter((other) => keyOf(other) === keyOf(event)).map((other) => other.replica)).size;
+  return events.filter((event) => count(event) >= least).sort((a, b) => count(b) - count(a))[0];
 }
 
+// A liar can invent slots. So only one slot is shown on the leader's word alone.
 function slotsToShow(world) {
-  const told = new Map(), reached = world.believed("executed"), { leader } = world;
+  const told = new Map(), reached = world.believed("executed"), { leader, witnesses } = world;
   for (const teller of world.tellers.values()) {
     for (const [slot, deeds] of teller.slots) told.set(slot, [...(told.get(slot) ?? []), { id: teller.id, ...deeds }]);
   }
-  const isReal = ([slot, tellers]) => !world.isLive || tellers.length >= world.witnesses ||
-    (tellers[0].id === leader && slot <= reached + MOST_OPEN);
-  return [...told].filter(isReal).sort(([a], [b]) => a - b).slice(-SHOWN);
+  const slots = [...told].sort(([a], [b]) => a - b);
+  const next = slots.find(([slot, tellers]) => slot > reached && tellers.length < witnesses && tellers.some((t) => t.id === leader && t.proposed));
+  return slots.filter((entry) => entry[1].length >= witnesses || entry === next).slice(-SHOWN);
 }
 
 // Votes for the same thing fill the column from below. A vote for something else does not count.
@@ -41,13 +43,11 @@ function viewToShow(votes) {
 function drawSlot(world, [slot, tellers]) {
   const group = [...world.groups.values()].findLast((g) => g.base < slot) ?? world.group, n = group.members.length;
   const all = tellers.filter(({ id }) => group.members.includes(id)).flatMap((teller) => teller.votes).sort((a, b) => a.n - b.n);
-  const honest = tellers.filter(({ id }) => !world.isLiar(id));
-  const view = viewToShow(all);
-  const votes = all.filter((vote) => vote.view === view);
-  const executed = mostCommon(honest.map((teller) => teller.executed).filter(Boolean), (event) => event.what.join());
-  const content = executed ?? tellers.findLast((teller) => teller.proposed)?.proposed;
-  const digest = executed?.digest ?? mostCommon(votes.filter((vote) => vote.digest), (vote) => vote.digest)?.digest;
-  const witnesses = world.isLive ? world.witnesses : 1;
+  const view = viewToShow(all), votes = all.filter((vote) => vote.view === view), { witnesses } = world;
+  const executed = mostTold(tellers.map((teller) => teller.executed).filter(Boolean), (e) => e.digest + e.what.join(), witnesses);
+  const digest = executed?.digest ?? mostTold(votes.filter((vote) => vote.digest), (vote) => vote.digest)?.digest;
+  const primary = group.members[(group.members.indexOf(group.first) + view) % n];
+  const content = executed ?? votes.find((v) => v.phase === "proposal" && v.digest === digest && (group.engine === "raft" || v.replica === primary));
   const isDecided = slot <= world.believed("executed") || tellers.filter((teller) => teller.isDecided).length >= witnesses;
   const phases = group.engine === "raft" ? ["store"] : world.logOwner ? ["commit"] : ["prepare", "commit"];
   const inPhase = (name) => votes.filter((vote) => vote.phase === name || (vote.phase === "proposal" && name !== "commit"));

@@ -2,13 +2,14 @@
 import { check } from "board/proof.js";
 import { World } from "board/world.js";
 
-const MOST_LIVE_EVENTS = 40000, MOST_OLD_NOTABLE = 2000;
+// What a live page keeps of each teller, in bytes. So a liar pushes out only its own events.
+const MOST_USUAL = 2 << 20, MOST_NOTABLE = 1 << 19, BETWEEN_TRIMS = 4 << 20;
 const NOTABLE = ["convicted", "heard", "contrast"];
 const STEPS = ["proposed", "voted", "executed", "view_left", "convicted", "audited", "group", "note"];
 
 export class Timeline {
   constructor(isLive) {
-    Object.assign(this, { isLive, events: [], groups: new Map(), shown: 0, world: new World(isLive) });
+    Object.assign(this, { isLive, events: [], groups: new Map(), shown: 0, world: new World(isLive), untrimmed: 0 });
   }
 
   get last() { return this.events.at(-1)?.n ?? 0; }
@@ -17,19 +18,25 @@ export class Timeline {
 
   // Takes lines of events, and returns how many there were.
   async add(lines) {
-    const events = lines.split("\n").filter(Boolean).map((line) => JSON.parse(line));
+    const events = lines.split("\n").filter(Boolean).map((line) => ({ ...JSON.parse(line), bytes: line.length }));
     for (const event of events) if (event.type === "group") this.groups.set(event.name, event);
     for (const event of events) {
       if (event.type === "convicted") event.proof = await check(event, this.groups);
       this.events.push(event);
     }
-    if (this.isLive && this.events.length > MOST_LIVE_EVENTS) this.forgetOld();
+    this.untrimmed += lines.length;
+    if (this.isLive && this.untrimmed > BETWEEN_TRIMS) this.forgetOld();
     return events.length;
   }
   forgetOld() {
-    const { moment } = this, old = this.events.splice(0, MOST_LIVE_EVENTS / 2);
-    const notable = new Set(old.filter((event) => NOTABLE.includes(event.type)).slice(0, MOST_OLD_NOTABLE));
-    this.events.unshift(...old.filter((event) => event.type === "group" || notable.has(event)));
+    const { moment } = this, used = new Map();
+    const fits = (event) => {
+      const isNotable = NOTABLE.includes(event.type), shelf = `${event.replica} ${isNotable}`;
+      used.set(shelf, (used.get(shelf) ?? 0) + event.bytes);
+      return event.type === "group" || used.get(shelf) <= (isNotable ? MOST_NOTABLE : MOST_USUAL);
+    };
+    this.events = this.events.reverse().filter(fits).reverse();
+    this.untrimmed = 0;
     this.shown = this.countUpTo(moment);
   }
   countUpTo(moment) { return this.events.findLastIndex((event) => event.n <= moment) + 1; }

@@ -1,5 +1,5 @@
 // What the events say up to one moment. Each replica's words are kept apart, so a liar can spoil only its own.
-import { capital, listed, replicas } from "board/dom.js";
+import { capital, replicas } from "board/dom.js";
 
 const MOST_SLOTS = 40, MOST_NEWS = 12, MOST_MESSAGES = 16, MOST_POINTS = 900, MOST_HEARD = 64;
 const WORKING = ["primary", "backup", "leader", "follower"];
@@ -12,7 +12,7 @@ const median = (values) => values.sort((a, b) => a - b)[Math.floor((values.lengt
 
 export class World {
   constructor(isLive) {
-    Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, contrast: null, newsView: 0 });
+    Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, contrast: null, newsView: 0, askedAt: 0 });
     Object.assign(this, { groups: new Map(), tellers: new Map(), lies: new Map(), points: new Map(), news: [], messages: [] });
   }
 
@@ -40,7 +40,7 @@ export class World {
   get witnesses() { return this.isSigned && !this.logOwner ? this.group.faults + 1 : 1; }
   get logOwner() { return [...this.tellers.values()].find((teller) => !this.isLive && teller.status?.role === "stored log"); }
   believed(field) {
-    const present = this.members.filter((member) => member.status);
+    const present = field === "view" ? this.up : this.members.filter((member) => member.status);
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
   }
   get leader() {
@@ -64,21 +64,25 @@ export class World {
     if (this.group) this.tell(event, `Configuration ${event.configuration} begins: ${event.engine.toUpperCase()}, with ${replicas(event.members)}.`);
     this.group = event;
     this.newsView = 0;
+    for (const { status, id } of this.tellers.values()) if (status) this.teller(id).status = { ...status, view: 0 };
+    for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);  // other replicas may lie from now on
   }
   on_status(event, teller) {
     if (teller.isDown) this.tell(event, `Replica ${teller.id} is back.`);
     teller.isDown = false;
+    this.askedAt = event.t;
     teller.status = event;
     if (!this.group) return;
     this.measure(event, teller);
     const view = this.believed("view");
-    if (view === this.newsView || this.leader === null) return;
+    if (view <= this.newsView || this.leader === null) return;
     this.newsView = view;
-    if (view > 0) this.tell(event, `Replica ${this.leader} leads now, in ${this.isSigned ? "view" : "term"} ${view}.`);
+    this.tell(event, `Replica ${this.leader} leads now, in ${this.isSigned ? "view" : "term"} ${view}.`);
   }
   on_down(event, teller) {
     if (!teller.isDown) this.tell(event, `Replica ${teller.id} is down.`);
     teller.isDown = true;
+    this.askedAt = event.t;
   }
   measure(event, teller) {
     const window = this.isLive ? 1000 : 250, since = teller.measured, passed = event.t - since?.t;
@@ -111,9 +115,9 @@ export class World {
   on_decided(event, teller) { this.deeds(event, teller).isDecided = true; }
   on_executed(event, teller) { this.deeds(event, teller).executed = event; }
   on_view_left(event, teller) {
-    if (!event.why || teller.left >= event.t - 1000) return;
+    if (!/^[a-z' ]{1,40}$/.test(event.why) || teller.left >= event.t - 1000 || !this.group) return;
     teller.left = event.t;
-    this.tell(event, `Replica ${teller.id} asks for a new leader: ${event.why.slice(0, 80)}.`);
+    this.tell(event, `Replica ${teller.id} leaves ${this.isSigned ? "view" : "term"} ${event.view}. Its reason: “${event.why}”.`);
   }
   on_sent(event) {
     if (event.what !== "status") this.messages.push(event);
@@ -140,18 +144,24 @@ export class World {
     teller.heard.push(event);
     keepLast(teller.heard, MOST_HEARD);
   }
-  // One replica's word convicts nobody. It takes a proof that this browser has checked, or enough witnesses.
+  // One replica's word convicts nobody. It takes a proof that this browser has checked, or enough witnesses. A liar
+  // does not get to choose the evidence against itself.
   on_convicted(event, teller) {
     const group = this.groups.get(event.proof?.statements[0].group), key = `${group?.name} ${event.accused}`;
-    if (!group) return;
-    if (!this.lies.has(key)) this.lies.set(key, { accused: event.accused, group, tellers: new Map(), event });
-    const lie = this.lies.get(key);
-    const rank = (e) => 2 * e.proof.isProof + (e.kind === "conflicting_pre_prepares");
-    if (rank(event) > rank(lie.event)) lie.event = event;
-    if (!lie.tellers.has(teller.id)) lie.tellers.set(teller.id, event);
-    if (lie.isBelieved || !(event.proof.isProof || !this.isLive || lie.tellers.size > group.faults)) return;
-    lie.isBelieved = true;
-    this.tell(event, `Replica ${event.accused} is convicted of lying. Replica ${listed([...lie.tellers.keys()])} found the proof.`);
+    if (!group || teller.id === event.accused) return;
+    if (!this.lies.has(key)) this.lies.set(key, { accused: event.accused, group, reports: [] });
+    const lie = this.lies.get(key), like = (one) => lie.reports.filter((other) => other.proof.kind === one.proof.kind);
+    if (like(event).some((other) => other.replica === teller.id)) return;
+    lie.reports.push(event);
+    const needed = Math.max(group.faults, this.group.faults) + 1;
+    const witnesses = (report) => like(report).filter(({ replica }) => [group, this.group].every((g) => g.members.includes(replica))).length;
+    const isWitnessed = (report) => witnesses(report) >= needed;
+    const rank = (report) => 4 * isWitnessed(report) + 2 * report.proof.isProof + (report.proof.kind === "proposal,proposal");
+    const best = lie.reports.reduce((one, other) => (rank(other) > rank(one) ? other : one));
+    const isSure = best.proof.isProof || isWitnessed(best);
+    if (!isSure && (this.isLive || lie.isSure)) return;
+    if (!lie.isBelieved) this.tell(event, `Replica ${teller.id} reports proof that replica ${event.accused} lied.`);
+    Object.assign(lie, { isBelieved: true, isSure, event: best, tellers: like(best) });
   }
 
   on_audited(event) {

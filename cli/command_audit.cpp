@@ -324,11 +324,10 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
 
 int audit_harbor(const GlobalOptions& options) {
   const Harbor harbor = open_harbor(options.harbor());
-  std::optional<ProgressLine> line(std::in_place, "slots read", std::nullopt);
-  std::uint64_t read = 0;
-  const auto progress = [&](ReplicaId id, SequenceNumber n) {
-    if (++read % 256 == 0)
-      line->show(read, "replica " + std::to_string(id.value) + ", slot " + std::to_string(n.value));
+  std::optional<ProgressLine> line;
+  const auto progress = [&](ReplicaId id, audit::Progress now) {
+    if (now.slots_read == 1) line.emplace("slots", 1 + now.slots_left);
+    if (now.slots_read % 64 == 0) line->show(now.slots_read, "in the store of replica " + std::to_string(id.value));
   };
   const audit::Report report = audit_stores(harbor, progress, options.program);
   line.reset();

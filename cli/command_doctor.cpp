@@ -22,7 +22,7 @@ std::string word_for(Diagnosis::Verdict verdict) {
 }
 
 std::string first_line(const Diagnosis& diagnosis) {
-  if (diagnosis.verdict == Diagnosis::Verdict::stuck) return "STUCK: the group decides nothing";
+  if (diagnosis.verdict == Diagnosis::Verdict::stuck) return "STUCK: the group decided nothing while the doctor waited";
   if (!diagnosis.faults_left) return "CANNOT TELL: the group did not answer, but it may work for others";
   const std::uint32_t left = *diagnosis.faults_left;
   return (diagnosis.verdict == Diagnosis::Verdict::healthy ? "healthy" : "DEGRADED") +

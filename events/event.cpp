@@ -9,7 +9,8 @@ namespace breakwater::events {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+// Not ordered_json: while it parses, that one copies nested values, and a deep one would overflow the stack.
+using Json = nlohmann::json;
 
 enum class Teller : std::uint8_t { replica, watcher_of_replica, watcher };
 struct Type {
@@ -88,7 +89,7 @@ bool is_notable(const Event& event) { return types().at(event.type).is_notable; 
 
 std::string line_of(const Event& event, std::uint64_t n) {
   const Type& type = types().at(event.type);
-  Json json = {{"n", n}, {"t", event.ms}, {"type", event.type}};
+  nlohmann::ordered_json json = {{"n", n}, {"t", event.ms}, {"type", event.type}};
   if (event.replica) json["replica"] = event.replica->value;
   for (const auto& [name, value] : event.fields) BW_ASSERT(type.fields.at(name).index() == value.index());
   for (const auto& [name, empty] : type.fields) {
@@ -96,17 +97,15 @@ std::string line_of(const Event& event, std::uint64_t n) {
     std::visit([&, key = name](const auto& value) { json[key] = value; },
                given == event.fields.end() ? empty : given->second);
   }
-  return json.dump(-1, ' ', true, Json::error_handler_t::replace);
+  return json.dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
 }
 
 std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   if (line.size() > Event::kMostBytes) return std::unexpected("it is too long");
-  bool is_flat = true;  // copying a deep value would overflow the stack
-  const auto keeps = [&](int depth, Json::parse_event_t, const Json&) { return is_flat &= depth <= 2; };
-  const Json json = Json::parse(line, keeps, false);
+  const Json json = Json::parse(line, nullptr, false);
   NumberedEvent read{};
   Event& event = read.event;
-  if (!is_flat || !json.is_object() || !take_field(json, "n", read.n) || !take_field(json, "t", event.ms) ||
+  if (!json.is_object() || !take_field(json, "n", read.n) || !take_field(json, "t", event.ms) ||
       !take_field(json, "type", event.type) || event.ms > kLatest) {
     return std::unexpected("it is no JSON object with n, t and type");
   }

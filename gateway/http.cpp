@@ -5,6 +5,7 @@
 #include <utility>
 // clang-format on
 
+#include <boost/asio/dispatch.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -31,7 +32,7 @@ HttpResponse problem(unsigned status, const std::string& reason, const std::stri
 
 struct HttpServer::Inner {
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
-  std::size_t connections = 0;
+  std::size_t connections = 0, unsent_bytes = 0;
   std::list<Connection*> waiting;  // for their client, the longest first
   Handler handler;
   asio::io_context io{1};
@@ -47,6 +48,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) { ++server_.connections; }
   ~Connection() {
     stop_waiting();
+    count_unsent(0);
     --server_.connections;
   }
 
@@ -60,6 +62,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   void close() {
     stop_waiting();
+    count_unsent(0);
     Failure ignored;
     static_cast<void>(socket_.close(ignored));
   }
@@ -70,6 +73,13 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     stop_waiting();
     until_ = std::chrono::steady_clock::now() + kPatience;
     place_ = server_.waiting.insert(server_.waiting.end(), this);
+  }
+  void count_unsent(std::size_t bytes) { server_.unsent_bytes += bytes - std::exchange(unsent_bytes_, bytes); }
+  // Callers that do not read their responses lose their connections, the oldest first.
+  void bound_unsent() {
+    while (server_.unsent_bytes > kMostUnsentBytes) {
+      (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return c->unsent_bytes_ > 0; }))->close();
+    }
   }
   void stop_waiting() {
     if (place_) server_.waiting.erase(*std::exchange(place_, std::nullopt));
@@ -97,11 +107,13 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
                               std::string(in[http::field::host]),
                               std::string(in[http::field::origin]),
                               std::string(in[http::field::authorization]),
+                              std::string(in["Sec-Fetch-Site"]),
                               in.body()};
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
     server_.handler(request, [owner, &io = server_.io](HttpResponse response) {
-      asio::post(io, [self = std::move(*owner), out = std::move(response)]() mutable { self->write(std::move(out)); });
+      asio::dispatch(io,
+                     [self = std::move(*owner), out = std::move(response)]() mutable { self->write(std::move(out)); });
     });
   }
 
@@ -116,7 +128,11 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     out_.content_length(response.body.size());
     if (!is_head_) out_.body() = std::move(response.body);
     wait_for_client();
+    count_unsent(out_.body().size());
+    bound_unsent();
     http::async_write(socket_, out_, [self = shared_from_this()](const Failure& failure, std::size_t) {
+      self->count_unsent(0);
+      std::string().swap(self->out_.body());
       if (!failure && self->keeps_alive_) self->read();
     });
   }
@@ -126,6 +142,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   boost::beast::flat_buffer buffer_{kMostHeaderBytes + kMostBodyBytes};
   std::optional<http::request_parser<http::string_body>> parser_;
   http::response<http::string_body> out_;
+  std::size_t unsent_bytes_ = 0;  // not 0 only while it waits for its client
   bool is_head_ = false, keeps_alive_ = false;
   std::optional<std::list<Connection*>::iterator> place_;
   std::chrono::steady_clock::time_point until_;

@@ -22,14 +22,20 @@ events::Event contrast_event(const std::string& strategy, const std::string& sta
 }  // namespace
 
 void Judge::look(const Harbor& harbor, SequenceNumber executed, const std::set<std::string>& strategies) {
-  const bool is_busy = executed > std::exchange(seen_, executed).plus(kBusySlotsPerLook);
-  const Clock::duration rest = std::max<Clock::duration>(audit_took_, std::chrono::milliseconds(100)) *
-                               (is_busy ? kRestWhileBusy : kRestWhileQuiet);
-  const bool is_due = Clock::now() - audit_ended_ >= std::max<Clock::duration>(rest, kLeastRest);
+  const Clock::time_point now = Clock::now();
+  if (executed > std::exchange(seen_, executed).plus(kBusySlotsPerLook)) busy_at_ = now;
+  const bool is_quiet = now - busy_at_ >= kLeastRest;
+  if (audit_ && needs_quiet_ && !is_quiet) {
+    audit_.reset();
+    audited_.reset();
+  }
   // The length of the first audit is unknown, so it waits for a quiet moment.
-  if (!audit_ && audited_ != executed && is_due && (!is_busy || audit_took_ != Clock::duration()) &&
-      has_all_stores(harbor)) {
+  const bool is_due = is_quiet
+                          ? now - audit_ended_ >= std::max<Clock::duration>(kRestWhileQuiet * audit_took_, kLeastRest)
+                          : audit_took_ > Clock::duration() && now - audit_ended_ >= kRestWhileBusy * audit_took_;
+  if (!audit_ && audited_ != executed && is_due && has_all_stores(harbor)) {
     audited_ = executed;
+    needs_quiet_ = is_quiet;
     audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", harbor.dir.string()}).give_way();
   }
   for (const std::string& announced : strategies) {
@@ -78,7 +84,7 @@ void Judge::tell_contrast(const Job::End& end) {
   if (!report.contains("rows")) {
     const auto in_raft = adversary::parse_strategy(strategy_, adversary::Group::raft);
     return chronicle_.add(contrast_event(
-        strategy_, "failed", in_raft ? "a group did not work well enough to sell anything" : in_raft.error()));
+        strategy_, "failed", in_raft ? "a group did not work well enough to sell anything" : "Raft has no such lie"));
   }
   events::Event event = contrast_event(strategy_, "done");
   for (const char* engine : {"raft", "pbft"})

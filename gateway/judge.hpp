@@ -33,7 +33,8 @@ class Judge {
   SequenceNumber seen_;
   std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began
   int repeats_ = 0;                        // of audits that did not reach that slot
-  Clock::time_point audit_ended_;
+  bool needs_quiet_ = false;               // the running audit ends if the group gets busy
+  Clock::time_point audit_ended_, busy_at_;
   Clock::duration audit_took_{};
   std::set<std::string> contrasted_;
   std::string strategy_;  // of the running contrast

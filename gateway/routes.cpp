@@ -23,6 +23,13 @@ bool is_our_host(const std::string& header, const std::set<std::string>& names) 
   return !address_of(host).empty() || is_it("localhost") || std::ranges::any_of(names, is_it);
 }
 
+// A foreign page that loads an image sends no Origin. It may only link to the board.
+bool is_foreign(const HttpRequest& request) {
+  if (request.path != "/" && request.fetch_site.ends_with("-site")) return true;
+  return !request.origin.empty() && request.origin != "http://" + request.host &&
+         request.origin != "https://" + request.host;
+}
+
 std::string settings_of(const Site& site) {
   std::string settings = std::string(R"({"live":)") + (site.lookouts.empty() ? "false" : "true");
   if (site.stage != nullptr) settings += R"(,"strategies":)" + strategies_json();
@@ -46,13 +53,14 @@ HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
   const auto read =
       query.starts_with(kAfter) ? std::from_chars(query.data() + kAfter.size(), end, after) : std::from_chars_result{};
   if (read.ec != std::errc() || read.ptr != end) return problem(400, "malformed", "ask with ?after=NUMBER");
-  return {200, "application/jsonl", chronicle.after(after)};
+  return {200, "application/jsonl", chronicle.after(after), {{"Breakwater-Time", std::to_string(wall_ms())}}};
 }
 
 // Digests are compared, so that the time of the comparison tells nothing about the token.
 HttpResponse play(const HttpRequest& request, const Site& site) {
   if (hash("token", as_bytes(request.authorization)) != hash("token", as_bytes("Bearer " + site.token))) {
-    HttpResponse refusal = problem(401, "no_token", "open the address that the gateway printed when it started");
+    HttpResponse refusal =
+        problem(401, "no_token", "each start of the gateway makes a new token; load the address that it printed");
     refusal.headers["WWW-Authenticate"] = "Bearer";
     return refusal;
   }
@@ -88,8 +96,7 @@ HttpServer::Handler make_routes(const Site& site) {
       [routes = routes_of(site), names = site.names](const HttpRequest& request, const HttpServer::Respond& respond) {
         if (!is_our_host(request.host, names))
           return respond(problem(403, "foreign_host", "the gateway does not know this name; start it with --name"));
-        if (!request.origin.empty() && request.origin != "http://" + request.host &&
-            request.origin != "https://" + request.host)
+        if (is_foreign(request))
           return respond(problem(403, "foreign_origin", "pages of other origins may not call the gateway"));
         const auto route = routes.find(request.path);
         if (route == routes.end())

@@ -1,6 +1,7 @@
 #include "gateway/stage.hpp"
 
 #include <csignal>
+#include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "gateway/job.hpp"
@@ -50,6 +51,16 @@ class Player {
     else sale_ = std::move(sale);
   }
 
+  // The gateway stops. A change should not stay half made.
+  void finish() {
+    for (const auto end = std::chrono::steady_clock::now() + 20s; change_; std::this_thread::sleep_for(20ms)) {
+      if (change_->end()) return;
+      if (std::chrono::steady_clock::now() < end) continue;
+      std::cerr << "breakwater: a change of the group is interrupted; see: " + command_for(dir_, "group show") + "\n";
+      return;
+    }
+  }
+
  private:
   // A replica gets its strategy when it starts.
   void at_process(const Harbor& harbor, const Wish& wish) {
@@ -67,6 +78,7 @@ class Player {
     children_.push_back(spawn_replica(harbor, wish.replica, strategy));
     chronicle_.note(name + " was started again, and told to " +
                     (strategy.empty() ? "be honest." : "lie (--byzantine " + strategy + ")."));
+    if (!strategy.empty() && !sale_) sell(harbor, false);  // in an idle group, there is nothing to lie about
   }
 
   void at_links(const Harbor& harbor, const Wish& wish) {
@@ -146,6 +158,7 @@ Stage::Stage(std::filesystem::path harbor, Chronicle& chronicle)
             chronicle.note(std::string("That did not work: ") + error.what());
           }
         }
+        player.finish();
       }) {}
 
 bool Stage::ask(Wish wish) {

@@ -1,5 +1,7 @@
 #include "harbor/checkup.hpp"
 
+#include <thread>
+
 #include "booking/commands.hpp"
 #include "harbor/hosts.hpp"
 #include "harbor/interrupts.hpp"
@@ -18,6 +20,22 @@ Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience) {
   return outcome->status == ReplyStatus::executed ? Trial::answered : Trial::unanswered;
 }
 
+// Looks again until all that answer have this slot, or until their time is over. `group` is then the last look.
+static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slot,
+                                          const std::function<GroupStatus()>& look) {
+  constexpr std::chrono::milliseconds kPatience{1500}, kBetweenLooks{100};
+  const auto end = Client::Clock::now() + kPatience;
+  for (bool is_last = false;; group = look()) {
+    std::set<ReplicaId> laggards;
+    for (const auto& [id, report] : group.reports) {
+      if (report.executed < slot) laggards.insert(id);
+    }
+    if (laggards.empty() || is_last || was_interrupted()) return laggards;
+    std::this_thread::sleep_for(kBetweenLooks);
+    is_last = Client::Clock::now() >= end;
+  }
+}
+
 Checkup check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
   Harbor harbor = open_harbor(dir);
   const std::uint32_t on_file = harbor.config.number;
@@ -31,7 +49,9 @@ Checkup check_up(const std::filesystem::path& dir, std::chrono::milliseconds pat
   GroupStatus group = look();
   const auto reached = [&](const GroupStatus& g) { return g.reached(harbor.quorums(), &StatusReport::executed); };
   const bool has_moved_on = before.reports.size() >= harbor.quorums().weak && reached(group) > reached(before);
-  Checkup checkup{harbor, on_file, asking_client(harbor), trial, has_moved_on, std::move(group), {}, {}};
+  const std::set<ReplicaId> laggards =
+      trial == Trial::answered ? laggards_after(group, reached(group), look) : std::set<ReplicaId>();
+  Checkup checkup{harbor, on_file, asking_client(harbor), trial, has_moved_on, std::move(group), {}, {}, laggards};
   for (const auto& [id, member] : harbor.config.replicas) {
     if (checkup.group.reports.contains(id)) continue;
     checkup.processes[id] = process_of(harbor, member);

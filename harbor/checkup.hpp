@@ -21,6 +21,7 @@ struct Checkup {
   GroupStatus group;                              // after the trial, which may still wait in the replicas
   std::map<ReplicaId, ReplicaProcess> processes;  // of those that did not answer
   std::set<ReplicaId> listening;                  // those of them whose port is known to be open
+  std::set<ReplicaId> laggards = {};              // more than a second after the trial, they still lacked its slot
 };
 
 // Throws UserError.

@@ -10,6 +10,12 @@ namespace {
 
 std::string named(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
+// A replica's own words must not look like the doctor's, or like a command.
+std::string as_its_words(std::string text) {
+  std::erase_if(text, [](unsigned char c) { return std::isalnum(c) == 0 && c != ' ' && c != ','; });
+  return "'" + text + "'";
+}
+
 class Doctor {
  public:
   explicit Doctor(const Checkup& checkup)
@@ -24,15 +30,23 @@ class Doctor {
       look_at_accusations(member);
     }
     look_at_links();
+    look_at_slowed_links();
+    const std::uint32_t slow = look_at_laggards();
     if (checkup_.trial == Trial::answered) {
       const std::optional<std::uint32_t> spare = group_.spare(quorums_);
       const bool is_whole = findings_.empty() && spare == quorums_.n - quorums_.quorum;
       if (!is_whole && findings_.empty()) {
         find("changing", {}, "the replicas were not all in one view just now", "run this command again");
       }
-      return {is_whole ? Verdict::healthy : Verdict::degraded, spare.value_or(0), {}, findings_};
+      return {is_whole ? Verdict::healthy : Verdict::degraded,
+              spare.value_or(0) - std::min(spare.value_or(0), slow),
+              {},
+              findings_};
     }
-    if (is_stuck()) return {Verdict::stuck, {}, open_slot(), findings_};
+    if (is_stuck()) {
+      look_at_the_rest();
+      return {Verdict::stuck, {}, open_slot(), findings_};
+    }
     if (checkup_.has_moved_on) {
       find("busy", {}, "the group decides, but did not answer " + checkup_.client + " in time",
            "run this with a longer --timeout");
@@ -108,7 +122,9 @@ class Doctor {
   void look_at_report(const Member& member, const StatusReport& report) {
     const ReplicaId id = member.id;
     const std::string host = "on " + member.host + ": ",
-                      waits = report.waiting_for.empty() ? "" : "; it waits for " + report.waiting_for;
+                      waits = report.waiting_for.empty()
+                                  ? ""
+                                  : "; it says that it waits for " + as_its_words(report.waiting_for);
     if (report.role == "paused") {
       find("full_disk", id, "the disk of " + named(id) + " is full",
            host + "free space; the replica then goes on by itself");
@@ -182,6 +198,47 @@ class Doctor {
                  (is_mutual ? ", and the way back" : ""));
       }
     }
+  }
+
+  bool has_finding(ReplicaId id) const {
+    return std::ranges::any_of(findings_, [&](const Finding& finding) { return finding.replica == id; });
+  }
+
+  // Both ends must say so.
+  void look_at_slowed_links() {
+    std::set<ReplicaId> ends;
+    for (const auto& [id, report] : group_.reports) {
+      for (const ReplicaId peer : report.slowed) {
+        if (group_.reports.contains(peer) && group_.reports.at(peer).slowed.contains(id)) ends.insert(id);
+      }
+    }
+    if (ends.size() < 2 || !harbor_.config.fault_injection) return;
+    find("slow_link", {}, "fault injection has made links among replicas " + listed(ends) + " slow or lossy",
+         command_for(harbor_.dir, "links"));
+  }
+
+  // Returns how many there are. The group would be as slow as they are, if it needed them.
+  std::uint32_t look_at_laggards() {
+    std::uint32_t count = 0;
+    for (const ReplicaId id : checkup_.laggards) {
+      if (has_finding(id)) continue;
+      const Member& member = harbor_.config.replicas.at(id);
+      find("slow_link", id, named(id) + " learns of decisions more than a second after the others",
+           "check delay and loss between " + member.host + " and the others (ping), and the load on that host");
+      ++count;
+    }
+    return count;
+  }
+
+  // The group is stuck, although a quorum shows no fault.
+  void look_at_the_rest() {
+    const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
+    if (sound < quorums_.quorum) return;
+    const bool is_cut =
+        harbor_.config.fault_injection && count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
+    find("no_agreement", {}, "enough replicas run, but their votes do not reach each other in time",
+         is_cut ? "some links were cut on purpose: " + command_for(harbor_.dir, "links")
+                : "check the links between the replicas' hosts; over slow links, run this with a longer --timeout");
   }
 
   // Silence alone proves nothing: this machine may be the one that is cut off.

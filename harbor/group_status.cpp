@@ -49,8 +49,12 @@ bool votes(const StatusReport& report) {
   return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
 }
 
-// A liar must not write lines of its own into a table.
+// A liar must not write lines of its own into a table, not even by making the terminal wrap a line.
 std::string on_one_line(std::string text) {
+  constexpr std::size_t kLongest = 160;
+  const auto repeats = std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == ' '; });
+  text.erase(repeats.begin(), repeats.end());
+  if (text.size() > kLongest) text.resize(kLongest);
   std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
   return text;
 }

@@ -152,8 +152,7 @@ std::vector<Chain> chains_given_up_at(SequenceNumber checkpoint, const Harbor& h
 
 // Judges the stores of a history that a restore gave up. Returns a report only if it proves a violation.
 std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>& given_up, Chain chain,
-                                          const Harbor& harbor,
-                                          const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                                          const Harbor& harbor, const audit::OnProgress& progress,
                                           const Program& program) {
   // That history may have had other later client keys than the present one.
   audit::Group group(std::move(chain), founders_among(harbor.config.clients));
@@ -172,8 +171,7 @@ std::optional<audit::Report> violation_in(const std::vector<audit::FormerStore>&
 // The stores may add borders only to a history that was really given up. A directory's name proves no restore, and old
 // keys may have leaked.
 std::optional<audit::Report> violation_at(SequenceNumber checkpoint, const std::vector<audit::FormerStore>& given_up,
-                                          const Harbor& harbor,
-                                          const std::function<void(ReplicaId, SequenceNumber)>& progress,
+                                          const Harbor& harbor, const audit::OnProgress& progress,
                                           const Program& program) {
   std::vector<Chain> chains = chains_given_up_at(checkpoint, harbor);
   if (chains.empty()) return violation_in(given_up, harbor.config.chain(), harbor, progress, program);
@@ -186,8 +184,7 @@ std::optional<audit::Report> violation_at(SequenceNumber checkpoint, const std::
 
 // Judges the stores by `chain` and by the borders that they add to it. Returns nothing if they show another border
 // afterwards: the group has changed meanwhile, so its newest slots looked like damage. `chain` has grown then.
-std::optional<audit::Report> audit_once(const Harbor& harbor, Chain& chain,
-                                        const std::function<void(ReplicaId, SequenceNumber)>& progress,
+std::optional<audit::Report> audit_once(const Harbor& harbor, Chain& chain, const audit::OnProgress& progress,
                                         const Program& program) {
   audit::Unread unread;
   std::vector<Place> places = places_of(harbor, unread);
@@ -256,8 +253,7 @@ std::optional<audit::Report> audit_once(const Harbor& harbor, Chain& chain,
 
 }  // namespace
 
-audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress,
-                           const Program& program) {
+audit::Report audit_stores(const Harbor& harbor, const audit::OnProgress& progress, const Program& program) {
   if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
     throw UserError(harbor.cluster_file().string() + " says " + warning + "; such a group cannot be audited");
   }

@@ -11,7 +11,7 @@ namespace breakwater {
 // first (node/store_guard.hpp). A problem in one store becomes a finding and does not stop the audit of the others.
 // Calls `progress` as audit::examine() does. Throws UserError if there is no store at all. No store may be open in this
 // process.
-audit::Report audit_stores(const Harbor& harbor, const std::function<void(ReplicaId, SequenceNumber)>& progress,
+audit::Report audit_stores(const Harbor& harbor, const audit::OnProgress& progress,
                            const Program& program = this_program());
 
 struct EvidenceFile {

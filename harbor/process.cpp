@@ -65,7 +65,10 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
 
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input,
                     std::size_t most_files) {
-  words.insert(words.begin(), std::filesystem::read_symlink("/proc/self/exe").string());
+  constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
+  std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
+  if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
+  words.insert(words.begin(), std::move(program));
   // Until exec, the child has our signal handlers, which would swallow a request to stop. So block signals for now.
   sigset_t all, before;
   sigfillset(&all);

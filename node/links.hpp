@@ -24,6 +24,9 @@ class Links {
 
   // Changes the named links. Returns false if they were like that already.
   bool set(const LinkOrder& order);
+  void keep_only(const Quorums& members) {
+    std::erase_if(faults_, [&](const auto& fault) { return !members.has(fault.first); });
+  }
   bool is_cut(ReplicaId peer) const { return faults_.contains(peer) && faults_.at(peer).is_cut(); }
   bool is_faulty(ReplicaId peer) const { return faults_.contains(peer) || held_.contains(peer); }
   std::set<ReplicaId> peers(bool cut) const;  // those that are cut off, or else those whose link is slow or lossy

@@ -21,6 +21,7 @@ std::expected<Equipment, std::string> ProcessHost::equip(const Station& station)
   const std::optional<Duty> before = std::exchange(duty_, station.duty);
   if (has_crossed) newcomers_.clear();
   latest_ = latest;
+  links_.keep_only(latest.configuration.quorums());
   leavers_ = station.leavers;
   keys_ = station.keys.channel();
   changes_.reset();

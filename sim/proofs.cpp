@@ -43,7 +43,7 @@ std::optional<Violation> ProofJudge::run_across_borders() const {
     else former.push_back({id, &stores.back()});
   }
   const audit::Group group(chain, world_.roster().clients(), &world_.crypto());
-  audit::Report report = audit::examine(group, exhibits, [](ReplicaId, SequenceNumber) {}, former);
+  audit::Report report = audit::examine(group, exhibits, [](auto, auto) {}, former);
   report.accused.merge(report.accused_before);
   std::string problem = objection(report, std::nullopt);
   if (problem.empty() && !report.former_damage.empty())
@@ -78,7 +78,7 @@ audit::Report ProofJudge::examine(Disks& disks) const {
   rules.service = plan_.options.service;
   const audit::Group group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
                            raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
-  return audit::examine(group, exhibits, [](ReplicaId, SequenceNumber) {});
+  return audit::examine(group, exhibits, [](auto, auto) {});
 }
 
 std::string ProofJudge::objection(const audit::Report& report, std::optional<std::uint32_t> altered) const {

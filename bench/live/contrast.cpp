@@ -111,7 +111,7 @@ std::size_t forgotten(const ContrastLoad& load, const Harbor& harbor) {
 // Stops the group and reads its stores.
 void conclude(Trial& trial) {
   trial.group.stop_all();
-  const audit::Report report = audit_stores(trial.group.harbor(), [](ReplicaId, SequenceNumber) {});
+  const audit::Report report = audit_stores(trial.group.harbor(), [](auto, auto) {});
   ContrastResult& result = trial.result;
   result.double_sold = report.double_sold;
   result.accused = report.accused;
@@ -446,7 +446,7 @@ ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& 
   wait_until_all_archive(harbor, liar, executed);
   change.stop_newcomer();
   trial.group.stop_all();
-  const audit::Report report = audit_stores(harbor, [](ReplicaId, SequenceNumber) {});
+  const audit::Report report = audit_stores(harbor, [](auto, auto) {});
   pbft.engine = era.configuration.engine;
   pbft.quorums = era.configuration.quorums();
   raft.slots = {SequenceNumber(1), era.base};

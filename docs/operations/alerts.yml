@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: "The clock of replica {{ $labels.replica }} is wrong."
           runbook: monitoring.md#breakwaterclockastray
+      - alert: BreakwaterVotesLate
+        expr: sum by (instance, peer) (rate(breakwater_missed_votes_total[5m])) > 0 and on (instance, peer) label_replace(breakwater_up == 1, "peer", "$1", "replica", "(.*)")
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replica {{ $labels.peer }} runs, but its votes come more than a second late."
+          runbook: monitoring.md#breakwatervoteslate
       - alert: BreakwaterLinkSilent
         expr: breakwater_peer_silent == 1 and on (instance, peer) label_replace(breakwater_up == 1, "peer", "$1", "replica", "(.*)")
         for: 1m

@@ -33,7 +33,7 @@ static audit::Report examine(Stage& stage) {
   }
   const audit::Group group{{stage.roster(), audit::decode_pbft_slot, stage.group_rules()},
                            audit::SignedGroup{stage.crypto(), stage.config(0)}};
-  return audit::examine(group, stores, [](ReplicaId, SequenceNumber) {});
+  return audit::examine(group, stores, [](auto, auto) {});
 }
 
 static Ids accused(const audit::Report& report) {

@@ -168,7 +168,7 @@ struct Harbor {
     return examine_all(exhibits(present));
   }
   Report examine_all(
-      const Exhibits& stores, const std::function<void(ReplicaId, SequenceNumber)>& progress = [](auto, auto) {},
+      const Exhibits& stores, const audit::OnProgress& progress = [](auto, auto) {},
       const std::vector<FormerStore>& former = {}, const Unread& unread = {}) const {
     const Ed25519Checker checker(keys.roster);
     const GroupRules rules{keys.config.checkpoint_interval, {}};

@@ -152,7 +152,7 @@ struct ChangingGroup {
   Report examine(const Chain& trusted) const {
     std::map<ReplicaId, Exhibit> stores;
     for (const auto& [id, ledger] : present) stores[ReplicaId(id)] = &ledger->store;
-    return audit::examine(group(trusted), stores, [](ReplicaId, SequenceNumber) {});
+    return audit::examine(group(trusted), stores, [](auto, auto) {});
   }
   Report examine() const { return examine(first); }
 

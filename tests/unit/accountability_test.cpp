@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   const auto asked = [&](const std::string& guilty) {
     const CountingChecker checker(harbor.keys.roster);
     const Group group{{harbor.keys.roster, decode_pbft_slot, {2, 4}}, SignedGroup{checker, harbor.keys.config}};
-    const Report report = audit::examine(group, harbor.exhibits(), [](ReplicaId, SequenceNumber) {});
+    const Report report = audit::examine(group, harbor.exhibits(), [](auto, auto) {});
     BOOST_TEST(names(report.accused) == guilty);
     return checker.asked;
   };

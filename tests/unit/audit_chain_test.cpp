@@ -40,7 +40,7 @@ void change_without_3(ChangingGroup& group, const std::string& engine) {
 Report examine_with(const ChangingGroup& group, const FormerStore& former) {
   std::map<ReplicaId, Exhibit> stores;
   for (const auto& [id, ledger] : group.present) stores[ReplicaId(id)] = &ledger->store;
-  return examine(group.group(group.first), stores, [](ReplicaId, SequenceNumber) {}, {former});
+  return examine(group.group(group.first), stores, [](auto, auto) {}, {former});
 }
 
 BOOST_AUTO_TEST_SUITE(audit_across_borders)

@@ -10,7 +10,7 @@ namespace {
 using namespace testing;
 
 Report examine(const Harbor& present, const std::vector<FormerStore>& former) {
-  return present.examine_all(present.exhibits(), [](ReplicaId, SequenceNumber) {}, former);
+  return present.examine_all(present.exhibits(), [](auto, auto) {}, former);
 }
 
 FormerStore put_aside(const Harbor& before, std::uint32_t id) { return {ReplicaId(id), &before.ledgers[id]->store}; }
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(what_is_wrong_with_a_former_store_raises_no_doubt) {
 // The store may hold anything, and a user with the right permissions could read it.
 BOOST_AUTO_TEST_CASE(a_former_store_that_could_not_be_read_raises_a_doubt) {
   const Harbor present;
-  const Report report = present.examine_all(present.exhibits(), [](ReplicaId, SequenceNumber) {}, {}, {"run as root"});
+  const Report report = present.examine_all(present.exhibits(), [](auto, auto) {}, {}, {"run as root"});
   BOOST_TEST((report.verdict == Verdict::indeterminate));
   BOOST_TEST((report.doubts == std::vector<std::string>{"run as root"}));
 }
@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(a_state_transfer_during_the_audit_raises_a_doubt) {
   Harbor harbor;
   for (std::uint64_t n = 2; n <= 4; ++n) harbor.decide(n, nullptr);
   harbor[0].keep_root(2, Digest{{9}});
-  const auto install = [&](ReplicaId reading, SequenceNumber) {
+  const auto install = [&](ReplicaId reading, auto) {
     if (reading != ReplicaId(3)) return;
     const Record installed = installed_states_record({{SequenceNumber(4), harbor[1].application.root()}});
     harbor[0].forget_roots();

@@ -29,7 +29,7 @@ struct RaftGroup {
     std::map<ReplicaId, Exhibit> stores;
     for (std::uint32_t id = 0; id < 3; ++id) stores[ReplicaId(id)] = &ledgers[id]->store;
     const Group group{{keys.roster, decode_raft_slot, {keys.config.checkpoint_interval, 0}}, std::nullopt};
-    return audit::examine(group, stores, [](ReplicaId, SequenceNumber) {});
+    return audit::examine(group, stores, [](auto, auto) {});
   }
   BatchPtr race(bool reversed) const {
     RequestPtr one = keys.request(kDesk, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8841});

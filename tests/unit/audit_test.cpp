@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_a_store_does_not_reach) {
 BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_came_while_stores_were_read) {
   Harbor harbor;
   bool has_grown = false;
-  const Report report = harbor.examine_all(harbor.exhibits(), [&](ReplicaId store, SequenceNumber) {
+  const Report report = harbor.examine_all(harbor.exhibits(), [&](ReplicaId store, auto) {
     if (store == ReplicaId(1) && !std::exchange(has_grown, true)) harbor.decide(2, nullptr);
   });
   BOOST_TEST(report.verdict == Verdict::safe);

@@ -25,8 +25,7 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
   for (const std::string& line : std::vector<std::string>{
            "", "[]", R"({"n":1,"t":1,"type":"other"})", R"({"n":1,"t":-1,"type":"note","text":""})",
            R"({"n":1,"t":1,"type":"note","text":1})", R"({"n":1,"t":1,"type":"decided","slot":1})",
-           R"({"n":1,"t":1,"type":"note","text":"","more":)" + std::string(15000, '[') + std::string(15000, ']') +
-               "}"}) {
+           R"({"n":1,"t":1,"type":"note","text":)" + std::string(15000, '[') + std::string(15000, ']') + "}"}) {
     BOOST_TEST(!read_event(line), line.substr(0, 60));
   }
 }

@@ -101,6 +101,8 @@ class InBrowser(BoardTest):
     def do(self, action, replica=None):
         if replica is not None:
             self.browser.choose("#target", replica)
+        if self.browser.texts("#more[aria-expanded=false]") and action not in ("lie", "kill", "cut", "book"):
+            self.browser.click("#more")
         self.browser.click("#do-" + action)
 
     def open_export(self, recording):
@@ -117,7 +119,7 @@ class InBrowser(BoardTest):
             self.browser.look(width, height, scheme)
             wait_until(lambda: self.browser.run("return document.documentElement.scrollWidth <= innerWidth"), f"the page fits a {name}")
             if PICTURES and self.browser.text("#sold-beside"):
-                self.browser.run("scrollTo(0, 0); document.getElementById('play').open = innerWidth > 1000")
+                self.browser.run("scrollTo(0, 0)")
                 self.browser.screenshot(pathlib.Path(PICTURES, f"board-{name}.png"))
         self.assertEqual(self.browser.complaints(), [])
         own = ("data:", "about:", "file:", getattr(self, "url", "file:"))
@@ -132,11 +134,12 @@ class InBrowser(BoardTest):
         self.see("#deck-hint", "[1-9][0-9]* of 48 suites taken")
         self.see("#slots .what", r"S-\d+ → \d+")
         wait_until(lambda: len(self.browser.texts(".slot:last-child .cast")) == 8, "four replicas have voted twice")
+        self.see("#slots", "Slot.*" * 5)
         self.do("lie", 0)
         self.see("#headline", r"^Replica 0 lied. The others noticed after \S+ m?s and replaced it. No suite was sold twice")
         self.assertEqual(self.browser.text("#lies").count("Your browser just checked it."), 2)
         self.see("#replica-0", "Convicted")
-        self.see("[role=log]", "Replica 0 is convicted")
+        self.see("[role=log]", "reports proof that replica 0 lied")
         self.see("#sold-beside .big", "^[1-9]")
         self.see("#sold-here .big", "^0$")
         self.see("#rate-caption", "[1-9] at most")
@@ -168,6 +171,18 @@ class InBrowser(BoardTest):
         self.expect_figures_of_status()
         self.gateway.terminate()
         self.see("#headline", "^The gateway does not answer")
+
+    def test_old_news_is_not_shown_as_live(self):
+        self.start()
+        self.start_board()
+        self.browser.open(self.board)
+        self.see("#headline", "^All 4")
+        (self.dir / "cluster.toml").rename(self.home / "cluster.toml")
+        for number in range(4):
+            self.kill(number)
+        self.see("#headline", "^The gateway has no fresh news")
+        (self.home / "cluster.toml").rename(self.dir / "cluster.toml")
+        self.see("#headline", "^No replica answers")
 
     def test_the_keyboard_pauses_steps_back_and_gets_a_link(self):
         self.start()
@@ -222,7 +237,8 @@ class InBrowser(BoardTest):
         events = [json.loads(line) for line in (self.home / "log").read_text().splitlines()]
         proof = next(event for event in events if event.get("kind", "").startswith("conflicting"))
         (one, other), (signed, _) = proof["statements"], proof["signatures"]
-        forgeries = [{**proof, "signatures": [signed, signed]}, {**proof, "accused": 2},
+        forgeries = [{**proof, "signatures": [signed, signed]}, {**proof, "accused": 2}, {**proof, "replica": 0},
+                     {**proof, "kind": "x", "statements": [one, one], "signatures": [signed, signed]},
                      {**proof, "statements": [one, one], "signatures": [signed, signed]},
                      {**proof, "statements": [one, other[:-2] + format(int(other[-2:], 16) ^ 1, "02x")]}]
         honest = [event for event in events if event["type"] != "convicted"]

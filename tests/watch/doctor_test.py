@@ -72,6 +72,19 @@ class Doctor(WatchTest):
         said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), where=lambda said: said["open_slot"])
         self.assertEqual(said["open_slot"], {"slot": 2, "phase": "prepare", "missing": [2, 3]})
 
+    def test_a_slow_link_is_no_spare(self):
+        self.start("--fault-injection")
+        self.start_prometheus()
+        self.run_words("links", "--delay-ms", 2500, "--between", "3:0,1,2")
+        self.assertEqual(self.expect("degraded", ("slow_link", 3), ("slow_link", None))["faults_left"], 0)
+        self.start_load()
+        self.expect_alert("VotesLate", peer=3)
+
+    def test_a_raft_group_without_links_is_stuck_for_a_reason(self):
+        self.start("--fault-injection", "--engine", "raft")
+        self.run_words("links", "--loss", 1)
+        self.assertIn("links", self.expect("stuck", ("no_agreement", None))["findings"][-1]["mend"])
+
     def test_a_link_that_works_one_way(self):
         self.start()
         self.start_prometheus()

@@ -71,7 +71,8 @@ class Gateway(WatchTest):
         self.start_gateway("--name", "watch.example")
         for headers, status in (({}, 200), ({"Host": "Watch.Example:80"}, 200), ({"Host": "[::1]:80"}, 200), ({"Origin": self.url}, 200),
                                 ({"Host": "evil.example"}, 403), ({"Host": "127.0.0.1.evil.example"}, 403),
-                                ({"Origin": "http://127.0.0.1:1"}, 403), ({"Origin": "null"}, 403)):
+                                ({"Origin": "http://127.0.0.1:1"}, 403), ({"Origin": "null"}, 403),
+                                ({"Sec-Fetch-Site": "cross-site"}, 403), ({"Sec-Fetch-Site": "same-origin"}, 200)):
             self.assertEqual(get(self.url + "/healthz", **headers)[0], status, headers)
         self.assertEqual(json.loads(get(self.url + "/readyz")[1])["reason"], "no_quorum")
         good = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
