@@ -1,5 +1,5 @@
 // The lie on the table, and what the same lie does to the other kind of group.
-import { byId, counted, html, number, replicas, show } from "board/dom.js";
+import { byId, clock, counted, html, number, replicas, show } from "board/dom.js";
 
 const WHY = {
   hidden_prepared: "It voted to commit a slot, and then hid that vote when the leader changed.",
@@ -29,8 +29,8 @@ function differenceOf(contents) {
   return contents.map((c) => {
     if (at !== undefined) return { said: c.what[at] ?? "Nothing", detail: `in place ${at + 1}, of ${counted(c.commands, "command")}` };
     if (a.commands !== b.commands) return { said: counted(c.commands, "command"), detail: `the first: ${c.what[0]}` };
-    const time = `${c.stamp_us.slice(0, -6)}.${c.stamp_us.slice(-6)}`;
-    return { said: c.what[0], detail: a.stamp_us === b.stamp_us ? "and other commands, which differ" : `with the time stamp ${time}` };
+    if (a.stamp_us === b.stamp_us) return { said: c.what[0], detail: "and other commands, which differ" };
+    return { said: `The time is ${clock(Number(c.stamp_us.slice(0, -3)))}.${c.stamp_us.slice(-6)}`, detail: `for: ${c.what[0]}` };
   });
 }
 
