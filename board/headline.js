@@ -1,5 +1,6 @@
 // The sentences on top. Each says only what the events show.
 import { byId, capital, counted, duration, html, number, replicas, show } from "board/dom.js";
+import { primaryOf } from "board/world.js";
 
 // Each replica's own clock measures the time from the proposal to its proof.
 function timeToNotice(world, lie) {
@@ -21,7 +22,8 @@ function aboutLies(world) {
   if (liars.length > world.group.faults) return `${who}, which is more than this group survives.`;
   if (liars.length > 1) return `${who}. The others have proof.`;
   const time = timeToNotice(world, lie), [said] = lie.event.proof.statements;
-  const isReplaced = said.kind === "proposal" && world.believed("view") > said.view && ![null, lie.accused].includes(world.leader);
+  const isReplaced = primaryOf(lie.group, said.view) === lie.accused && world.believed("view") > said.view &&
+    ![null, lie.accused].includes(world.leader);
   return `${who}. The others ${time === null ? "noticed" : "noticed after " + duration(time)}${isReplaced ? " and replaced it" : ""}.`;
 }
 

@@ -12,6 +12,7 @@ import { drawSlots } from "board/slots.js";
 import { Timeline } from "board/timeline.js";
 
 const BETWEEN_QUESTIONS_MS = 500, PATIENCE_MS = 5000, FRESH_MS = 4000;
+const MUCH_BYTES = 100000;  // after such an answer, the gateway may have more
 const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
 const timeline = new Timeline(settings.live);
@@ -74,13 +75,14 @@ function followLink() {
   else say("The moment of this link is no longer kept.");
 }
 
-// Returns how many events came.
+// Returns how many bytes came.
 async function ask() {
   const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => null);
   const lines = answer?.ok ? await answer.text().catch(() => null) : null;
   isLost = lines === null;
   gatewayTime = Number(answer?.headers.get("Breakwater-Time"));
-  return timeline.add(lines ?? "");
+  await timeline.add(lines ?? "");
+  return lines?.length ?? 0;
 }
 
 byId("pause").addEventListener("click", () => (isRunning ? pauseAnd(() => {}) : run()));
@@ -92,15 +94,23 @@ addEventListener("hashchange", followLink);
 addEventListener("resize", draw);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
 
-const FEW = 8;  // a live group always has some more events
+// If the page fails, it must not go on showing old news as live.
+for (const failure of ["error", "unhandledrejection"]) {
+  addEventListener(failure, () => {
+    show(byId("when"), "Breakwater · not live");
+    show(byId("headline"), "This page has failed, and may be out of date. Its console says why.");
+  });
+}
+
 if (settings.exported) await timeline.add(byId("events").textContent);
-else for (let rounds = 0; (await ask()) > (settings.live ? FEW : 0) && (!settings.live || rounds < 100); ++rounds);
+else while ((await ask()) > (settings.live ? MUCH_BYTES : 0));
 timeline.goTo(Infinity);
 draw();
 followLink();
 while (settings.live) {
-  const before = doubt(), count = await ask();
+  const before = doubt(), bytes = await ask();
   if (isRunning) timeline.goTo(Infinity);
-  if (count > 0 || doubt() !== before) draw();
-  await new Promise((wake) => setTimeout(wake, count > 500 ? 0 : BETWEEN_QUESTIONS_MS));
+  if (bytes > 0 || doubt() !== before) draw();
+  if (doubt() !== before) say(doubt() || "The page is live again.");
+  await new Promise((wake) => setTimeout(wake, bytes > MUCH_BYTES ? 0 : BETWEEN_QUESTIONS_MS));
 }

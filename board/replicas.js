@@ -3,7 +3,7 @@ import { byId, colourOf, html, number, replicas, show } from "board/dom.js";
 
 function tagsOf(world, { id, status, isDown }) {
   const lie = world.convictions.find((other) => other.accused === id), said = lie?.event.proof.statements[0];
-  const where = lie?.group !== world.group ? `in configuration ${lie?.group.configuration}` : said.kind.includes("view") ? `in view ${said.view}` : `in slot ${said.slot}`;
+  const isPresent = lie?.group === world.group, where = said?.kind.includes("view") ? `in view ${said.view}` : `in slot ${said?.slot}`;
   const peers = (ids) => world.group.members.filter((member) => ids.includes(member));
   const quoted = (text) => `“${text.slice(0, 80)}”`;
   const notes = isDown || !status ? [] : [
@@ -13,7 +13,8 @@ function tagsOf(world, { id, status, isDown }) {
     status.waits_for && status.role !== "primary" && status.role !== "backup" && `Waits for ${quoted(status.waits_for)}.`,
     status.missed > 0 && `${number(status.missed)} of its events were missed.`,
   ];
-  return [lie && html("span", { class: "bad" }, lie.isSure || lie.event.proof.areInConflict ? `Lied ${where}. Convicted. ` : `Accused of a lie ${where}. `), notes.filter(Boolean).join(" ")];
+  if (lie && !isPresent) notes.unshift(`A replica with this number lied in configuration ${lie.group.configuration}.`);
+  return [isPresent && html("span", { class: "bad" }, lie.isSure || lie.event.proof.areInConflict ? `Lied ${where}. Convicted. ` : `Accused of a lie ${where}. `), notes.filter(Boolean).join(" ")];
 }
 
 function card(world, member) {

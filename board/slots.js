@@ -1,5 +1,6 @@
 // The last slots, each with its votes.
 import { byId, colourOf, counted, html, number, show } from "board/dom.js";
+import { primaryOf } from "board/world.js";
 
 const SHOWN = 7;
 
@@ -46,8 +47,8 @@ function drawSlot(world, [slot, tellers]) {
   const view = viewToShow(all), votes = all.filter((vote) => vote.view === view), { witnesses } = world;
   const executed = mostTold(tellers.map((teller) => teller.executed).filter(Boolean), (e) => e.digest + e.what.join(), witnesses);
   const digest = executed?.digest ?? mostTold(votes.filter((vote) => vote.digest), (vote) => vote.digest)?.digest;
-  const primary = group.members[(group.members.indexOf(group.first) + view) % n];
-  const content = executed ?? votes.find((v) => v.phase === "proposal" && v.digest === digest && (group.engine === "raft" || v.replica === primary));
+  const primary = primaryOf(group, view);
+  const content = executed ?? votes.find((v) => v.type === "proposed" && v.digest === digest && (group.engine === "raft" || v.replica === primary));
   const isDecided = slot <= world.believed("executed") || tellers.filter((teller) => teller.isDecided).length >= witnesses;
   const phases = group.engine === "raft" ? ["store"] : world.logOwner ? ["commit"] : ["prepare", "commit"];
   const inPhase = (name) => votes.filter((vote) => vote.phase === name || (vote.phase === "proposal" && name !== "commit"));

@@ -16,7 +16,6 @@ export class Timeline {
   get moment() { return this.events[this.shown - 1]?.n ?? 0; }
   get isAtEnd() { return this.shown === this.events.length; }
 
-  // Takes lines of events, and returns how many there were.
   async add(lines) {
     const events = lines.split("\n").filter(Boolean).map((line) => ({ ...JSON.parse(line), bytes: line.length }));
     for (const event of events) if (event.type === "group") this.groups.set(event.name, event);
@@ -26,7 +25,6 @@ export class Timeline {
     }
     this.untrimmed += lines.length;
     if (this.isLive && this.untrimmed > BETWEEN_TRIMS) this.forgetOld();
-    return events.length;
   }
   forgetOld() {
     const { moment } = this, used = new Map();

@@ -10,6 +10,8 @@ function keepLast(items, most) {
 }
 const median = (values) => values.sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? null;
 
+export const primaryOf = ({ members, first }, view) => members[(members.indexOf(first) + Number(view)) % members.length];
+
 export class World {
   constructor(isLive) {
     Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, contrast: null, newsView: 0, askedAt: 0 });
@@ -44,15 +46,14 @@ export class World {
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
   }
   get leader() {
-    const { members, first, quorum } = this.group, view = this.believed("view");
+    const { quorum } = this.group, view = this.believed("view");
     const working = this.up.filter((member) => member.status.view === view && WORKING.includes(member.status.role));
     if (!this.isSigned) return working.find((member) => member.status.role === "leader")?.id ?? null;
-    return working.length >= quorum || this.logOwner ? members[(members.indexOf(first) + view) % members.length] : null;
+    return working.length >= quorum || this.logOwner ? primaryOf(this.group, view) : null;
   }
-  // The lies of the present configuration come first.
+  // The lies of the latest configuration come first.
   get convictions() {
-    const isPresent = (lie) => Number(lie.group === this.group);
-    return [...this.lies.values()].filter((lie) => lie.isBelieved).sort((a, b) => isPresent(b) - isPresent(a));
+    return [...this.lies.values()].filter((lie) => lie.isBelieved).sort((a, b) => b.group.configuration - a.group.configuration);
   }
   isLiar(id) { return this.convictions.some((lie) => lie.accused === id && lie.group === this.group); }
 
@@ -154,11 +155,11 @@ export class World {
     if (like(event).some((other) => other.replica === teller.id)) return;
     lie.reports.push(event);
     const needed = Math.max(group.faults, this.group.faults) + 1;
-    const witnesses = (report) => like(report).filter(({ replica }) => [group, this.group].every((g) => g.members.includes(replica))).length;
-    const isWitnessed = (report) => witnesses(report) >= needed;
-    const rank = (report) => 4 * isWitnessed(report) + 2 * report.proof.isProof + (report.proof.kind === "proposal,proposal");
+    const isMember = (id) => group.members.includes(id) && this.group.members.includes(id);
+    const areEnough = (reports) => new Set(reports.map((report) => report.replica).filter(isMember)).size >= needed;
+    const rank = (report) => 4 * areEnough(like(report)) + 2 * report.proof.isProof + (report.proof.kind === "proposal,proposal");
     const best = lie.reports.reduce((one, other) => (rank(other) > rank(one) ? other : one));
-    const isSure = best.proof.isProof || isWitnessed(best);
+    const isSure = best.proof.isProof || areEnough(lie.reports);
     if (!isSure && (this.isLive || lie.isSure)) return;
     if (!lie.isBelieved) this.tell(event, `Replica ${teller.id} reports proof that replica ${event.accused} lied.`);
     Object.assign(lie, { isBelieved: true, isSure, event: best, tellers: like(best) });

@@ -165,7 +165,10 @@ void Narrator::observe(const EngineStatus& status) {
 
 void Narrator::convicted(ByteView bytes) {
   const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(bytes);
-  if (!evidence || !convictions_.emplace(evidence->accused(), pbft::name_of(evidence->kind)).second) return;
+  if (!evidence ||
+      !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), pbft::name_of(evidence->kind))
+           .second)
+    return;
   Texts statements, signatures;
   for (const std::optional<SignedStatement>& s : {std::optional(evidence->first), evidence->second}) {
     if (!s) continue;

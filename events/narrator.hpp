@@ -27,7 +27,7 @@ class Narrator {
   void sent(const Message& message);
   void executed(const Committed& slot, const std::vector<Application::Answer>& answers);
   void observe(const EngineStatus& status);
-  // Tells the evidence, and what this replica heard of the proposals in it. Once for each liar and kind.
+  // Tells the evidence, and what this replica heard of the proposals in it. Once for each configuration, liar and kind.
   void convicted(ByteView evidence);
   // The voyage of the last booking that it told of; empty if there was none.
   const std::string& voyage() const { return voyage_; }
@@ -60,7 +60,7 @@ class Narrator {
   std::uint64_t second_ = 0, chosen_at_ = 0;
   std::deque<Heard> heard_;  // the latest signed proposals
   std::optional<ViewNumber> view_;
-  std::set<std::pair<ReplicaId, std::string_view>> convictions_;
+  std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, liar, kind
   std::string voyage_;
 };
 

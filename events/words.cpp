@@ -63,7 +63,7 @@ void for_each_outcome(const std::vector<Application::Answer>& answers,
 }
 
 std::string outcome_in_words(const booking::Command& command, const booking::Result& result) {
-  const std::string kind(booking::kind_of(command));
+  std::string kind(booking::kind_of(command));
   const auto number = booking_of(command);
   if (!result.accepted) {
     std::string reason(booking::name_of(result.reason));

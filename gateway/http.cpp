@@ -7,8 +7,9 @@
 
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/read_until.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 #include <charconv>
 #include <list>
@@ -52,13 +53,12 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     --server_.connections;
   }
 
+  // Beast's own limit counts only the bytes that it has not parsed yet. So it gets a header only when that is whole.
   void read() {
-    parser_.emplace();
-    parser_->header_limit(kMostHeaderBytes);
-    parser_->body_limit(kMostBodyBytes);
     wait_for_client();
-    http::async_read(socket_, buffer_, *parser_,
-                     [self = shared_from_this()](const Failure& failure, std::size_t) { self->on_request(failure); });
+    asio::async_read_until(
+        socket_, asio::dynamic_buffer(in_, kMostHeaderBytes), "\r\n\r\n",
+        [self = shared_from_this()](const Failure& failure, std::size_t size) { self->on_header(failure, size); });
   }
   void close() {
     stop_waiting();
@@ -86,29 +86,49 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   // After a request that is not clear, nobody knows where the next one begins. So the connection ends.
-  void on_request(const Failure& failure) {
-    stop_waiting();
+  void on_header(const Failure& unread, std::size_t size) {
     is_head_ = keeps_alive_ = false;
-    if (failure == http::error::header_limit) return write(problem(431, "oversized", "the headers are too long"));
+    if (unread == asio::error::not_found) return write(problem(431, "oversized", "the headers are too long"));
+    if (unread) return;
+    http::request_parser<http::string_body> parser;
+    parser.header_limit(kMostHeaderBytes);
+    parser.body_limit(kMostBodyBytes);
+    Failure failure;
+    const std::size_t parsed = parser.put(asio::buffer(in_.data(), size), failure);
+    in_.erase(0, size);
     if (failure == http::error::body_limit) return write(problem(413, "oversized", "the body is too long"));
-    const bool is_malformed = failure.category() == Failure(http::error::bad_method).category();
-    if (failure == http::error::end_of_stream || (failure && !is_malformed)) return;
-    const http::request<http::string_body>& in = parser_->get();
-    if (failure || in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
+    const http::request<http::string_body>& in = parser.get();
+    if (failure || parsed != size || in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
       return write(problem(400, "malformed", "this is no HTTP request with one Host"));
     if (in.count(http::field::transfer_encoding) > 0) return write(problem(411, "malformed", "send Content-Length"));
     is_head_ = in.method() == http::verb::head;
     keeps_alive_ = in.keep_alive();
     const std::string target(in.target());
     const std::size_t mark = std::min(target.find('?'), target.size());
-    const HttpRequest request{is_head_ ? "GET" : std::string(in.method_string()),
-                              target.substr(0, mark),
-                              target.substr(std::min(mark + 1, target.size())),
-                              std::string(in[http::field::host]),
-                              std::string(in[http::field::origin]),
-                              std::string(in[http::field::authorization]),
-                              std::string(in["Sec-Fetch-Site"]),
-                              in.body()};
+    HttpRequest request{.method = is_head_ ? "GET" : std::string(in.method_string()),
+                        .path = target.substr(0, mark),
+                        .query = target.substr(std::min(mark + 1, target.size())),
+                        .host = std::string(in[http::field::host]),
+                        .origin = std::string(in[http::field::origin]),
+                        .authorization = std::string(in[http::field::authorization]),
+                        .fetch_site = std::string(in["Sec-Fetch-Site"]),
+                        .body = {}};
+    read_body(std::move(request), parser.content_length().value_or(0));
+  }
+
+  void read_body(HttpRequest head, std::size_t size) {
+    asio::async_read(
+        socket_, asio::dynamic_buffer(in_), asio::transfer_exactly(size - std::min(size, in_.size())),
+        [self = shared_from_this(), request = std::move(head), size](const Failure& failure, std::size_t) mutable {
+          if (failure || !self->socket_.is_open()) return;
+          request.body = self->in_.substr(0, size);
+          self->in_.erase(0, size);
+          self->on_request(request);
+        });
+  }
+
+  void on_request(const HttpRequest& request) {
+    stop_waiting();
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
     server_.handler(request, [owner, &io = server_.io](HttpResponse response) {
@@ -139,8 +159,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   Inner& server_;
   Tcp::socket socket_;
-  boost::beast::flat_buffer buffer_{kMostHeaderBytes + kMostBodyBytes};
-  std::optional<http::request_parser<http::string_body>> parser_;
+  std::string in_;  // read, and not used yet
   http::response<http::string_body> out_;
   std::size_t unsent_bytes_ = 0;  // not 0 only while it waits for its client
   bool is_head_ = false, keeps_alive_ = false;

@@ -30,7 +30,7 @@ class HttpServer {
   // When there are more connections, the one that has waited longest for a request is closed.
   static constexpr std::size_t kMostConnections = 1024;
   static constexpr std::size_t kMostUnsentBytes = std::size_t{32} << 20;  // of all responses
-  static constexpr std::uint32_t kMostHeaderBytes = 8 * 1024, kMostBodyBytes = 64 * 1024;
+  static constexpr std::uint32_t kMostHeaderBytes = 8 * 1024, kMostBodyBytes = 16 * 1024;
   static constexpr std::chrono::seconds kPatience{10};  // for a whole request, and for taking a response
 
   // Call it once, from any thread, while the server exists.

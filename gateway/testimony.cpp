@@ -18,6 +18,7 @@ void Testimony::take(const StatusReport& report, std::uint64_t now_ms, std::vect
   const std::uint64_t its_clock = counter(report, "clock_ms");
   const std::uint64_t first = counter(report, "first_event");
   if (std::exchange(first_, first) != first) last_ = 0;  // it has restarted
+  credit_ = std::min(kMostEventBytes, credit_ + kBytesPerReport);
   std::istringstream lines(report.events);
   std::string line;
   for (std::size_t count = 0; count < kMostEventsInReport && std::getline(lines, line); ++count) {
@@ -27,6 +28,13 @@ void Testimony::take(const StatusReport& report, std::uint64_t now_ms, std::vect
       continue;
     }
     if (!is_new(*read)) continue;
+    const std::size_t bytes = events::line_of(read->event, 0).size();  // escapes can make it six times as long
+    if (bytes > std::min(credit_, events::Event::kMostBytes)) {
+      ++missed_;
+      suites_.clear();
+      continue;
+    }
+    credit_ -= bytes;
     read->event.ms = now_ms - std::min(now_ms, its_clock - std::min(its_clock, read->event.ms));
     out.push_back(std::move(read->event));
   }

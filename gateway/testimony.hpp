@@ -8,6 +8,9 @@ namespace breakwater::gateway {
 
 class Testimony {
  public:
+  // On average. A page must be able to read faster than all liars together can talk.
+  static constexpr std::size_t kBytesPerReport = 32 * 1024;
+
   explicit Testimony(ReplicaId replica) : replica_(replica) {}
 
   EventQuestion question(bool with_suites) const { return {last_, with_suites}; }
@@ -20,6 +23,7 @@ class Testimony {
   const ReplicaId replica_;
   std::uint64_t first_ = 0, last_ = 0;  // numbers of its events
   std::uint64_t missed_ = 0;            // events that its ring dropped before we asked, or that were malformed
+  std::size_t credit_ = kMostEventBytes;
   std::map<std::string, events::Value> suites_;
 };
 

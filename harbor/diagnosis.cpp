@@ -191,7 +191,7 @@ class Doctor {
         const bool is_mutual = misses(report, other);
         if (!misses(theirs, id) || is_missed(other) || has_other_rules(other) || (is_mutual && other < id)) continue;
         const Member& to = harbor_.config.replicas.at(other);
-        find(is_mutual ? "link" : "one_way_link", other,
+        find(is_mutual ? "link" : "one_way_link", is_mutual ? std::nullopt : std::optional(other),
              is_mutual ? named(id) + " and " + named(other) + " hear nothing from each other"
                        : named(other) + " says that it hears nothing from " + named(id) + ", which hears it",
              "check that " + member.host + " can reach " + to.host + " port " + std::to_string(to.replica_port) +

@@ -69,6 +69,18 @@ BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_droppe
   BOOST_TEST(out.back().number("missed") == 3u + 3u);
 }
 
+BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
+  gateway::Testimony testimony(kOne);
+  std::vector<Event> out;
+  for (std::uint64_t n = 1; n <= 1000;) {
+    StatusReport report;
+    for (int i = 0; i < 10; ++i)
+      report.events += line_of({"view_left", 1, kOne, {{"why", std::string(20'000, 'x')}}}, n++) + "\n";
+    testimony.take(report, 1, out);
+  }
+  BOOST_TEST(out.back().number("missed") > 800u);
+}
+
 BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
   gateway::Chronicle chronicle;
   chronicle.add(decided(424242, kTwo));

@@ -242,9 +242,11 @@ class InBrowser(BoardTest):
                      {**proof, "statements": [one, one], "signatures": [signed, signed]},
                      {**proof, "statements": [one, other[:-2] + format(int(other[-2:], 16) ^ 1, "02x")]}]
         honest = [event for event in events if event["type"] != "convicted"]
+        forgeries.append({"n": 1, "t": 1, "type": "voted", "replica": 0, "slot": 99, "view": 0, "digest": "ab", "phase": "proposal"})
         (self.home / "log").write_text("".join(json.dumps(event) + "\n" for event in honest + forgeries))
         self.open_export(self.home / "log")
         self.see("#lies", "^Nobody has been caught")
+        self.assertEqual(self.browser.complaints(), [])
 
 
 if not tool("chromedriver"):

@@ -80,7 +80,8 @@ class Gateway(WatchTest):
                                 (good.replace("healthz", "other") + "\r\n", [404, 200]), ("junk\r\n\r\n", [400]),
                                 (good + "Host: other\r\n\r\n", [400]), (good + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", [400]),
                                 (good + "Transfer-Encoding: x\r\n\r\n", [411]), (good + "Content-Length: 99999999\r\n\r\n", [413]),
-                                (good + "A: " + "a" * 9000 + "\r\n\r\n", [431])):
+                                (good + "A: " + "a" * 9000 + "\r\n\r\n", [431]), (good + "a:\r\n" * 9000 + "\r\n", [431]),
+                                (good + "Content-Length: 3\r\n\r\nabc", [200, 200])):
             self.assertEqual(self.statuses(first + good + "\r\n"), statuses, first[:80])
         self.assertIn("--listen", self.run_words("gateway", "--listen", self.url.removeprefix("http://"), expect=2)[1])
 
