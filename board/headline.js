@@ -22,7 +22,7 @@ function aboutLies(world) {
   if (liars.length > world.group.faults) return `${who}, which is more than this group survives.`;
   if (liars.length > 1) return `${who}. The others have proof.`;
   const time = timeToNotice(world, lie), [said] = lie.event.proof.statements;
-  const isReplaced = primaryOf(lie.group, said.view) === lie.accused && world.believed("view") > said.view &&
+  const isReplaced = said.kind === "proposal" && primaryOf(lie.group, said.view) === lie.accused && world.believed("view") > said.view &&
     ![null, lie.accused].includes(world.leader);
   return `${who}. The others ${time === null ? "noticed" : "noticed after " + duration(time)}${isReplaced ? " and replaced it" : ""}.`;
 }
