@@ -2,13 +2,16 @@
 import { byId, capital, counted, duration, html, number, replicas, show } from "board/dom.js";
 import { primaryOf } from "board/world.js";
 
-// Each replica's own clock measures the time from the proposal to its proof.
+// Each replica's own clock measures the time from the proposal to its proof. The median lies between two honest times
+// only if 2f+1 replicas give one. With fewer, f+1 must agree within a second.
 function timeToNotice(world, lie) {
-  const times = lie.tellers.flatMap((found) =>
-    world.teller(found.replica).heard
-      .filter((heard) => found.proof.statements.some((statement) => statement.digest.slice(0, 12) === heard.digest))
-      .map((heard) => found.t - heard.t));
-  return times.length > 0 ? Math.max(0, Math.min(...times)) : null;
+  const timeOf = (found) => world.teller(found.replica).heard
+    .filter((heard) => found.proof.statements.some((statement) => statement.digest.slice(0, 12) === heard.digest))
+    .map((heard) => Math.max(0, found.t - heard.t)).slice(0, 1);
+  const times = lie.tellers.filter((found) => world.group.members.includes(found.replica)).flatMap(timeOf).sort((a, b) => a - b);
+  const { faults } = world.group;
+  if (times.length > 2 * faults) return times[Math.floor(times.length / 2)];
+  return times.find((time, at) => at >= faults && time - times[at - faults] <= 1000) ?? null;
 }
 
 function aboutLies(world) {
@@ -20,6 +23,7 @@ function aboutLies(world) {
   if (world.convictions.some((other) => other.group === lie.group && isUnproved(other))) return `This recording says that ${replicas(liars)} lied.`;
   if (lie.group !== world.group) return `In an earlier configuration, ${replicas(liars)} lied.`;
   if (liars.length > world.group.faults) return `${who}, which is more than this group survives.`;
+  if (world.convictions.some((other) => other.group === lie.group && !other.isWitnessed)) return `${who}. Your browser has checked the proof.`;
   if (liars.length > 1) return `${who}. The others have proof.`;
   const time = timeToNotice(world, lie), [said] = lie.event.proof.statements;
   const isReplaced = said.kind === "proposal" && primaryOf(lie.group, said.view) === lie.accused && world.believed("view") > said.view &&

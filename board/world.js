@@ -162,7 +162,7 @@ export class World {
     const isSure = best.proof.isProof || areEnough(lie.reports);
     if (!isSure && (this.isLive || lie.isSure)) return;
     if (!lie.isBelieved) this.tell(event, `Replica ${teller.id} reports proof that replica ${event.accused} lied.`);
-    Object.assign(lie, { isBelieved: true, isSure, event: best, tellers: like(best) });
+    Object.assign(lie, { isBelieved: true, isSure, isWitnessed: areEnough(lie.reports), event: best, tellers: like(best) });
   }
 
   on_audited(event) {

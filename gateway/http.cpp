@@ -14,6 +14,7 @@
 #include <charconv>
 #include <list>
 #include <optional>
+#include <sstream>
 
 #include "harbor/user_error.hpp"
 
@@ -46,10 +47,14 @@ struct HttpServer::Inner {
 // It lives as long as a read, a write or a response is under way.
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) { ++server_.connections; }
+  Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) {
+    ++server_.connections;
+    Failure ignored;  // the first read fails as well
+    static_cast<void>(socket_.non_blocking(true, ignored));
+  }
   ~Connection() {
     stop_waiting();
-    count_unsent(0);
+    hold({});
     --server_.connections;
   }
 
@@ -62,7 +67,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   void close() {
     stop_waiting();
-    count_unsent(0);
+    hold({});
     Failure ignored;
     static_cast<void>(socket_.close(ignored));
   }
@@ -74,11 +79,14 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     until_ = std::chrono::steady_clock::now() + kPatience;
     place_ = server_.waiting.insert(server_.waiting.end(), this);
   }
-  void count_unsent(std::size_t bytes) { server_.unsent_bytes += bytes - std::exchange(unsent_bytes_, bytes); }
+  void hold(std::string response) {
+    out_.swap(response);
+    server_.unsent_bytes += out_.size() - response.size();
+  }
   // Callers that do not read their responses lose their connections, the oldest first.
   void bound_unsent() {
     while (server_.unsent_bytes > kMostUnsentBytes) {
-      (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return c->unsent_bytes_ > 0; }))->close();
+      (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return !c->out_.empty(); }))->close();
     }
   }
   void stop_waiting() {
@@ -132,36 +140,56 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
     server_.handler(request, [owner, &io = server_.io](HttpResponse response) {
-      asio::dispatch(io,
-                     [self = std::move(*owner), out = std::move(response)]() mutable { self->write(std::move(out)); });
+      asio::dispatch(io, [self = std::move(*owner), out = std::move(response)] { self->write(out); });
     });
   }
 
-  void write(HttpResponse response) {
-    out_ = {};
-    out_.result(response.status);
-    out_.keep_alive(keeps_alive_);
-    out_.set(http::field::content_type, response.type);
-    out_.set(http::field::cache_control, "no-store");
-    out_.set("X-Content-Type-Options", "nosniff");
-    for (const auto& [name, value] : response.headers) out_.set(name, value);
-    out_.content_length(response.body.size());
-    if (!is_head_) out_.body() = std::move(response.body);
+  void write(const HttpResponse& response) {
+    if (!socket_.is_open()) return;
+    http::response<http::empty_body> head;
+    head.result(response.status);
+    head.keep_alive(keeps_alive_);
+    head.set(http::field::content_type, response.type);
+    head.set(http::field::cache_control, "no-store");
+    head.set("X-Content-Type-Options", "nosniff");
+    for (const auto& [name, value] : response.headers) head.set(name, value);
+    head.content_length(response.body.size());
+    std::ostringstream text;
+    text << head.base();
     wait_for_client();
-    count_unsent(out_.body().size());
+    hold(is_head_ ? text.str() : text.str() + response.body);
+    send_from(0);
     bound_unsent();
-    http::async_write(socket_, out_, [self = shared_from_this()](const Failure& failure, std::size_t) {
-      self->count_unsent(0);
-      std::string().swap(self->out_.body());
-      if (!failure && self->keeps_alive_) self->read();
+  }
+
+  // No pending operation points into `out_`, so close() can free it at once.
+  void send_from(std::size_t sent) {
+    Failure failure;
+    sent += socket_.write_some(asio::buffer(out_) + sent, failure);
+    if (failure && failure != asio::error::would_block) return close();
+    if (sent < out_.size()) {
+      return socket_.async_wait(Tcp::socket::wait_write, [self = shared_from_this(), sent](const Failure& unready) {
+        if (!unready && self->socket_.is_open()) self->send_from(sent);
+      });
+    }
+    hold({});
+    if (keeps_alive_) return read();
+    static_cast<void>(socket_.shutdown(Tcp::socket::shutdown_send, failure));
+    drain();
+  }
+
+  // To close with unread bytes would reset the connection, and the caller might lose the response.
+  void drain() {
+    in_.resize(kMostHeaderBytes);
+    socket_.async_read_some(asio::buffer(in_), [self = shared_from_this()](const Failure& failure, std::size_t) {
+      if (!failure) self->drain();
     });
   }
 
   Inner& server_;
   Tcp::socket socket_;
-  std::string in_;  // read, and not used yet
-  http::response<http::string_body> out_;
-  std::size_t unsent_bytes_ = 0;  // not 0 only while it waits for its client
+  std::string in_;   // read, and not used yet
+  std::string out_;  // a response; not empty only while it waits for its client
   bool is_head_ = false, keeps_alive_ = false;
   std::optional<std::list<Connection*>::iterator> place_;
   std::chrono::steady_clock::time_point until_;

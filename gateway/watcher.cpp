@@ -132,6 +132,7 @@ class Watch {
     auto* const report = answer ? std::get_if<StatusReport>(&*answer) : nullptr;
     if (report == nullptr || report->replica != from) return false;
     Witness& witness = witnesses_.at(from);
+    if (!harbor_->config.fault_injection) report->cut_off = report->slowed = {};  // only a liar would name any
     witness.testimony.take(*report, wall_ms(), untold_);
     report->events.clear();
     witness.report = std::move(*report);

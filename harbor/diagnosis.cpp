@@ -30,7 +30,8 @@ class Doctor {
       look_at_accusations(member);
     }
     look_at_links();
-    look_at_slowed_links();
+    look_at_injected(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
+    look_at_injected(&StatusReport::cut_off, "link", "has cut");
     const std::uint32_t slow = look_at_laggards();
     if (checkup_.trial == Trial::answered) {
       const std::optional<std::uint32_t> spare = group_.spare(quorums_);
@@ -205,15 +206,15 @@ class Doctor {
   }
 
   // Both ends must say so.
-  void look_at_slowed_links() {
+  void look_at_injected(std::set<ReplicaId> StatusReport::* peers, const std::string& cause, const std::string& deed) {
     std::set<ReplicaId> ends;
     for (const auto& [id, report] : group_.reports) {
-      for (const ReplicaId peer : report.slowed) {
-        if (group_.reports.contains(peer) && group_.reports.at(peer).slowed.contains(id)) ends.insert(id);
+      for (const ReplicaId peer : report.*peers) {
+        if (group_.reports.contains(peer) && (group_.reports.at(peer).*peers).contains(id)) ends.insert(id);
       }
     }
     if (ends.size() < 2 || !harbor_.config.fault_injection) return;
-    find("slow_link", {}, "fault injection has made links among replicas " + listed(ends) + " slow or lossy",
+    find(cause, {}, "fault injection " + deed + " links among replicas " + listed(ends),
          command_for(harbor_.dir, "links"));
   }
 

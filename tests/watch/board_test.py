@@ -228,7 +228,7 @@ class InBrowser(BoardTest):
         self.run_words("status", "--wait", expect=None)
         self.run_words("stop")
         self.open_export(self.dir / "replica-1")
-        self.see("#headline", "^Replica 0 lied")
+        self.see("#headline", "^Replica 0 lied. Your browser has checked the proof")  # one replica is not "the others"
         self.see("#lies", "Your browser just checked it")
         self.see("#voyage", "^Voyage </script><h1>$")
         self.expect_fit_and_silence()

@@ -69,7 +69,7 @@ class Doctor(WatchTest):
         self.run_words("status", "--wait")
         self.run_words("links", "--loss", 1, "--between", "0,1:2,3")
         self.run_words("links", "--loss", 1, "--between", "2:3")
-        said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), where=lambda said: said["open_slot"])
+        said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), ("link", None), where=lambda said: said["open_slot"])
         self.assertEqual(said["open_slot"], {"slot": 2, "phase": "prepare", "missing": [2, 3]})
 
     def test_a_slow_link_is_no_spare(self):
@@ -83,7 +83,7 @@ class Doctor(WatchTest):
     def test_a_raft_group_without_links_is_stuck_for_a_reason(self):
         self.start("--fault-injection", "--engine", "raft")
         self.run_words("links", "--loss", 1)
-        self.assertIn("links", self.expect("stuck", ("no_agreement", None))["findings"][-1]["mend"])
+        self.assertIn("links", self.expect("stuck", ("no_agreement", None), ("link", None))["findings"][-1]["mend"])
 
     def test_a_link_that_works_one_way(self):
         self.start()

@@ -4,8 +4,14 @@ import re
 import resource
 import socket
 import subprocess
+from pathlib import Path
 
 from watch_rig import MONITORING, WatchTest, get, wait_until
+
+
+def setUpModule():
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 4096), hard))
 
 
 class Gateway(WatchTest):
@@ -19,11 +25,8 @@ class Gateway(WatchTest):
         connection.sendall(raw.encode())
         connection.shutdown(socket.SHUT_WR)
         answer = b""
-        try:
-            while piece := connection.recv(65536):
-                answer += piece
-        except ConnectionResetError:  # it closed without reading all
-            pass
+        while piece := connection.recv(65536):
+            answer += piece
         return [int(status) for status in re.findall(rb"HTTP/1.1 (\d+)", answer)]
 
     def test_the_metrics_agree_with_status_under_both_engines(self):
@@ -85,9 +88,18 @@ class Gateway(WatchTest):
             self.assertEqual(self.statuses(first + good + "\r\n"), statuses, first[:80])
         self.assertIn("--listen", self.run_words("gateway", "--listen", self.url.removeprefix("http://"), expect=2)[1])
 
+    def test_callers_that_read_nothing_take_little_memory(self):
+        self.start()
+        self.start_gateway("--timeout", 60)
+        callers = [self.connect() for _ in range(1000)]
+        for caller in callers:  # /readyz answers all at once, and then each wants the page
+            caller.sendall(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n" + b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n" * 40)
+        for _ in range(3):  # each is answered after theirs
+            self.assertEqual(get(self.url + "/readyz")[0], 200)
+        peak = int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{self.gateway.pid}/status").read_text())[1])
+        self.assertLess(peak, 100 * 1024)
+
     def test_idle_connections_keep_nobody_out_and_many_callers_share_one_command(self):
-        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 4096), hard))
         self.start()
         self.start_gateway("--timeout", 60)
         idle = [self.connect() for _ in range(1200)]
