@@ -23,7 +23,8 @@ function aboutLies(world) {
   if (world.convictions.some((other) => other.group === lie.group && isUnproved(other))) return `This recording says that ${replicas(liars)} lied.`;
   if (lie.group !== world.group) return `In an earlier configuration, ${replicas(liars)} lied.`;
   if (liars.length > world.group.faults) return `${who}, which is more than this group survives.`;
-  if (world.convictions.some((other) => other.group === lie.group && !other.isWitnessed)) return `${who}. Your browser has checked the proof.`;
+  const unwitnessed = world.convictions.filter((other) => other.group === lie.group && !other.isWitnessed);
+  if (unwitnessed.length > 0) return unwitnessed.every(({ event }) => event.proof.isProof) ? `${who}. Your browser has checked the proof.` : `${who}.`;
   if (liars.length > 1) return `${who}. The others have proof.`;
   const time = timeToNotice(world, lie), [said] = lie.event.proof.statements;
   const isReplaced = said.kind === "proposal" && primaryOf(lie.group, said.view) === lie.accused && world.believed("view") > said.view &&

@@ -5,6 +5,9 @@
 #include <utility>
 // clang-format on
 
+#include <sys/ioctl.h>
+#include <sys/resource.h>
+
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
@@ -32,9 +35,20 @@ HttpResponse problem(unsigned status, const std::string& reason, const std::stri
               reason + R"(","detail":")" + detail + "\"}\n"};
 }
 
+namespace {
+// The rest of the process needs descriptors too, and ZeroMQ aborts when it gets none.
+std::size_t connections_allowed() {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return 1;
+  return std::min<std::size_t>(HttpServer::kMostConnections, files.rlim_cur / 2);
+}
+}  // namespace
+
 struct HttpServer::Inner {
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
-  std::size_t connections = 0, unsent_bytes = 0;
+  const std::size_t most_connections = connections_allowed();
+  std::size_t unsent_bytes = 0;
+  std::list<Connection*> open;     // the oldest first
   std::list<Connection*> waiting;  // for their client, the longest first
   Handler handler;
   asio::io_context io{1};
@@ -48,15 +62,12 @@ struct HttpServer::Inner {
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) {
-    ++server_.connections;
+    age_ = server_.open.insert(server_.open.end(), this);
     Failure ignored;  // the first read fails as well
     static_cast<void>(socket_.non_blocking(true, ignored));
+    static_cast<void>(socket_.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes), ignored));
   }
-  ~Connection() {
-    stop_waiting();
-    hold({});
-    --server_.connections;
-  }
+  ~Connection() { let_go(); }
 
   // Beast's own limit counts only the bytes that it has not parsed yet. So it gets a header only when that is whole.
   void read() {
@@ -65,15 +76,23 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
         socket_, asio::dynamic_buffer(in_, kMostHeaderBytes), "\r\n\r\n",
         [self = shared_from_this()](const Failure& failure, std::size_t size) { self->on_header(failure, size); });
   }
+  // Without a reset, the kernel would keep what the caller has not read.
   void close() {
-    stop_waiting();
-    hold({});
+    let_go();
     Failure ignored;
+    int unread = 0;
+    if (::ioctl(socket_.native_handle(), TIOCOUTQ, &unread) == 0 && unread > 0)
+      static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
     static_cast<void>(socket_.close(ignored));
   }
   std::chrono::steady_clock::time_point until() const { return until_; }
 
  private:
+  void let_go() {
+    stop_waiting();
+    hold({});
+    if (age_) server_.open.erase(*std::exchange(age_, std::nullopt));
+  }
   void wait_for_client() {
     stop_waiting();
     until_ = std::chrono::steady_clock::now() + kPatience;
@@ -191,16 +210,15 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   std::string in_;   // read, and not used yet
   std::string out_;  // a response; not empty only while it waits for its client
   bool is_head_ = false, keeps_alive_ = false;
-  std::optional<std::list<Connection*>::iterator> place_;
+  std::optional<std::list<Connection*>::iterator> age_, place_;  // in `open`, and in `waiting`
   std::chrono::steady_clock::time_point until_;
 };
 
 void HttpServer::Inner::accept() {
   acceptor.async_accept([this](const Failure& failure, Tcp::socket socket) {
-    const bool is_full = failure || connections >= kMostConnections;  // a failure means that no descriptor is free
-    const bool makes_room = is_full && !waiting.empty();
-    if (makes_room) waiting.front()->close();
-    if (!failure && (!is_full || makes_room)) std::make_shared<Connection>(*this, std::move(socket))->read();
+    const bool is_full = failure || open.size() >= most_connections;  // a failure means that no descriptor is free
+    if (is_full && !open.empty()) open.front()->close();
+    if (!failure) std::make_shared<Connection>(*this, std::move(socket))->read();
     if (!failure) return accept();
     pause.expires_after(std::chrono::milliseconds(10));
     pause.async_wait([this](const Failure&) { accept(); });

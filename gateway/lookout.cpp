@@ -45,6 +45,7 @@ Lookout::~Lookout() {
 
 void Lookout::ask(HttpServer::Respond respond) {
   const std::lock_guard lock(mutex_);
+  if (waiting_.size() >= kMostWaiting) return respond(unavailable("overloaded", "too many callers wait; try again"));
   waiting_.push_back(std::move(respond));
   has_news_.notify_one();
 }

@@ -22,6 +22,7 @@ HttpResponse measure_readiness(const std::filesystem::path& dir, std::chrono::mi
 class Lookout {
  public:
   static constexpr std::chrono::milliseconds kRest{100};
+  static constexpr std::size_t kMostWaiting = 2 * HttpServer::kMostConnections;  // some have lost their connection
 
   explicit Lookout(std::function<HttpResponse()> measure);
   ~Lookout();  // those that still wait are told that it stops

@@ -86,9 +86,10 @@ class Watch {
         else if (awaited.contains(from) && take(from, frame)) awaited.erase(from);
       });
       client_->drive(Clock::now());
+      // Each configuration has its own liars. So its reports come after its "group" event, and before the next one.
+      if (client_->chain().latest().configuration.number != harbor_->config.number) return tell();
       if (awaited.empty()) tell();
     }
-    follow_group();
     for (const ReplicaId id : awaited) note_silence(id);
     tell();
     judge();

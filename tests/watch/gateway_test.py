@@ -98,6 +98,20 @@ class Gateway(WatchTest):
             self.assertEqual(get(self.url + "/readyz")[0], 200)
         peak = int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{self.gateway.pid}/status").read_text())[1])
         self.assertLess(peak, 100 * 1024)
+        port = f":{int(self.url.rsplit(':', 1)[1]):04X}"
+        rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()]
+        self.assertLess(sum(int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(port)), 128 << 20)  # in the kernel
+
+    def test_callers_that_wait_for_the_group_take_neither_all_places_nor_all_files(self):
+        self.start()
+        self.start_gateway("--timeout", 60, prefix=["prlimit", "--nofile=1024:1024"])
+        for _ in range(1100):
+            self.connect().sendall(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n" * 200)
+        newcomer = self.connect()
+        for _ in range(20):
+            self.connect()
+        newcomer.sendall(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        self.assertEqual(newcomer.recv(12), b"HTTP/1.1 200")
 
     def test_idle_connections_keep_nobody_out_and_many_callers_share_one_command(self):
         self.start()

@@ -64,8 +64,9 @@ class WatchTest(HarborTest):
         self.kill(number)
         self.run_replica(number, LD_PRELOAD=os.environ["BREAKWATER_BAD_HOST"], **environment)
 
-    def start_gateway(self, *words):
-        self.gateway = self.begin("gateway", "--listen", "127.0.0.1:0", "--json", *words)
+    def start_gateway(self, *words, prefix=()):
+        program, *words = *prefix, PROGRAM, "gateway", "--listen", "127.0.0.1:0", "--json", *words
+        self.gateway = self.begin(*words, program=program)
         self.url = json.loads(self.gateway.stdout.readline())["url"]
 
     def stop_gateway(self):
