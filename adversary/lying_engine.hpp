@@ -16,6 +16,12 @@ class LyingEngine : public Engine {
   std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
   std::optional<RejectReason> admit(const RequestHead& request) const override { return correct_->admit(request); }
   MessagePtr worth_checking(MessagePtr message) const override { return correct_->worth_checking(std::move(message)); }
+  MessagePtr spare(MessagePtr message) const override { return correct_->spare(std::move(message)); }
+  MessagePtr to_check_late() override { return correct_->to_check_late(); }
+  bool notice(ClientId client, KeyVersion key, const Notice& notice) override {
+    return correct_->notice(client, key, notice);
+  }
+  void keep_pace(const Pace& pace) override { correct_->keep_pace(pace); }
   bool has_used_up(const Message& message) const override { return correct_->has_used_up(message); }
   bool pays_debt(const Request& request) override { return correct_->pays_debt(request); }
   void step(Verified<MessagePtr> message) override {

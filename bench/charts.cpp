@@ -24,23 +24,28 @@ double length_of(const Bar& bar) {
   return length;
 }
 
-// An axis between the powers of ten that enclose a set of figures. It gives each figure's position.
-class LogAxis {
+// An axis gives each figure's position. A logarithmic one runs between the powers of ten that enclose the figures, and
+// a linear one from zero to a whole number.
+class Axis {
  public:
-  LogAxis(double low, double high, double from, double to)
-      : low_(static_cast<int>(std::floor(std::log10(low)))),
-        high_(std::max(low_ + 1, static_cast<int>(std::ceil(std::log10(high))))),
+  Axis(Scale scale, double low, double high, double from, double to)
+      : is_linear_(scale == Scale::linear),
+        low_(is_linear_ ? 0 : static_cast<int>(std::floor(std::log10(low)))),
+        high_(std::max(low_ + 1, static_cast<int>(std::ceil(scaled(high))))),
         from_(from),
         to_(to) {}
-  double at(double value) const { return from_ + (std::log10(value) - low_) / (high_ - low_) * (to_ - from_); }
+  double at(double value) const { return from_ + (scaled(value) - low_) / (high_ - low_) * (to_ - from_); }
   std::vector<double> ticks() const {
     std::vector<double> ticks;
-    for (int power = low_; power <= high_; ++power) ticks.push_back(std::pow(10, power));
+    for (int at = low_; at <= high_; at += 1 + (high_ - low_) / 12) ticks.push_back(is_linear_ ? at : std::pow(10, at));
     return ticks;
   }
 
  private:
-  int low_, high_;  // powers
+  double scaled(double value) const { return is_linear_ ? value : std::log10(value); }
+
+  bool is_linear_;
+  int low_, high_;  // scaled
   double from_, to_;
 };
 
@@ -48,7 +53,7 @@ std::string tick_text(double value) {
   return value > 0 && value < 1 ? figure(value) : std::to_string(std::llround(value));
 }
 
-void draw_axes(Svg& svg, const LogAxis& x, const LogAxis& y, const std::string& x_name, const std::string& y_name) {
+void draw_axes(Svg& svg, const Axis& x, const Axis& y, const std::string& x_name, const std::string& y_name) {
   const double bottom = kPlotTop + kPlotHeight;
   for (const double tick : x.ticks()) {
     svg.line(x.at(tick), kPlotTop, x.at(tick), bottom, "grid");
@@ -94,7 +99,7 @@ std::string bar_chart(const std::string& title, const std::vector<Bar>& bars) {
 }
 
 std::string curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
-                        const std::vector<Curve>& curves) {
+                        const std::vector<Curve>& curves, Scale y_scale) {
   double x_low = INFINITY, x_high = 0, y_low = INFINITY, y_high = 0;
   for (const Curve& curve : curves) {
     for (const Point& p : curve.points) {
@@ -103,8 +108,8 @@ std::string curve_chart(const std::string& title, const std::string& x_axis, con
     }
   }
   if (x_high <= 0 || y_high <= 0) return "";
-  const LogAxis x(x_low, x_high, kPlotLeft, kPlotRight);
-  const LogAxis y(y_low, y_high, kPlotTop + kPlotHeight, kPlotTop);
+  const Axis x(Scale::logarithmic, x_low, x_high, kPlotLeft, kPlotRight);
+  const Axis y(y_scale, y_low, y_high, kPlotTop + kPlotHeight, kPlotTop);
   Svg svg(kWidth, kPlotTop + kPlotHeight + 44, title);
   draw_axes(svg, x, y, x_axis, y_axis);
   for (std::size_t i = 0; i < curves.size(); ++i) {

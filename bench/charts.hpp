@@ -30,10 +30,11 @@ struct Curve {
   std::string name;
   std::vector<Point> points;  // joined in this order; both coordinates above zero
 };
-// Both axes are logarithmic. A chart has at most kCurveColours curves.
+enum class Scale { logarithmic, linear };
+// The x axis is always logarithmic. A chart has at most kCurveColours curves.
 inline constexpr std::size_t kCurveColours = 8;
 std::string curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
-                        const std::vector<Curve>& curves);
+                        const std::vector<Curve>& curves, Scale y_scale = Scale::logarithmic);
 
 // A figure over time, a bar for each step.
 struct TimelineChart {

@@ -26,48 +26,49 @@ SignatureCounts votes_per_slot(const Quorums& q, double checkpoint_interval) {
 }  // namespace
 
 SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval) {
-  const Quorums q = kind.quorums();
   SignatureCounts sum;
-  if (kind.signed_votes) sum = votes_per_slot(q, checkpoint_interval);
+  if (kind.signed_votes) sum = votes_per_slot(kind.quorums(), checkpoint_interval);
   if (kind.signed_requests) {
-    // Under Raft only the leader verifies requests, because the followers trust it.
-    const double verifiers = kind.protocol == Protocol::raft ? 1 : q.n;
+    // Only the primary or leader verifies a request. Followers trust it, and backups have the client's notice.
     sum.signs += requests;
-    sum.verifies += verifiers * requests;
+    sum.verifies += requests;
   }
   return sum;
 }
 
-// PBFT: the client signs. The primary verifies, signs the pre-prepare and makes it durable. Then a backup:
-// 1. verifies the pre-prepare and its requests, signs a prepare and makes it durable;
+// PBFT: the client signs. The primary verifies, and signs the pre-prepare. Then a backup:
+// 1. verifies the pre-prepare, signs a prepare and makes it durable;
 // 2. verifies the prepares that it lacks, signs a commit and makes it durable;
 // 3. verifies the commits that it lacks, and signs the reply.
 // Raft: the leader and the follower make the entry durable at the same time.
-Chain chain_of_a_request(const Kind& kind, double requests) {
+Chain chain_of_a_request(const Kind& kind) {
   const double others = kind.quorums().quorum - 1.0;
   Chain chain;
   if (kind.protocol == Protocol::raft) {
     if (kind.signed_requests) chain.signatures = {1, 1};
     chain.commits = 1;
+    chain.round_trips = 2;
     return chain;
   }
   if (kind.signed_votes) chain.signatures = {4, 1 + (others - 1) + others};
   if (kind.signed_requests) {
     chain.signatures.signs += 1;
-    chain.signatures.verifies += 1 + requests;
+    chain.signatures.verifies += 1;
   }
-  chain.commits = 3;
+  chain.commits = 2;
+  chain.round_trips = 2.5;
   return chain;
 }
 
 Floor floor_of(const Rung& rung, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores) {
   const SignatureCounts slot = signatures_per_slot(rung.kind, requests_per_slot, checkpoint_interval);
-  const Chain chain = chain_of_a_request(rung.kind, requests_per_slot);
+  const Chain chain = chain_of_a_request(rung.kind);
   Floor floor;
   floor.cpu_us_per_command = slot.cost_us(unit) / (requests_per_slot * rung.bundle);
   if (floor.cpu_us_per_command > 0) floor.throughput_per_s = cores * 1e6 / floor.cpu_us_per_command;
-  floor.latency_us = chain.signatures.cost_us(unit) + (rung.durable ? chain.commits * unit.commit_us : 0);
+  floor.latency_us = chain.signatures.cost_us(unit) + (rung.durable ? chain.commits * unit.commit_us : 0) +
+                     chain.round_trips * 1000 * rung.round_trip_ms;
   return floor;
 }
 

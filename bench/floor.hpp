@@ -18,18 +18,17 @@ struct SignatureCounts {
 };
 
 // Counts what the group and its clients sign and verify for one slot of `requests` requests. Includes the slot's share
-// of a checkpoint every `checkpoint_interval` slots. A replica verifies everything except its own signatures and
-// matching votes beyond a quorum.
+// of a checkpoint every `checkpoint_interval` slots. A replica verifies the votes that it needs for a quorum. One
+// replica verifies each request.
 SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval);
 
 // The operations that must run in sequence between a client's request and its answer. Parallel work is not counted.
 struct Chain {
   SignatureCounts signatures;
   double commits = 0;  // synced transactions
+  double round_trips = 0;
 };
-// The chain for one request in a slot of `requests` requests. A replica verifies the requests one after another, as the
-// product does (verify_threads = 0).
-Chain chain_of_a_request(const Kind& kind, double requests);
+Chain chain_of_a_request(const Kind& kind);
 
 struct Floor {
   double cpu_us_per_command = 0;           // for signatures, at replicas and clients together

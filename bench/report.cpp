@@ -70,20 +70,21 @@ std::string step_table(const std::vector<RungResult>& results) {
 }
 
 // Draws a curve for each kind, durability, bundle and payload that was measured at several numbers of outstanding
-// commands.
-std::string latency_curves(const std::vector<RungResult>& results) {
+// commands: either on loopback, or over distance.
+std::vector<Curve> latency_curves(const std::vector<RungResult>& results, bool is_far) {
   std::vector<std::pair<Rung, Curve>> curves;
   for (const RungResult& r : results) {
-    if (!is_measured(r) || r.p50_us.median <= 0) continue;
+    if (!is_measured(r) || r.p50_us.median <= 0 || is_far != (r.rung.round_trip_ms > 0)) continue;
     Rung key = r.rung;
     key.outstanding = 0;
     auto found = std::ranges::find(curves, key, &std::pair<Rung, Curve>::first);
     if (found == curves.end()) {
-      const std::string extra = (key.durable ? "" : ", memory") + std::string(", bundle ") +
+      const std::string way = is_far ? ", " + std::to_string(key.round_trip_ms) + " ms" : "";
+      const std::string extra = way + (key.durable ? "" : ", memory") + std::string(", bundle ") +
                                 std::to_string(key.bundle) + ", " + std::to_string(key.payload_bytes) + " B";
       found = curves.insert(curves.end(), {key, {key.kind.name() + extra, {}}});
     }
-    found->second.points.push_back({r.throughput_per_s.median, r.p50_us.median / 1000,
+    found->second.points.push_back({r.throughput_per_s.median, is_far ? r.p50_in_round_trips() : r.p50_us.median / 1000,
                                     r.name() + ": " + whole(r.throughput_per_s.median) + "/s, p50 " +
                                         ms(r.p50_us.median) + " ms, p99 " + ms(r.p99_us.median) + " ms"});
     std::ranges::sort(found->second.points, {}, &Point::x);
@@ -91,11 +92,11 @@ std::string latency_curves(const std::vector<RungResult>& results) {
   std::vector<Curve> several;
   for (const Protocol protocol : {Protocol::pbft, Protocol::raft}) {  // in the colours of the ladder
     for (const auto& [key, curve] : curves) {
-      if (key.kind.protocol != protocol || curve.points.size() < 2 || several.size() == kCurveColours) continue;
+      if (key.kind.protocol != protocol || curve.points.size() < (is_far ? 1 : 2) || several.size() == kCurveColours) continue;
       several.push_back(curve);
     }
   }
-  return curve_chart("Latency over throughput", "commands per second", "median latency, ms", several);
+  return several;
 }
 
 constexpr struct {
@@ -176,7 +177,7 @@ std::string machine_table(const Calibration& c) {
 }
 
 constexpr const char* kNotesHtml =
-    "<ul><li>Each rung is a group of real replica processes over loopback with CURVE, a fresh harbor in a temporary "
+    "<ul><li>Each rung is a group of real replica processes over loopback with CURVE (for a round trip, the replicas hold frames back), a fresh harbor in a temporary "
     "directory, and its clients in one thread of another process. Figures are medians of the valid windows; the spread "
     "is the lowest and the highest window.</li>"
     "<li>A window is invalid when the view or term changed in it, when the clients did not keep the wanted number of "
@@ -191,7 +192,7 @@ constexpr const char* kNotesHtml =
     "are counted as the protocol needs them; “network” is the measured time of ZeroMQ’s threads; “client” is the time "
     "of the clients’ thread; the rest is codec, engine, applying, and kernel time in the replicas’ own threads.</li>"
     "<li>The signature floor is every signature and verification that the protocol needs at the observed batch size; "
-    "the latency floor is the synced transactions (with all stores writing) and the signatures that must run in "
+    "the latency floor is the round trips, the synced transactions (with all stores writing) and the signatures that must run in "
     "sequence. “Insecure” rungs omit signatures to measure their cost. Such a group cannot survive a liar.</li></ul>";
 
 }  // namespace
@@ -219,7 +220,13 @@ std::string report_page(const Calibration& calibration, const std::vector<RungRe
                   cpu_chart(rungs));
   page += section("Latency over throughput",
                   "Points further right have more commands outstanding. Both axes are logarithmic.",
-                  latency_curves(results));
+                  curve_chart("Latency over throughput", "commands per second", "median latency, ms",
+                              latency_curves(results, false)));
+  page += section("Over distance",
+                  "Every link has the same round trip, those of clients too. PBFT needs two and a half round trips, and "
+                  "Raft two. A curve rises where the processors become the limit.",
+                  curve_chart("Latency in round trips against load", "commands per second",
+                              "median latency, round trips", latency_curves(results, true), Scale::linear));
   page += section("Larger groups", "The product, with more replicas on the same cores.", scaling_chart(rungs));
   page += section("All rungs", "", rung_table(results));
   if (attacks) page += attack_section(*attacks);

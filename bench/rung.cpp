@@ -13,6 +13,7 @@ const std::vector<Kind> kKinds = {
     {Protocol::pbft, 7, true, true},   {Protocol::pbft, 10, true, true},
 };
 constexpr Kind kTrusting{Protocol::raft, 3, false, false};
+const std::vector<std::uint32_t> kLoadsOverDistance = {1, 64, 256, 512, 1024};
 
 // Whether `pattern` matches all of `text`. A * matches any text.
 bool fits(std::string_view pattern, std::string_view text) {
@@ -72,8 +73,28 @@ std::vector<Rung> by_hand(const Choice& choice) {
   const auto or_else = [](const std::vector<std::uint32_t>& given, std::uint32_t otherwise) {
     return given.empty() ? std::vector{otherwise} : given;
   };
-  return combine(chosen_kinds(choice), {!choice.in_memory}, or_else(choice.bundles, product().bundle),
-                 or_else(choice.outstanding, product().outstanding), or_else(choice.payloads, product().payload_bytes));
+  // Over distance, one load says little.
+  const std::vector<std::uint32_t> bundles = or_else(choice.bundles, product().bundle);
+  const std::vector<std::uint32_t> loads = choice.outstanding.empty() && !choice.round_trips_ms.empty()
+                                               ? kLoadsOverDistance
+                                               : or_else(choice.outstanding, product().outstanding);
+  std::vector<Rung> rungs;
+  for (const std::uint32_t round_trip_ms : or_else(choice.round_trips_ms, 0)) {
+    for (Rung rung : combine(chosen_kinds(choice), {!choice.in_memory}, bundles, loads,
+                             or_else(choice.payloads, product().payload_bytes))) {
+      rung.round_trip_ms = round_trip_ms;
+      rung.loss_ppm = choice.loss_ppm;
+      rungs.push_back(rung);
+    }
+  }
+  return rungs;
+}
+
+std::vector<Rung> far_rungs() {
+  constexpr std::uint32_t kUsualRoundTripMs = 40;
+  std::vector<Rung> rungs = combine({kTrusting, product().kind}, {true}, {1}, kLoadsOverDistance, {kPayloads[0]});
+  for (Rung& rung : rungs) rung.round_trip_ms = kUsualRoundTripMs;
+  return rungs;
 }
 
 }  // namespace
@@ -105,7 +126,8 @@ std::string Rung::name(double open_loop_per_s) const {
   const std::string load =
       open_loop_per_s > 0 ? std::to_string(std::llround(open_loop_per_s)) + "/s" : "o" + std::to_string(outstanding);
   return kind.name() + (durable ? " durable" : " memory") + " b" + std::to_string(bundle) + " " + load + " " +
-         std::to_string(payload_bytes) + "B";
+         std::to_string(payload_bytes) + "B" + (round_trip_ms > 0 ? " " + std::to_string(round_trip_ms) + "ms" : "") +
+         (loss_ppm > 0 ? " lossy" : "");
 }
 
 const std::vector<Kind>& kinds() { return kKinds; }
@@ -135,12 +157,15 @@ std::vector<Rung> default_rungs() {
     });
   }
   add(product().kind, [](Rung& r) { r.payload_bytes = 1024; });
+  std::ranges::copy(far_rungs(), std::back_inserter(rungs));
   return rungs;
 }
 
 std::vector<Rung> all_rungs() {
   const auto list = [](const auto& figures) { return std::vector(std::begin(figures), std::end(figures)); };
-  return combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
+  std::vector<Rung> rungs = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
+  std::ranges::copy(far_rungs(), std::back_inserter(rungs));
+  return rungs;
 }
 
 bool is_part_of(std::string_view pattern, std::string_view name) {
@@ -148,7 +173,8 @@ bool is_part_of(std::string_view pattern, std::string_view name) {
 }
 
 bool Choice::is_by_hand() const {
-  return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory;
+  return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory ||
+         !round_trips_ms.empty() || loss_ppm > 0;
 }
 
 std::vector<Rung> choose(const Choice& choice) {

@@ -34,11 +34,14 @@ struct Rung {
   std::uint32_t bundle = 1;          // commands in a request
   std::uint32_t outstanding = 256;   // commands in flight, of all clients together
   std::uint32_t payload_bytes = 16;  // the mean size of a command
+  std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
+  std::uint32_t loss_ppm = 0;        // of the messages on every link
 
   bool operator==(const Rung&) const = default;
+  bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
   std::uint32_t requests_in_flight() const { return outstanding / bundle; }
   // The name that --only matches, such as "pbft-4 durable b1 o256 16B". For an open loop, the commands per second
-  // replace the number outstanding: "pbft-4 durable b1 1000/s 16B".
+  // replace the number outstanding: "pbft-4 durable b1 1000/s 16B". A round trip comes last: "... 16B 40ms".
   std::string name(double open_loop_per_s = 0) const;
 };
 
@@ -53,7 +56,7 @@ const Rung& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
 
 // These rungs take a few minutes, and cover each step of the ladder.
 std::vector<Rung> default_rungs();
-// Every combination, except those with fewer outstanding commands than one bundle holds.
+// Every combination, except those with fewer outstanding commands than one bundle holds. Then the rungs over 40 ms.
 std::vector<Rung> all_rungs();
 
 // Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.
@@ -65,6 +68,8 @@ struct Choice {
   std::optional<Protocol> protocol;                           // every kind of this protocol
   std::vector<std::uint32_t> replicas;                        // every kind of these sizes
   std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
+  std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
+  std::uint32_t loss_ppm = 0;
   bool in_memory = false;                                     // instead of durable
   std::string pattern;  // a part of a rung's name, in which * stands for anything; empty: all
 

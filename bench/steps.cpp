@@ -27,7 +27,7 @@ constexpr KindStep kKindSteps[] = {
     {"Raft: one more replica", kRaft, kRaftOfFour},
     {"two more phases, everybody to everybody", kRaftOfFour, kPbftUnsigned},
     {"a signature on every vote", kPbftUnsigned, kPbftVotes},
-    {"a signature on every request, checked by every replica", kPbftVotes, kPbft},
+    {"a signature on every request, checked by the primary", kPbftVotes, kPbft},
     {"a second liar: 7 replicas", kPbft, kPbftOfSeven},
     {"a third liar: 10 replicas", kPbftOfSeven, kPbftOfTen},
 };

@@ -69,6 +69,8 @@ Json rung_json(const RungResult& r) {
                {"bundle", r.rung.bundle},
                {"outstanding", r.open_loop_per_s > 0 ? Json(nullptr) : Json(r.rung.outstanding)},
                {"payload_bytes", r.rung.payload_bytes},
+               {"round_trip_ms", r.rung.round_trip_ms},
+               {"loss", static_cast<double>(r.rung.loss_ppm) / 1e6},
                {"open_loop_per_s", r.open_loop_per_s > 0 ? Json(r.open_loop_per_s) : Json(nullptr)},
                {"valid", !reason},
                {"invalid_reason", reason ? Json(*reason) : Json(nullptr)}};
@@ -134,6 +136,7 @@ void print_rung(const RungResult& r) {
             << std::setw(8) << figure(r.floor.cpu_us_per_command) << std::setw(8)
             << (share ? bench::percent(*share) : "-") << std::setw(8) << figure(r.requests_per_slot.median)
             << std::setw(6) << std::to_string(r.valid_windows()) + "/" + std::to_string(r.windows.size());
+  if (r.rung.round_trip_ms > 0) std::cout << "  " << figure(r.p50_in_round_trips()) << " round trips";
   if (r.rung.kind.is_insecure()) std::cout << "  INSECURE";
   if (const auto reason = r.invalid_reason()) std::cout << "  INVALID: " << *reason;
   std::cout << "\n";
@@ -181,7 +184,7 @@ void print_bench(const Calibration& calibration, const std::vector<RungResult>& 
   print_steps(results);
   std::cout << "\nb: commands in a request, o: commands outstanding. Values are medians of the valid windows.\nCPU: "
                "per command, over all "
-               "replicas and clients. First floor: the synced transactions and signatures that run in sequence "
+               "replicas and clients. First floor: the round trips, synced transactions and signatures that run in sequence "
                "(ms).\nSecond floor: all signatures (us). of it: the share reached of the throughput that this floor "
                "allows on all cores.\nbatch: "
                "requests in a slot. INSECURE rungs only show where the cost comes from.\n";

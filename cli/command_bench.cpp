@@ -22,7 +22,7 @@ namespace {
 
 struct BenchArguments {
   bench::Choice choice;
-  std::string engine, report, attacker;
+  std::string engine, report, attacker, loss = "0";
   std::uint32_t windows = 5, window_ms = 1000, warm_up_ms = 1000;
   double open_loop = 0;
   bool attack = false;
@@ -35,6 +35,9 @@ void check(const bench::Rung& rung) {
     throw UserError("--replicas " + std::to_string(rung.kind.replicas) + ": a " + std::string(engine.name) +
                     " group has " + std::to_string(engine.least_replicas) + " to " + std::to_string(kMostReplicas));
   }
+  if (rung.round_trip_ms % 2 != 0)
+    throw UserError("--round-trip-ms " + std::to_string(rung.round_trip_ms) + ": give an even number");
+  if (rung.loss_ppm == LinkFault::kAllLost) throw UserError("--loss: nothing would arrive; give a share such as 1%");
   // A request must fit into a batch, and be kept with its results.
   if (std::size_t{rung.bundle} * (rung.payload_bytes + 4) + 4 > kMaxRequestBodyBytes) {
     throw UserError(name + ": the request would be too large; lower --bundle or --payload");
@@ -43,6 +46,7 @@ void check(const bench::Rung& rung) {
 
 std::vector<bench::Rung> chosen_rungs(const BenchArguments& a) {
   bench::Choice choice = a.choice;
+  choice.loss_ppm = parse_loss(a.loss);
   if (!a.engine.empty()) choice.protocol = a.engine == "raft" ? bench::Protocol::raft : bench::Protocol::pbft;
   if (choice.full && choice.is_by_hand())
     throw UserError("--full runs every rung; leave it out to choose some by hand");
@@ -72,6 +76,8 @@ bench::Rung attacked_group(const BenchArguments& a) {
   take(choice.bundles, rung.bundle, "--bundle");
   take(choice.outstanding, rung.outstanding, "--outstanding");
   take(choice.payloads, rung.payload_bytes, "--payload");
+  take(choice.round_trips_ms, rung.round_trip_ms, "--round-trip-ms");
+  rung.loss_ppm = parse_loss(a.loss);
   rung.durable = !choice.in_memory;
   if (rung.outstanding < rung.bundle) {
     throw UserError("--outstanding counts commands: it must not be less than --bundle");
@@ -192,7 +198,7 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   command.add_flag(
       "--attack", a->attack,
       "measure only throughput under attack by lying replicas and by clients, "
-      "compared with the group without a fault; --replicas, --bundle, --outstanding and --payload change the "
+      "compared with the group without a fault; --replicas, --bundle, --outstanding, --payload, --round-trip-ms and --loss change the "
       "group, --only chooses attacks");
   command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
   command.add_option("--report", a->report, "also write a page with charts to this file");
@@ -209,6 +215,10 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--payload", choice.payloads, "custom setups: average bytes per command")
       .comma_separated()
       .range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload);
+  command.add_option("--round-trip-ms", choice.round_trips_ms, "custom setups: the time there and back on every link")
+      .comma_separated()
+      .range(0, 1000);
+  command.add_option("--loss", a->loss, "custom setups: the share of messages that every link loses, such as 1%");
   command.add_flag("--in-memory", choice.in_memory, "custom setups: keep stores in memory and sync nothing");
   command.add_option("--windows", a->windows, "measuring windows per setup").range(1, 1000).show_default();
   command.add_option("--window-ms", a->window_ms, "length of a window").range(50, 600000).show_default();

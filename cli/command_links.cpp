@@ -18,36 +18,33 @@ struct LinksArguments {
   std::string loss = "0", between;
 };
 
-std::uint32_t parse_loss(const std::string& text) {
-  const bool is_percent = text.ends_with('%');
-  const char* const end = text.data() + text.size() - (is_percent ? 1 : 0);
-  double share = -1;
-  const bool is_number = std::from_chars(text.data(), end, share).ptr == end;
-  if (is_percent || share > 1) share /= 100;
-  if (!is_number || !(share >= 0 && share <= 1))
-    throw UserError("--loss " + text + ": give a share such as 0.01 or 1%; 1 or 100% cuts the links");
-  return static_cast<std::uint32_t>(std::lround(share * LinkFault::kAllLost));
-}
-
 // Parses "0:1,2,3".
 std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const Harbor& harbor) {
   const auto wrong = [&](const std::string& why) {
-    return UserError("--between '" + text + "': " + why + "; write the two sides as 0:1,2, with replicas from " +
+    return UserError("--between '" + text + "': " + why + "; write the two sides as 0:1,2 or clients:0, with replicas from " +
                      ids_of(harbor.config));
   };
   if (std::ranges::count(text, ':') != 1) throw wrong("there must be two sides");
   std::array<std::set<ReplicaId>, 2> sides;
   for (std::size_t at = 0; at <= text.size();) {
     const std::size_t end = std::min(text.find_first_of(",:", at), text.size());
-    ReplicaId id;
-    const auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id.value);
-    if (error != std::errc() || stop != text.data() + end) throw wrong("a replica's number is missing");
-    if (!harbor.config.replicas.contains(id)) throw wrong("there is no replica " + std::to_string(id.value));
+    const std::string word = text.substr(at, end - at);
+    ReplicaId id = kAllClients;
+    if (word != "clients") {
+      const auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id.value);
+      if (error != std::errc() || stop != text.data() + end) throw wrong("a replica's number is missing");
+      if (!harbor.config.replicas.contains(id)) throw wrong("there is no replica " + word);
+    }
     if (sides[0].contains(id) || !sides[at > text.find(':') ? 1 : 0].insert(id).second)
-      throw wrong("replica " + std::to_string(id.value) + " is named twice");
+      throw wrong((id == kAllClients ? "" : "replica ") + word + " is named twice");
     at = end + 1;
   }
   return sides;
+}
+
+std::string side_in_words(std::set<ReplicaId> side) {
+  if (side.erase(kAllClients) == 0) return listed(side);
+  return side.empty() ? "clients" : listed(side) + ", clients";
 }
 
 std::string link_in_words(const LinkFault& fault) {
@@ -69,7 +66,7 @@ int links(const GlobalOptions& options, const LinksArguments& a) {
     deaf = set_links(harbor, fault, options.timeout_or(5));
   } else {
     const auto [one, other] = parse_between(a.between, harbor);
-    which = "the links between " + listed(one) + " and " + listed(other);
+    which = "the links between " + side_in_words(one) + " and " + side_in_words(other);
     deaf = set_links(harbor, one, other, fault, options.timeout_or(5));
   }
   if (options.json) {
@@ -90,14 +87,25 @@ int links(const GlobalOptions& options, const LinksArguments& a) {
 
 }  // namespace
 
+std::uint32_t parse_loss(const std::string& text) {
+  const bool is_percent = text.ends_with('%');
+  const char* const end = text.data() + text.size() - (is_percent ? 1 : 0);
+  double share = -1;
+  const bool is_number = std::from_chars(text.data(), end, share).ptr == end;
+  if (is_percent || share > 1) share /= 100;
+  if (!is_number || !(share >= 0 && share <= 1))
+    throw UserError("--loss " + text + ": give a share such as 0.01 or 1%; 1 or 100% cuts the links");
+  return static_cast<std::uint32_t>(std::lround(share * LinkFault::kAllLost));
+}
+
 void add_links_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand(
-      "links", "slow down or cut the links between running replicas; without options, heal them (fault injection)");
+      "links", "slow down or cut the links of running replicas; without options, heal them (fault injection)");
   const auto a = std::make_shared<LinksArguments>();
   command.add_option("--delay-ms", a->delay_ms, "in each direction").range(0, LinkFault::kLongestMs);
   command.add_option("--jitter-ms", a->jitter_ms, "up to this much more, at random").range(0, LinkFault::kLongestMs);
   command.add_option("--loss", a->loss, "the share of messages that is lost, such as 0.01 or 1%; 1 cuts the links");
-  command.add_option("--between", a->between, "IDS:IDS, such as 0:1,2,3; other links stay as they are (default: all)")
+  command.add_option("--between", a->between, "IDS:IDS, such as 0:1,2,3 or clients:0; other links stay as they are (default: all, those of clients too)")
       .not_empty("name two sides, such as 0:1,2,3");
   command.runs([&options, a] { return links(options, *a); });
 }

@@ -29,6 +29,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options);
 void add_audit_command(Subcommand app, const GlobalOptions& options);
 void add_evidence_command(Subcommand app, const GlobalOptions& options);
 void add_receipt_command(Subcommand app, const GlobalOptions& options);
+std::uint32_t parse_loss(const std::string& text);  // in parts per million; throws UserError
 void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);
 void add_bench_command(Subcommand app, const GlobalOptions& options);

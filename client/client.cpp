@@ -5,6 +5,7 @@
 #include "client/receipts.hpp"
 #include "crypto/batch.hpp"
 #include "replication/mutant.hpp"
+#include "replication/pace.hpp"
 
 namespace breakwater {
 
@@ -19,6 +20,13 @@ constexpr auto kMuchLater = std::chrono::milliseconds(10);  // late: twice the f
 constexpr auto kLongestPause = std::chrono::milliseconds(4000);
 constexpr auto kLookPause = std::chrono::milliseconds(100);     // between two searches for the leader
 constexpr auto kReceiptPause = std::chrono::milliseconds(100);  // before replicas are asked again for signed replies
+
+constexpr auto kBetweenEchoes = std::chrono::milliseconds(500);
+constexpr int kRoundTripsOfRequest = 3;  // PBFT needs two and a half
+
+std::uint64_t stamp_of(Client::Clock::time_point time) {
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
+}
 
 std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
 
@@ -57,6 +65,8 @@ void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
   respondents_ = Respondents(quorums_);
   confidence_ = {};
   claimed_views_.clear();
+  round_trips_ = {};
+  next_echo_ = {};
   greet();
   for (auto& [number, pending] : pending_) {
     seal(pending);
@@ -111,21 +121,44 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending.pause = first_pause();
   pending.next_send = now + pending.pause;
   pending.was_for_one = confidence_.is_given();
+  measure_distance(now);
+  if (pending.was_for_one) send_notices(pending.request);
   if (pending.was_for_one) send_to_first_choice(pending.frame);
   else send_to_all(pending.frame);
   note_due(pending);
   pending_.emplace(number, std::move(pending));
 }
 
+// A program that returns no echo does not know notices either.
+void Client::send_notices(const Request& request) {
+  const std::optional<ReplicaId> primary = guide_->first_choice(believed_view());
+  if (!sends_hints_ || !primary || !guide_->sends_notices()) return;
+  const Bytes frame = encode_frame(notice_of(request));
+  for (const ReplicaId id : quorums_.ids()) {
+    if (id != *primary && round_trips_.has_answered(id)) transport_.send(id, frame);
+  }
+}
+
+void Client::measure_distance(Clock::time_point now) {
+  if (!sends_hints_ || now < next_echo_) return;
+  next_echo_ = now + kBetweenEchoes;
+  send_to_all(encode_frame(Echo{stamp_of(now)}));
+}
+
 Client::Clock::duration Client::first_pause() const {
-  if (usual_latency_ == Clock::duration::zero()) return kFirstPause;
-  const auto pause = std::clamp<Clock::duration>(kUsualLatencies * usual_latency_, kShortestPause, kFirstPause);
-  return std::max(pause, std::min<Clock::duration>(2 * usual_latency_, kBusyPause));
+  if (usual_latency_ == Clock::duration::zero()) return kFirstPause + way_;
+  const auto pause =
+      std::clamp<Clock::duration>(kUsualLatencies * usual_latency_, kShortestPause + way_, kFirstPause + way_);
+  return std::max(pause, std::min<Clock::duration>(2 * usual_latency_, kBusyPause + way_));
 }
 
 void Client::receive(Clock::time_point now) {
   transport_.poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
     if (is_chain_frame(frame)) return take_about_chain(from, frame);
+    if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
+      if (const Echo* echo = std::get_if<Echo>(&*hint)) on_echo(from, *echo, now);
+      return;
+    }
     auto answer = decode_answer_frame(frame);
     if (!answer) return;  // ignore a malformed answer
     if (Reply* reply = std::get_if<Reply>(&*answer)) {
@@ -136,6 +169,12 @@ void Client::receive(Clock::time_point now) {
       if (guide_->heard(from, *report)) redirect();
     }
   });
+}
+
+void Client::on_echo(ReplicaId from, const Echo& echo, Clock::time_point now) {
+  round_trips_.returned(from, echo.sent, stamp_of(now));
+  const Pace pace{.round_trip = round_trips_.to_quorum(quorums_, quorums_.n, stamp_of(now))};
+  way_ = std::chrono::microseconds(pace.is_far() ? kRoundTripsOfRequest * pace.round_trip : 0);
 }
 
 void Client::take_about_chain(ReplicaId from, ByteView frame) {
@@ -242,7 +281,7 @@ void Client::ask_everybody(Pending& pending, Clock::time_point now) {
   }
   if (!pending.outcome && !pending.told_all) pending.told_all = now;
   send_to_all(pending.frame);
-  pending.pause = std::min<Clock::duration>(pending.pause * 2, kLongestPause);
+  pending.pause = std::max(way_, std::min<Clock::duration>(pending.pause * 2, kLongestPause));
   pending.next_send = now + pending.pause;
   note_due(pending);
 }
@@ -251,8 +290,10 @@ void Client::ask_everybody(Pending& pending, Clock::time_point now) {
 // all replicas would only slow the group. A liar can gain at most kBusyPause from this.
 void Client::wait_while_line_moves(Pending& pending) const {
   const auto& [number, at] = last_served_;
-  if (pending.told_all || pending.first_reply || number > pending.request.number) return;
-  pending.next_send = std::max(pending.next_send, std::min(at + pending.pause, pending.started + kBusyPause));
+  if (pending.told_all) return;
+  pending.next_send = std::max(pending.next_send, pending.started + way_);  // the distance may have been unknown
+  if (pending.first_reply || number > pending.request.number) return;
+  pending.next_send = std::max(pending.next_send, std::min(at + pending.pause, pending.started + kBusyPause + way_));
 }
 
 // Records the earliest time at which drive() has work to do.

@@ -14,6 +14,7 @@
 #include "crypto/signer.hpp"
 #include "net/codec.hpp"
 #include "net/transport.hpp"
+#include "replication/round_trips.hpp"
 
 namespace breakwater {
 
@@ -58,6 +59,10 @@ class Client {
   };
   void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
                      std::optional<Signers> signers = {});
+
+  // From now on, the client measures its distance while it has requests, and waits longer if that is long. It also
+  // sends a notice of each request to the backups, which saves them the check of its signature.
+  void send_hints() { sends_hints_ = true; }
 
   // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
   std::function<void(const ChainAnswer&)> on_borders;
@@ -119,6 +124,9 @@ class Client {
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
   void redirect();
+  void send_notices(const Request& request);
+  void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);
+  void measure_distance(Clock::time_point now);
   Clock::duration first_pause() const;
   void learn_from(const Pending& pending, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
@@ -146,6 +154,10 @@ class Client {
   std::map<RequestNumber, Pending> pending_;
   std::map<ReplicaId, ViewNumber> claimed_views_;
   std::map<ReplicaId, RequestNumber> last_requests_;  // since the last greet()
+  bool sends_hints_ = false;
+  RoundTrips round_trips_;
+  Clock::duration way_{};  // what distance adds to each pause
+  Clock::time_point next_echo_;
   Clock::time_point next_look_;
   Clock::time_point next_due_;  // when a pending request must next be resent or given up
 };

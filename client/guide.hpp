@@ -18,6 +18,8 @@ class Guide {
   virtual Quorums quorums() const = 0;
   // Whether replicas want a client's signature on its requests.
   virtual bool signs_requests() const = 0;
+  // Whether the replicas that do not order requests would check that signature.
+  virtual bool sends_notices() const { return false; }
 
   // The replica that orders requests, as far as is known; `view` is what the client believes to be the view or term.
   virtual std::optional<ReplicaId> first_choice(ViewNumber view) const = 0;

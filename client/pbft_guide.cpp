@@ -10,6 +10,7 @@ class PbftGuide final : public Guide {
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return true; }
+  bool sends_notices() const override { return true; }
   std::optional<ReplicaId> first_choice(ViewNumber view) const override { return quorums_.in_turn(view.value); }
   bool is_looking() const override { return false; }
   bool heard(ReplicaId, const Reply&) override { return false; }

@@ -79,6 +79,8 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     // Without an outer signature, only the channel identifies the sender, and that proves nothing to others.
     if (!has_outer) return dropped(RejectReason::bad_nested_signature);
     // More than f liars could tell a correct replica another key of that version. So this convicts nobody.
+    // A correct replica may pass such a proposal on, because the client has sent it a notice.
+    if (is_later_key && message->sender() != channel_sender) return dropped(RejectReason::not_permitted);
     if (is_later_key) return unsigned_lie(RejectReason::bad_nested_signature);
     return {.signed_lie = mint(SignedLie{std::move(message)})};
   }

@@ -55,6 +55,10 @@ RequestPtr decode_request(Reader& in, bool is_signed) {
 
 Digest request_body_digest(ByteView body) { return hash("request", body); }
 
+Notice notice_of(const Request& request) {
+  return {request.number, hash("notice", request.digest.view(), request.signature.view())};
+}
+
 Request make_request(ClientId client, RequestNumber number, Bytes body, Signature signature) {
   const Digest digest = request_body_digest(body);
   return {client, number, std::move(body), signature, digest};

@@ -21,6 +21,7 @@ class SigningAsTold final : public Guide {
 
   Quorums quorums() const override { return guide_->quorums(); }
   bool signs_requests() const override { return signs_requests_; }
+  bool sends_notices() const override { return signs_requests_ && guide_->sends_notices(); }
   std::optional<ReplicaId> first_choice(ViewNumber view) const override { return guide_->first_choice(view); }
   bool is_looking() const override { return guide_->is_looking(); }
   bool heard(ReplicaId from, const Reply& reply) override { return guide_->heard(from, reply); }

@@ -94,6 +94,7 @@ HarborClient::HarborClient(const Harbor& harbor, const std::string& name, const 
   const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
   const ClientIdentity identity{id, harbor.config.cluster, nonce, entry.version};
   client_ = std::make_unique<Client>(identity, guide_of(harbor.config, bench_), *transport_, *signer_);
+  client_->send_hints();
   client_->on_borders = [this](const ChainAnswer& answer) {
     std::ignore = chain_.follow(answer.borders);  // a false border changes nothing
     has_news_ |= chain_.latest().configuration.number != followed_;

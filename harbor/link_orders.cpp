@@ -45,14 +45,17 @@ std::set<ReplicaId> set_links(const Harbor& harbor, const std::set<ReplicaId>& o
   std::map<ReplicaId, LinkOrder> orders;
   for (const ReplicaId a : one) {
     for (const ReplicaId b : other) {
-      if (a != b) orders[a].links[b] = orders[b].links[a] = fault;
+      if (a == b) continue;
+      if (std::max(a, b) == kAllClients) orders[std::min(a, b)].clients = fault;
+      else orders[a].links[b] = orders[b].links[a] = fault;
     }
   }
   return tell(harbor, orders, timeout);
 }
 
 std::set<ReplicaId> set_links(const Harbor& harbor, LinkFault fault, std::chrono::milliseconds timeout) {
-  const std::vector<ReplicaId> ids = harbor.quorums().ids();
+  std::vector<ReplicaId> ids = harbor.quorums().ids();
+  ids.push_back(kAllClients);
   return set_links(harbor, {ids.begin(), ids.end()}, {ids.begin(), ids.end()}, fault, timeout);
 }
 

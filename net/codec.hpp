@@ -43,6 +43,17 @@ Bytes encode_chain_frame(const ChainMessage::Body& body);
 bool is_chain_frame(ByteView frame);
 std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame);
 
+// Hints, on any connection. Losing them costs only time.
+struct Echo {
+  std::uint64_t sent = 0;  // by the asker's clock
+  bool is_answer = false;
+};
+using Hint = std::variant<Echo, Notice>;
+Bytes encode_frame(const Echo& echo);
+Bytes encode_frame(const Notice& notice);
+// Returns nothing, and at once, for any other frame.
+std::optional<Hint> decode_hint_frame(ByteView frame);
+
 // Between a client and a replica.
 struct EventQuestion {
   std::uint64_t after = 0;  // the number of the last event that the asker has
@@ -65,6 +76,7 @@ inline constexpr LinkFault kCut{.loss_ppm = LinkFault::kAllLost};
 // Fault injection, by an operator only: from now on, the replica's links to these peers are like this.
 struct LinkOrder {
   std::map<ReplicaId, LinkFault> links;
+  std::optional<LinkFault> clients = {};  // for requests, hints and replies; other frames always pass
 };
 // Claims about other replicas are sets, so that each counts once, however often a liar repeats it.
 struct StatusReport {

@@ -155,16 +155,25 @@ StatusQuery read(const wire::client::StatusQuery& in) {
   return query;
 }
 
+std::optional<LinkFault> read(const wire::client::Link& in) {
+  if (std::max(in.delay_ms(), in.jitter_ms()) > LinkFault::kLongestMs || in.loss_ppm() > LinkFault::kAllLost ||
+      in.peer() >= Quorums::kIdLimit)
+    return std::nullopt;
+  return LinkFault{in.delay_ms(), in.jitter_ms(), in.loss_ppm()};
+}
+
 std::expected<ClientFrame, RejectReason> read(const wire::client::LinkOrder& in) {
   if (wire::size_of(in.links()) > kMaxSigners) return std::unexpected(RejectReason::oversized);
   LinkOrder order;
   for (std::size_t i = 0; i < wire::size_of(in.links()); ++i) {
     const wire::client::Link link = wire::element(*in.links(), i);
-    if (std::max(link.delay_ms(), link.jitter_ms()) > LinkFault::kLongestMs || link.loss_ppm() > LinkFault::kAllLost ||
-        link.peer() >= Quorums::kIdLimit)
-      return std::unexpected(RejectReason::malformed);
-    order.links[ReplicaId(link.peer())] = {link.delay_ms(), link.jitter_ms(), link.loss_ppm()};
+    const std::optional<LinkFault> fault = read(link);
+    if (!fault) return std::unexpected(RejectReason::malformed);
+    order.links[ReplicaId(link.peer())] = *fault;
   }
+  if (in.clients() == nullptr) return order;
+  order.clients = read(*in.clients());
+  if (!order.clients) return std::unexpected(RejectReason::malformed);
   return order;
 }
 
@@ -193,7 +202,11 @@ Bytes encode_frame(const LinkOrder& order) {
   std::vector<wire::client::Link> links;
   links.reserve(order.links.size());
   for (const auto& [peer, f] : order.links) links.emplace_back(peer.value, f.delay_ms, f.jitter_ms, f.loss_ppm);
-  return seal(builder, Kind::LinkOrder, wire::client::CreateLinkOrder(builder, builder.CreateVectorOfStructs(links)));
+  const LinkFault fault = order.clients.value_or(LinkFault{});
+  const wire::client::Link clients(0, fault.delay_ms, fault.jitter_ms, fault.loss_ppm);
+  const auto links_at = builder.CreateVectorOfStructs(links);
+  return seal(builder, Kind::LinkOrder,
+              wire::client::CreateLinkOrder(builder, links_at, order.clients ? &clients : nullptr));
 }
 
 Bytes encode_frame(const Reply& reply) {

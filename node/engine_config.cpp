@@ -39,6 +39,7 @@ raft::Config raft_config(const Era& era, ReplicaId self) {
   config.archive_retention = p.archive_retention;
   config.max_batch_requests = p.max_batch_requests;
   config.pipeline = p.pipeline;
+  config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.election_timeout_ticks = p.ticks(p.election_timeout_ms);
   config.heartbeat_ticks = p.ticks(p.heartbeat_ms);
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;

@@ -31,8 +31,6 @@ std::string mend_of_a_lost_store(const NodeParts& parts) {
   return "run: " + rejoin_command(parts.store.where(), parts.self);
 }
 
-std::uint64_t nanoseconds(std::chrono::nanoseconds duration) { return static_cast<std::uint64_t>(duration.count()); }
-
 AgreedTime wall_clock(const Clocks& clocks) {
   const auto since_epoch = clocks.wall().time_since_epoch();
   return AgreedTime(
@@ -86,6 +84,7 @@ void Node::take_station() {
   chain_service_.forget_inquiries();
   std::vector<ReplicaId> peers;
   std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
+  pace_meter_ = PaceMeter(quorums_, peers);
   parts_.vitals.begin_configuration(std::move(peers), replica_.executed());
   diary_.narrator().begin_configuration(replica_.executed());
 }
@@ -97,6 +96,7 @@ void Node::watch_replica() {
       if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
     }
     parts_.vitals.executed(slot.sequence);
+    pace_meter_.slot_cost().slot_executed();
     diary_.narrator().executed(slot, answers);
     events_.executed(slot.sequence, answers, parts_.host.clients());
     const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
@@ -106,6 +106,10 @@ void Node::watch_replica() {
   };
   replica_.on_read = [this](const Request& read, const Application::Done& done) {
     intake_.charge(Payer::of(read.client), done.work * kNanosecondsPerWork);
+  };
+  replica_.on_bad_hearsay = [this](const Message& proposal) {
+    parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
+                    proposal.sender().value, proposal.step()->slot.value);
   };
   replica_.on_evidence = [this](const EvidenceFound& found) {
     events_.evidence(found);
@@ -175,12 +179,18 @@ bool Node::take_input() {
 std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
   parts_.host.outlet().release(now);
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min(next_tick_, parts_.host.links().due()) - now);
+  Links& links = parts_.host.links();
+  links.release(Links::Way::from_clients, now,
+                [this](const FromClient& from, ByteView frame) { on_arrival(Payer::of(from.client), frame, from.route); });
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
   const std::chrono::milliseconds none(0);
-  return transport().poll(
-      may_wait && intake_.empty() ? std::max(left, none) : none, kMaxFramesAtOnce,
+  const bool waits = may_wait && intake_.empty();
+  const std::size_t frames = transport().poll(
+      waits ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](FromReplica from, ByteView frame) { on_arrival(Payer::of(from.replica), frame, {}); },
-      [this](const FromClient& from, ByteView frame) { on_arrival(Payer::of(from.client), frame, from.route); });
+      [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
+  if (waits) pace_meter_.slot_cost().waited(parts_.clocks.steady() - now);
+  return frames;
 }
 
 void Node::serve() {
@@ -221,10 +231,14 @@ void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
 std::expected<void, StoreError> Node::perform() {
   if (beginning_) return {};  // the engine got no input, and must send nothing
   const Clock::time_point begun = parts_.clocks.steady();
+  if (begun >= wake_at_) wake_at_ = Clock::time_point::max();
+  replica_.keep_pace(pace_meter_.pace(begun));
   auto done = parts_.succession.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
-  effects_time_ += parts_.clocks.steady() - begun;
+  const Clock::duration took = parts_.clocks.steady() - begun;
+  effects_time_ += took;
+  pace_meter_.slot_cost().worked_on_slots(took);
   return done;
 }
 
@@ -258,6 +272,9 @@ std::expected<void, StoreError> Node::tick() {
     beginning_.reset();
   }
   if (auto kept = keep_rules(); !kept) return kept;
+  if (const auto echo = pace_meter_.tick(parts_.clocks.steady()); echo && votes())
+    parts_.host.outlet().send_frame(echo->first, encode_frame(echo->second));
+  replica_.check_late(parts_.host.kit().authenticator());
   parts_.succession.tick(wall_clock(parts_.clocks));
   auto done = perform();
   if (!done) return done;
@@ -354,179 +371,6 @@ std::expected<void, StoreError> Node::keep_rules() {
   if (!kept && !kept.error().no_room) return kept;
   are_rules_kept_ = kept.has_value();
   return {};
-}
-
-// --- the gate
-
-void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
-  // The others cannot know that this member has not reached the border yet, so their votes are no waste.
-  if (payer.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
-  const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
-  auto reason = intake_.refusal(payer, frame.size(), now);
-  if (reason && !payer.is_replica) transport().wasted(ClientId(payer.id));
-  const std::size_t expected = intake_.bytes_of(payer) + frame.size();
-  if (!reason) {
-    reason = intake_.push(payer, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
-  }
-  // A full queue may have dropped the input of another sender instead.
-  const std::size_t lost = expected - intake_.bytes_of(payer);
-  if (lost > 0 && payer.is_replica) transport().wasted(ReplicaId(payer.id), lost);
-  if (reason) replica_.count_rejected(*reason);
-}
-
-void Node::on_replica_frame(ReplicaId from, ByteView frame) {
-  if (parts_.host.links().is_cut(from)) {
-    return replica_.count_rejected(RejectReason::partitioned);
-  }
-  last_heard_[from] = parts_.clocks.steady();
-  const std::expected<MessagePtr, RejectReason> message = parts_.host.kit().decode(frame, from);
-  if (!message) return replica_.count_rejected(message.error());
-  // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
-  const bool is_own = (*message)->sender() == parts_.self;
-  if (is_own && votes() && !parts_.host.byzantine().empty()) return replica_.count_rejected(RejectReason::from_self);
-  if (beginning_) {
-    if ((*message)->sender() == from) beginning_->heard(**message);
-    return;
-  }
-  if (take_about_chain(from, **message)) return;
-  parts_.vitals.note_vote(from, **message);  // the engine admits no vote that comes after the decision
-  const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message);
-  if (!admitted) return replica_.count_rejected(admitted.error());
-  if ((*message)->sender() == from) {
-    parts_.vitals.note_proposal(**message);
-    diary_.narrator().heard(**message);
-  }
-  submit(Payer::of(from), *admitted, frame.size());
-}
-
-bool Node::take_about_chain(ReplicaId from, const Message& message) {
-  if (const auto* vote = chain_body<EndVote>(message)) was_submitted_ = parts_.succession.take(from, *vote);
-  else if (const auto* answer = chain_body<ChainAnswer>(message)) was_submitted_ = parts_.succession.take(*answer);
-  else return false;
-  peer_was_heard_ |= was_submitted_;
-  return true;
-}
-
-void Node::on_client_frame(const FromClient& from, ByteView frame) {
-  if (const auto taken = chain_service_.take(from, frame); taken != ChainService::Taken::no) {
-    was_submitted_ = taken == ChainService::Taken::useful;
-    if (!was_submitted_) transport().wasted(from.client);
-    return;
-  }
-  std::expected<ClientFrame, RejectReason> decoded =
-      decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
-  if (!decoded) {
-    transport().wasted(from.client);
-    return replica_.count_rejected(decoded.error());
-  }
-  if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
-    transport().wasted(from.client);
-    return on_status_query(from, *query);
-  }
-  if (const auto* order = std::get_if<LinkOrder>(&*decoded)) return on_link_order(from, *order);
-  submit(Payer::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
-}
-
-std::optional<RejectReason> Node::refusal_of(const FromClient& from, const RequestHead& request) {
-  if (request.client != from.client) return RejectReason::sender_mismatch;
-  // Record the route even if the request is already pending, because the client may have reconnected.
-  parts_.host.routes().asked(from.client, request.number, from.route);
-  if (beginning_) return RejectReason::overloaded;  // the client asks again
-  return replica_.admit(request);
-}
-
-// Threads check only requests and proposals, which have nearly all signatures. Any other message may come from several
-// peers at once. If it waited for a thread, its copies would be admitted too, and correct peers would be charged.
-void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
-  was_submitted_ = true;
-  const auto* message = std::get_if<MessagePtr>(&input);
-  // A proposal takes only a free thread, so that a liar cannot pile up copies that were all admitted.
-  const bool is_for_threads = message == nullptr ? pool_->has_threads()
-                                                 : (*message)->name() == "pre-prepare" &&
-                                                       pool_->pending() < parts_.host.latest().protocol.verify_threads;
-  if (!is_for_threads) return on_checked({payer, pool_->check(payer, std::move(input)), bytes, {}});
-  if (const auto reason = pool_->submit(payer, std::move(input), bytes)) replica_.count_rejected(*reason);
-}
-
-void Node::on_checked(VerificationPool::Done done) {
-  // A liar's copy may overtake a correct primary's proposal, so the thread's time is not held against the sender.
-  // At most one copy for each thread gets that excuse.
-  const auto* message = std::get_if<Authenticated>(&done.result);
-  const bool is_late = pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
-  const bool was_useful = step(done.payer, std::move(done.result)) && !is_late;
-  const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.payer);
-  if (!was_useful) waste(done.payer, cost, done.bytes);
-}
-
-// Returns whether the input was useful (replication/waste.hpp).
-bool Node::step(const Payer& payer, VerificationPool::Result result) {
-  if (auto* message = std::get_if<Authenticated>(&result)) {
-    if (message->dropped && proves_fault(*message->dropped)) on_fault(payer);
-    peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
-    return replica_.step(std::move(*message));
-  }
-  auto& request = std::get<VerificationPool::RequestResult>(result);
-  if (request) return replica_.request(std::move(*request));
-  if (proves_fault(request.error())) on_fault(payer);
-  replica_.count_rejected(request.error());
-  return false;
-}
-
-void Node::on_fault(const Payer& payer) {
-  const std::size_t dropped =
-      intake_.fault(payer, nanoseconds(parts_.clocks.steady().time_since_epoch())) + pool_->drop(payer);
-  count_throttled(dropped);
-}
-
-void Node::count_throttled(std::size_t dropped) {
-  for (std::size_t i = 0; i < dropped; ++i) replica_.count_rejected(RejectReason::throttled);
-}
-
-// A status report confirms the order.
-void Node::on_link_order(const FromClient& from, const LinkOrder& order) {
-  if (!parts_.cluster.fault_injection || !parts_.host.has_role(from.client, ClientRole::operator_role)) {
-    return replica_.count_rejected(RejectReason::not_permitted);
-  }
-  if (Links& links = parts_.host.links(); links.set(order)) {
-    parts_.log.warn("*** FAULT INJECTION: cut links to [{}], slow or lossy links to [{}] ***",
-                    listed(links.peers(true)), listed(links.peers(false)));
-  }
-  report_.reset();
-  on_status_query(from, StatusQuery{false});
-}
-
-void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
-  parts_.host.routes().wants_silence(from.client, from.route, query.silence);
-  const bool is_paced = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
-  StatusReport& report = is_paced ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
-  report.last_request =
-      std::max(replica_.last_request(from.client), RequestNumber(parts_.host.latest().protocol.lowest_request));
-  // Events show bookings, and a desk may not see those of the others.
-  const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
-                         parts_.host.has_role(from.client, ClientRole::reader);
-  report.events = query.events && may_watch ? diary_.read(*query.events, replica_.executed()) : "";
-  transport().reply(from.route, encode_frame(report));
-}
-
-// A digest hashes all changed leaves. Desks may use at most a twentieth of a replica's time for that.
-StatusReport& Node::recent_report_with_digest() {
-  const Clock::time_point begun = parts_.clocks.steady();
-  if (begun < next_digest_) return digest_report_;
-  digest_report_ = report_of_this_tick(true);
-  next_digest_ = begun + std::min<Clock::duration>(20 * (parts_.clocks.steady() - begun), std::chrono::seconds(1));
-  return digest_report_;
-}
-
-StatusReport& Node::report_of_this_tick(bool with_state_digest) {
-  if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
-  report_ = make_status_report(sources_, with_state_digest);
-  report_->unheard = unheard();
-  report_->counters.emplace_back("first_event", diary_.first());
-  if (beginning_) {
-    report_->role = "joining";
-    report_->waiting_for = beginning_->waiting_for();
-  }
-  return *report_;
 }
 
 }  // namespace breakwater

@@ -12,6 +12,7 @@
 #include "node/diary.hpp"
 #include "node/event_log.hpp"
 #include "node/health.hpp"
+#include "node/pace_meter.hpp"
 #include "node/serving_time.hpp"
 #include "node/status_report.hpp"
 #include "node/stop_signals.hpp"
@@ -60,6 +61,8 @@ class Node {
  private:
   using Clock = std::chrono::steady_clock;
 
+  static std::uint64_t nanoseconds(std::chrono::nanoseconds time) { return static_cast<std::uint64_t>(time.count()); }
+
   // A raw input that waits for its turn.
   struct Input {
     Bytes frame;
@@ -67,6 +70,8 @@ class Node {
   };
 
   // The gate. A frame may be hostile, but the identity of its channel can be trusted.
+  void on_client_link(const FromClient& from, ByteView frame);
+  void on_hint(const Payer& payer, const Hint& hint, const ClientRoute& route);
   void on_arrival(const Payer& payer, ByteView frame, ClientRoute route);
   void on_replica_frame(ReplicaId from, ByteView frame);
   bool take_about_chain(ReplicaId from, const Message& message);
@@ -132,6 +137,8 @@ class Node {
   Clock::time_point charged_to_;    // the time before this is already charged, or is free
   Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
+  PaceMeter pace_meter_;
+  Clock::time_point wake_at_ = Clock::time_point::max();  // when the next slot may be due
   bool peer_was_heard_ = false;           // in this round, a peer sent something that may have effects
   bool was_submitted_ = false;            // the input that is being served passed the cheap checks
   std::optional<VerificationPool> pool_;  // empty only while the station changes

@@ -41,6 +41,13 @@ void NetOutlet::send(std::optional<ReplicaId> to, const MessagePtr& message) {
 
 void NetOutlet::release(Links::Clock::time_point until) {
   links_.release(until, [this](ReplicaId to, ByteView frame) { transport_->send(to, frame); });
+  links_.release(Links::Way::to_clients, until,
+                 [this](const FromClient& client, ByteView frame) { transport_->reply(client.route, frame); });
+}
+
+void NetOutlet::send_frame(const ClientRoute& route, ByteView frame) {
+  if (!links_.is_faulty(Links::Way::to_clients)) return transport_->reply(route, frame);
+  links_.hold(Links::Way::to_clients, {{}, route}, frame, clocks_.steady());
 }
 
 void NetOutlet::send_frame(ReplicaId to, ByteView frame) {
@@ -61,7 +68,7 @@ void NetOutlet::reply(const Reply& reply) {
   if (!routes_.knows_way(reply.client, reply.number)) return;
   const Bytes frame = encode_frame(reply);
   for (const ClientRoute& route : routes_.routes_of(reply.client, reply.number, frame.size())) {
-    transport_->reply(route, frame);
+    send_frame(route, frame);
   }
 }
 

@@ -31,12 +31,13 @@ class NetOutlet final : public Outlet {
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override;
   std::uint64_t bytes_sent() const override { return bytes_sent_; }
   void flush() override { transport_->flush(); }
+  // These two send a frame over a link that may be faulty.
+  void send_frame(ReplicaId to, ByteView frame);
+  void send_frame(const ClientRoute& route, ByteView frame);
   // Sends the frames that slow links have held back until then.
   void release(Links::Clock::time_point until);
 
  private:
-  void send_frame(ReplicaId to, ByteView frame);
-
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
   const EngineKit* kit_ = nullptr;

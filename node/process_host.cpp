@@ -116,7 +116,8 @@ std::map<ClientId, CurvePublicKey> ProcessHost::admitted() const {
 
 std::expected<void, std::string> ProcessHost::admit(const GroupState& group) {
   if (std::exchange(changes_, group.changes()) == group.changes()) return {};
-  merge(clients_, group.clients());
+  // What a slow link still holds may have come under a key that is replaced now.
+  if (merge(clients_, group.clients())) links_.drop(Links::Way::from_clients);
   newcomers_.clear();
   const PlannedChange* const plan = group.plan();
   if (plan != nullptr && plan->ends == latest_.name) newcomers_ = plan->next.replicas;

@@ -43,6 +43,8 @@ std::optional<RejectReason> PbftEngine::admit(const Message& message) const {
 // A message that changed the state is refused when it comes again. One that left no trace could be repeated for ever.
 bool PbftEngine::has_used_up(const Message& message) const {
   if (!admit(message)) return false;
+  const auto* proposal = dynamic_cast<const PrePrepare*>(&message);
+  if (proposal != nullptr && proposal->header.statement == last_second_look_) return false;
   // A liar can make any number of different messages of these kinds.
   const MessageKind kind = static_cast<const PbftMessage&>(message).kind();
   return kind != MessageKind::checkpoint && kind != MessageKind::view_change_header && kind != MessageKind::proof;
@@ -62,6 +64,8 @@ std::optional<RejectReason> PbftEngine::voting_view_only(ViewNumber view) const 
 
 std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) const {
   if (!names_kind(m, StatementKind::pre_prepare)) return RejectReason::wrong_kind;
+  // A backup that finds a bad signature passes the proposal on.
+  if (m.batch != nullptr && is_second_look(m)) return std::nullopt;
   if (const auto reason = current_view_only(m.view())) return reason;
   if (m.sender() != config_.primary_of(view_)) return RejectReason::not_primary;
   // Null requests come with a new-view's O set only.
@@ -69,7 +73,7 @@ std::optional<RejectReason> PbftEngine::admit_pre_prepare(const PrePrepare& m) c
   const SequenceNumber n = m.sequence();
   if (n <= stable_) return RejectReason::outside_watermarks;
   if (n > high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
-  if (early_.contains(n)) return RejectReason::duplicate;
+  if (early_.contains(n) || is_repeated(m.header)) return RejectReason::duplicate;
   if (!has_room_ahead(m)) return RejectReason::throttled;
   if (const auto fault = may_vote_on(n) ? std::nullopt : proposal_fault(*m.batch)) return fault;
   const Slot* slot = find_slot(n);
@@ -136,10 +140,44 @@ std::optional<RejectReason> PbftEngine::admit_checkpoint(const Checkpoint& m) co
 // enough to learn that a replica asks for a view. The body matters only if this replica is in that view or is changing
 // to it. So it checks one body per signer and view, and only after f+1 others or its own timer brought it to that view.
 MessagePtr PbftEngine::worth_checking(MessagePtr message) const {
+  if (const auto* body = dynamic_cast<const BatchBody*>(message.get())) {
+    const MessagePtr proposal = as_proposal(*body);
+    return proposal != nullptr ? proposal : message;
+  }
+  const auto* proposal = dynamic_cast<const PrePrepare*>(message.get());
+  if (proposal != nullptr && !proposal->spared.empty())  // only in a simulation, where messages are not encoded
+    return std::make_shared<PrePrepare>(proposal->header, proposal->batch);
   const auto* m = dynamic_cast<const ViewChange*>(message.get());
   if (m == nullptr || !reads_bodies_only_when_needed()) return message;
   if (m->view() == view_) return message;
   return std::make_shared<ViewChangeHeader>(m->header);
+}
+
+// A prepared certificate vouches for the body of a repeated proposal. Any other body is judged as its proposal, which
+// this replica knows from a vote. Returns null for the first kind, and for a body that nobody wants.
+MessagePtr PbftEngine::as_proposal(const BatchBody& m) const {
+  MessagePtr proposal;
+  for (const auto& [n, slot] : log_) {
+    if (m.batch == nullptr || !wants_body(n, slot, *m.batch)) continue;
+    if (slot.pre_prepare) return nullptr;
+    if (proposal == nullptr) proposal = std::make_shared<PrePrepare>(*slot.claimed, m.batch);
+  }
+  return proposal;
+}
+
+MessagePtr PbftEngine::spare(MessagePtr message) const {
+  const auto* m = dynamic_cast<const PrePrepare*>(message.get());
+  if (m == nullptr || m->batch == nullptr) return message;
+  auto lighter = std::make_shared<PrePrepare>(*m);
+  lighter->spared.clear();
+  for (const RequestPtr& request : m->batch->requests) lighter->spared.push_back(notices_.name(*request));
+  return std::ranges::find(lighter->spared, true) == lighter->spared.end() ? message : lighter;
+}
+
+// A busy replica checks one request in each tick. An idle one catches up.
+MessagePtr PbftEngine::to_check_late() {
+  const bool is_idle = ticks_ - last_proposal_tick_ >= kIdleTicks + 3 * round_trip_ticks();
+  return unchecked_.take(is_idle ? config_.max_batch_requests : 1);
 }
 
 // Handles a view-change with or without its body.
@@ -189,7 +227,7 @@ std::optional<RejectReason> PbftEngine::admit_channel(const PbftMessage& m) cons
     case MessageKind::batch_body: {
       const BatchPtr& batch = static_cast<const BatchBody&>(m).batch;
       for (const auto& [n, slot] : log_) {
-        if (batch != nullptr && wants_body(n, slot, *batch)) return std::nullopt;
+        if (batch != nullptr && slot.pre_prepare && wants_body(n, slot, *batch)) return std::nullopt;
       }
       return RejectReason::unwanted_batch;
     }

@@ -20,7 +20,9 @@ class BackOff {
         ticks_to_ask_again_(kAskAgainUs / config.tick_us),
         timeout_(shortest_) {}
 
-  std::uint64_t timeout() const { return timeout_; }
+  // A request needs up to three round trips, and so does a view change.
+  void follow(std::uint64_t round_trip) { for_distance_ = std::min(8 * round_trip, longest_); }
+  std::uint64_t timeout() const { return std::max(timeout_, for_distance_); }
   // After a failure, the next view gets one whole timeout before its primary's turn starts to run out.
   bool shields_view(std::uint64_t now) const { return timeout_ > shortest_ && needs_more_time(now); }
 
@@ -35,11 +37,11 @@ class BackOff {
  private:
   static constexpr std::uint64_t kAskAgainUs = 10'000'000;  // more than twice a client's longest pause
 
-  bool needs_more_time(std::uint64_t now) const { return !round_.empty() && now - entered_at_ <= timeout_; }
+  bool needs_more_time(std::uint64_t now) const { return !round_.empty() && now - entered_at_ <= timeout(); }
   void forget_served(const RequestQueue& requests, std::uint64_t now);
 
   const std::uint64_t shortest_, longest_, ticks_to_ask_again_;
-  std::uint64_t timeout_;
+  std::uint64_t timeout_, for_distance_ = 0;
   std::uint64_t entered_at_ = 0, unsure_until_ = 0;
   std::vector<RequestKey> round_;  // not yet served; at most one for each client
 };

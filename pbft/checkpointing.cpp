@@ -24,6 +24,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   }
   for (const Execution::Fresh& fresh : execution.fresh) {
     const bool was_large = large.contains({fresh.client, fresh.number});
+    notices_.executed(fresh.client);
     requests_.served({fresh.client, fresh.number}, was_large, request_clock_.now());
     request_clock_.worked(fresh.work, fresh.extra_work);
   }

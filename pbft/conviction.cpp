@@ -63,7 +63,7 @@ void PbftEngine::on_proof(const Proof& m) { look_for_contradiction(m.first, m.se
 // The outer signature is valid, but a signature inside the signed body is not: the sender signed a lie. The message is
 // passed on unchanged, so that every correct replica convicts from the same bytes.
 void PbftEngine::convict(Verified<SignedLie> signed_lie) {
-  const MessagePtr& message = signed_lie->message;
+  MessagePtr message = signed_lie->message;
   const auto m = std::dynamic_pointer_cast<const StatementMessage>(message);
   RejectReason reason = RejectReason::bad_nested_signature;
   if (!is_sound(*message, config_)) {
@@ -73,12 +73,18 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   reject(reason, message->name(), message->sender());
   if (m == nullptr || m->sender() == config_.self || !config_.knows(m->header.statement.signer)) return;
   Evidence evidence{EvidenceKind::forged_request, m->header, std::nullopt, {}};
+  bool was_let_pass = false;  // then the others may have forgotten the proposal, and this replica must not leave alone
   if (const auto* pre_prepare = dynamic_cast<const PrePrepare*>(m.get())) {
     evidence.body = pre_prepare->batch->encoded;
+    message = std::make_shared<PrePrepare>(m->header, pre_prepare->batch);
+    const auto kept = unchecked_.new_view_of(m->header);
+    was_let_pass = kept.has_value();
+    unchecked_.forget(m->header);
     if (m->view() > ViewNumber(0)) {
-      const bool is_its_own = new_view_ != nullptr && is_free_to_propose(*new_view_, m->header.statement);
+      const std::shared_ptr<const NewView> begun = kept.value_or(new_view_);
+      const bool is_its_own = begun != nullptr && is_free_to_propose(*begun, m->header.statement);
       if (!is_its_own) return leave_view_of(m->sender(), m->view(), false);
-      evidence.new_view = encode_transcript(*new_view_);
+      evidence.new_view = encode_transcript(*begun);
     }
   } else if (const auto* view_change = dynamic_cast<const ViewChange*>(m.get())) {
     evidence.kind = EvidenceKind::bad_view_change;
@@ -91,7 +97,7 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
   }
   const bool is_new = keep_evidence(evidence);
   if (is_new) send_now(message);
-  if (m->kind() != MessageKind::new_view) return leave_view_of(m->sender(), m->view(), is_new);
+  if (m->kind() != MessageKind::new_view) return leave_view_of(m->sender(), m->view(), is_new && !was_let_pass);
   if (is_new) skip_view_of(*m);
 }
 

@@ -14,9 +14,11 @@ bool remembers_who_left() { return !mutant(Mutant::left_while_silent); }
 
 // `passed_ticks`: since the last call. It is more than one if this replica was too busy to tick.
 void PbftEngine::tick_view(std::uint64_t passed_ticks) {
+  if (must_resign_) leave_view_unless_silent(view_.next(), "it restarted while it led");
   // Others may have left the view while this replica was silent. They do not say it again.
   if (remembers_who_left()) {
     join_if_weak_quorum_left();
+    follow_resignation();
     consider_view_changes();
   }
   if (view_changing_) {
@@ -70,7 +72,7 @@ bool PbftEngine::owes_word_of_primary() const {
 // being far ahead, because one of them is correct. A lying primary cannot keep a backup in this state: the backup gets
 // the decided slots from the others.
 bool PbftEngine::is_far_behind() const {
-  const auto is_ahead = [&](const auto& peer) { return peer.second.decided > delivered_.plus(kFarBehindSlots); };
+  const auto is_ahead = [&](const auto& peer) { return peer.second.decided > delivered_.plus(far_behind_slots()); };
   return std::ranges::count_if(peers_, is_ahead) >= config_.quorums.weak && !mutant(Mutant::blames_from_memory);
 }
 

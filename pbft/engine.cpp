@@ -84,8 +84,15 @@ void PbftEngine::persist_deferred() {
   archive_is_due_ = false;
 }
 
-// The loop holds back the effects that wait for a token. The engine itself waits for nothing.
-void PbftEngine::persisted(PersistToken) {}
+// The loop holds back the effects that wait for a token. No input comes between a round's end and this call.
+void PbftEngine::persisted(PersistToken) {
+  if (view_record_ == ViewRecord::unsaved) view_record_ = ViewRecord::saved;
+}
+
+void PbftEngine::keep_pace(const Pace& pace) {
+  pace_ = pace;
+  back_off_.follow(round_trip_ticks());
+}
 
 Ready PbftEngine::finish_round() {
   take_up_early();
@@ -181,6 +188,7 @@ std::vector<Held> PbftEngine::held() const {
       {"own checkpoints", own_checkpoints_.size(), config_.log_window / config_.checkpoint_interval + 1},
       {"requests", requests_.size(), kMaxWaitingRequests},
       {"work of requests", requests_.work(), kMaxWaitingWork + kLeastRequestWork + kMaxRequestBodyBytes},
+      {"bytes of unchecked proposals", unchecked_.bytes(), Unchecked::kMostBytes},
       {"peers", peers_.size(), n},
       evidence_.most_pieces(),
       evidence_.most_bytes()};

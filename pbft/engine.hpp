@@ -11,6 +11,7 @@
 #include "crypto/signer.hpp"
 #include "pbft/back_off.hpp"
 #include "pbft/config.hpp"
+#include "pbft/hearsay.hpp"
 #include "pbft/invariants.hpp"
 #include "pbft/kept_evidence.hpp"
 #include "pbft/limits.hpp"
@@ -36,6 +37,12 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   MessagePtr worth_checking(MessagePtr message) const override;
+  MessagePtr spare(MessagePtr message) const override;
+  MessagePtr to_check_late() override;
+  bool notice(ClientId client, KeyVersion key, const Notice& notice) override {
+    return notices_.add(client, key, notice);
+  }
+  void keep_pace(const Pace& pace) override;
   bool has_used_up(const Message& message) const override;
   bool pays_debt(const Request& request) override { return requests_.pays_debt(request); }
   void step(Verified<MessagePtr> message) override;
@@ -75,6 +82,8 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> current_view_only(ViewNumber view) const;
   std::optional<RejectReason> voting_view_only(ViewNumber view) const;
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
+  MessagePtr as_proposal(const BatchBody& m) const;
+  bool is_second_look(const PrePrepare& m) const { return m.spared.empty() && unchecked_.contains(m.header); }
 
   // --- requests.cpp (section 4.1)
   struct RelayPlace {
@@ -94,7 +103,10 @@ class PbftEngine final : public Engine {
   void tick_requests();
 
   // --- normal_case.cpp (section 4.2)
+  std::uint64_t most_open() const { return pace_.most_open(config_.pipeline); }
+  std::uint64_t far_behind_slots() const { return kFarBehindSlots + most_open() - config_.pipeline; }
   bool may_vote_on(SequenceNumber n) const;
+  bool is_repeated(const SignedStatement& proposal) const;
   bool has_stopped_voting() const;
   bool has_room_ahead(const PrePrepare& m) const;
   void take_up_early();
@@ -102,6 +114,7 @@ class PbftEngine final : public Engine {
   void on_prepare(const Prepare& m);
   void on_commit(const Commit& m);
   void propose_batches();
+  void send_proposal(MessagePtr proposal, std::optional<ReplicaId> to = std::nullopt);
   Proposer::Sight look_at_log() const;
   void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch);
   void note_proposals();
@@ -142,7 +155,8 @@ class PbftEngine final : public Engine {
   bool is_doubt_shared() const;
   ViewNumber next_led_view() const;
   void leave_if_others_doubt();
-  PrimaryJudge::Time judged_time() const { return {request_clock_.now(), timeout_ticks()}; }
+  PrimaryJudge::Time judged_time() const { return {request_clock_.now(), timeout_ticks(), round_trip_ticks()}; }
+  std::uint64_t round_trip_ticks() const { return pace_.round_trip_ticks(config_.tick_us); }
   std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
 
   // --- view_change.cpp (section 4.4)
@@ -153,6 +167,8 @@ class PbftEngine final : public Engine {
   void on_view_change(std::shared_ptr<const ViewChange> m);
   bool note_who_asks(const StatementMessage& m);
   void join_if_weak_quorum_left();
+  const SignedStatement* resignation_from(ViewNumber view) const;
+  void follow_resignation();
   void consider_view_changes();
   void note_missing_bodies();
   std::vector<ViewChangePtr> choose_quorum(std::vector<ViewChangePtr> view_changes) const;
@@ -259,6 +275,9 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, SignedStatement> asked_;  // per signer, the view-change to its highest view, without the body
   std::map<ReplicaId, ViewChangePtr> view_changes_;  // those whose body was checked as well
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
+  // Who leads must be durable before a proposal leaves. The view's record says it.
+  enum class ViewRecord : std::uint8_t { none, unsaved, saved } view_record_ = ViewRecord::none;
+  bool must_resign_ = false;                         // it led view_ before a restart, and may have lost proposals
   bool has_decided_ = false;                         // a slot was decided in this view
   // The last view that began without the body of a batch which this peer had prepared. Progress clears it.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
@@ -309,6 +328,11 @@ class PbftEngine final : public Engine {
 
   // Requests and time.
   RequestQueue requests_;
+  Notices notices_;
+  Unchecked unchecked_;
+  std::optional<Statement> last_second_look_;
+  std::uint64_t last_proposal_tick_ = 0;
+  Pace pace_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
   std::string_view why_left_ = "before this replica restarted";  // why it left the last view

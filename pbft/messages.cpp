@@ -1,6 +1,7 @@
 #include "pbft/messages.hpp"
 
 #include "pbft/limits.hpp"
+#include "replication/mutant.hpp"
 
 namespace breakwater::pbft {
 
@@ -27,10 +28,11 @@ constexpr std::string_view name_of_kind(MessageKind kind) {
 static_assert(name_of_kind(static_cast<MessageKind>(kMessageKinds + 1)).empty(),
               "kMessageKinds must name the last kind");
 
-void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage) {
-  if (batch == nullptr) return;
-  for (const RequestPtr& request : batch->requests) {
-    out.push_back({carriage, {request_statement(cluster, *request), request->signature}});
+void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Digest& cluster, Carriage carriage,
+                   const std::vector<bool>& spared = {}) {
+  for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
+    const Request& request = *batch->requests[i];
+    if (spared.empty() || !spared[i]) out.push_back({carriage, {request_statement(cluster, request), request.signature}});
   }
 }
 
@@ -54,7 +56,7 @@ void StatementMessage::list_carried(std::vector<Carried>& out, const Digest&) co
 
 void PrePrepare::list_carried(std::vector<Carried>& out, const Digest& cluster) const {
   out.push_back({Carriage::outer, header});
-  list_requests(out, batch, cluster, Carriage::covered);
+  list_requests(out, batch, cluster, Carriage::covered, spared);
 }
 
 SignedStatement Prepare::answered() const {
@@ -176,7 +178,7 @@ void RelayedRequest::list_carried(std::vector<Carried>& out, const Digest& clust
 }
 
 void BatchBody::list_carried(std::vector<Carried>& out, const Digest& cluster) const {
-  list_requests(out, batch, cluster, Carriage::beside);
+  if (mutant(Mutant::repeated_body_judged)) list_requests(out, batch, cluster, Carriage::beside);
 }
 
 void DecidedSlot::list_carried(std::vector<Carried>& out, const Digest&) const {

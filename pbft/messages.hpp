@@ -59,6 +59,8 @@ class PrePrepare final : public StatementMessage {
  public:
   PrePrepare(SignedStatement s, BatchPtr b) : StatementMessage(s), batch(std::move(b)) {}
   BatchPtr batch;
+  // For each request, whether its signature needs no check now; or empty. Only the receiver sets this, for itself.
+  std::vector<bool> spared;
   MessageKind kind() const override { return MessageKind::pre_prepare; }
   std::optional<Step> step() const override { return Step{Step::Kind::proposal, sequence()}; }
   void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // the client signatures: covered
@@ -200,13 +202,14 @@ class RelayedRequest final : public ChannelMessage {
   void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // the client's: beside
 };
 
-// A batch body asked for by digest.
+// A batch body asked for by digest. Its client signatures are checked only if no prepared certificate vouches for it:
+// see PbftEngine::worth_checking().
 class BatchBody final : public ChannelMessage {
  public:
   BatchBody(ReplicaId f, BatchPtr b) : ChannelMessage(f), batch(std::move(b)) {}
   BatchPtr batch;
   MessageKind kind() const override { return MessageKind::batch_body; }
-  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // client signatures: beside
+  void list_carried(std::vector<Carried>& out, const Digest& cluster) const override;  // nothing
 };
 
 // One decided slot with its commit certificate: valid in any view. `batch` is null for a null request.

@@ -11,12 +11,13 @@ namespace breakwater::pbft {
 Proposer::Sight PbftEngine::look_at_log() const {
   return {.open = next_sequence_.value - 1 - std::min(delivered_.value, next_sequence_.value - 1),
           .is_behind = executed_ < delivered_,
-          .recess = recess_.lasts(ticks_)};
+          .recess = recess_.lasts(ticks_),
+          .pace = pace_};
 }
 
 // Deviation from the paper: a batch stands where the paper has one request (section 5.1.2 of TOCS 2002).
 void PbftEngine::propose_batches() {
-  if (!active() || is_silent() || !is_primary() || wall_clock_ == AgreedTime(0)) return;
+  if (!active() || is_silent() || !is_primary() || must_resign_ || wall_clock_ == AgreedTime(0)) return;
   const SequenceNumber last = last_to_propose();
   while (next_sequence_ <= last && in_window(next_sequence_)) {
     const SequenceNumber n = next_sequence_;
@@ -27,9 +28,16 @@ void PbftEngine::propose_batches() {
     const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
     next_sequence_ = n.next();
     const SignedStatement header = sign(StatementKind::pre_prepare, view_, n, batch->digest);
+    if (view_record_ == ViewRecord::none) journal_view();
     accept_pre_prepare(log_[n], header, batch);
-    send_after_persist(std::make_shared<PrePrepare>(header, batch));
+    send_proposal(std::make_shared<PrePrepare>(header, batch));
   }
+}
+
+// A proposal is not durable when it leaves. That is safe, because its primary resigns after a restart.
+void PbftEngine::send_proposal(MessagePtr proposal, std::optional<ReplicaId> to) {
+  if (view_record_ == ViewRecord::saved || mutant(Mutant::lead_unsaved)) outbox_.send_now(std::move(proposal), to);
+  else outbox_.send_after_persist(std::move(proposal), to);
 }
 
 // Returns what is wrong with a proposal's content, regardless of its sender. The authenticator has already checked the
@@ -52,15 +60,22 @@ bool PbftEngine::is_timely(const Slot& slot) const {
   if (slot.batch == nullptr || mutant(Mutant::any_time)) return true;
   const std::uint64_t now = wall_clock_.value, proposed = slot.batch->time.value;
   if (now != 0 && std::max(now, proposed) - std::min(now, proposed) <= config_.max_clock_skew_us) return true;
-  const auto is_it = [&](const SignedStatement& repeated) { return repeated.statement == slot.pre_prepare->statement; };
-  return new_view_ != nullptr && std::ranges::any_of(new_view_->body.pre_prepares, is_it);
+  return is_repeated(*slot.pre_prepare);
 }
 
-// A correct primary runs `pipeline` slots ahead of what it has delivered, and is seldom further ahead of a backup. A
+// Whether the proposal is in the O set of this view.
+bool PbftEngine::is_repeated(const SignedStatement& proposal) const {
+  if (new_view_ == nullptr) return false;
+  const std::vector<SignedStatement>& set = new_view_->body.pre_prepares;
+  return !set.empty() && proposal.statement.sequence <= set.back().statement.sequence &&
+         std::ranges::find(set, proposal.statement, &SignedStatement::statement) != set.end();
+}
+
+// A correct primary runs most_open() slots ahead of what it has delivered, and is seldom further ahead of a backup. A
 // lying primary could skip one slot and get all other slots in the window prepared, each with as much work as it can
 // hold. The next primary would have to get them all executed, and the group would stall for minutes.
 bool PbftEngine::may_vote_on(SequenceNumber n) const {
-  return in_window(n) && (n <= delivered_.plus(config_.pipeline) || mutant(Mutant::votes_far_ahead));
+  return in_window(n) && (n <= delivered_.plus(most_open()) || mutant(Mutant::votes_far_ahead));
 }
 
 // A lying primary must not fill the backups' memory either. A backup asks again for a proposal that it had no room for.
@@ -76,6 +91,12 @@ bool PbftEngine::has_room_ahead(const PrePrepare& m) const {
 
 void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   const SequenceNumber n = m.sequence();
+  if (is_second_look(m)) {  // all its signatures hold
+    last_second_look_ = m.header.statement;
+    return unchecked_.forget(m.header);
+  }
+  unchecked_.add(m, new_view_);
+  last_proposal_tick_ = ticks_;
   if (!may_vote_on(n)) {
     early_.emplace(n, std::make_shared<PrePrepare>(m));
     return;
@@ -115,6 +136,8 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
   relay();  // the primary has time for more
 
   if (!slot.has_body()) return;  // retransmission.cpp fetches it; then adopt_proposal() goes on
+  slot.accepted_at = ticks_;
+  if (is_primary() && !is_repeated(pre_prepare)) return check_prepared(slot);  // its commit saves the proposal
   journal_body(slot, pre_prepare.statement.sequence, slot.batch);
   slot.is_untimely = !is_timely(slot);
   if (slot.is_untimely) reject(RejectReason::time_skew, "pre-prepare", config_.primary_of(view_));
@@ -187,6 +210,11 @@ void PbftEngine::check_prepared(Slot& slot) {
   const SignedStatement commit = sign(StatementKind::commit, proposal.view, proposal.sequence, proposal.digest);
   slot.own_commit = std::make_shared<Commit>(commit);
   slot.commits[config_.self] = commit;
+  slot.committed_at = ticks_;
+  if (is_primary()) {
+    journal_body(slot, proposal.sequence, slot.batch);
+    journal_proposal(slot);
+  }
   journal_prepared(slot);
   send_after_persist(slot.own_commit);
   check_decided(slot);

@@ -65,7 +65,7 @@ bool PrimaryJudge::somebody_waits(const RequestQueue& requests, Time time) {
 bool PrimaryJudge::withholds(const Sight& sight, const RequestQueue& requests, Time time) {
   if (sight.in_flight || !sight.may_propose) return false;
   const std::optional<std::uint64_t> oldest = requests.longest_without_turn();
-  const bool is_long = oldest && time.now - *oldest >= time.timeout / 4;
+  const bool is_long = oldest && time.now - *oldest >= time.timeout / 4 + 2 * time.round_trip;
   return somebody_waits(requests, time) || (is_long && !sight.recess);
 }
 
@@ -74,16 +74,16 @@ std::string_view PrimaryJudge::fault(const Sight& sight, const RequestQueue& req
   unsaid_ticks_ = sight.owes_word ? unsaid_ticks_ + 1 : 0;
   const bool is_idle = withholds(sight, requests, time);
   idle_ticks_ = is_idle ? idle_ticks_ + 1 : 0;
-  const bool is_waited_for = unsaid_ticks_ > time.longest_way() / 2 && !sight.recess && !is_crowded(time);
+  const bool is_waited_for = unsaid_ticks_ > (time.longest_way() + time.round_trip) / 2 && !sight.recess && !is_crowded(time);
   pauses_ = is_idle || is_waited_for ? pauses_ + 1 : pauses_ - std::min<std::uint64_t>(pauses_, 1);
   // Large requests take longer, and so does everything else when the queue is crowded.
-  const std::uint64_t patience = time.timeout / (sight.recess || is_crowded(time) ? 4 : 8);
+  const std::uint64_t patience = time.timeout / (sight.recess || is_crowded(time) ? 4 : 8) + time.round_trip;
   if (unsaid_ticks_ > patience) return "its primary held back what others waited for";
-  if (idle_ticks_ > time.longest_way()) return "its primary proposed nothing while requests waited";
+  if (idle_ticks_ > time.timeout / 16) return "its primary proposed nothing while requests waited";
   // Blame an unfair slot only briefly: the wait for the next slot says little about the last one.
   const bool is_recent = time.now - last_proposal_ < time.timeout / 8;
   large_idle_ticks_ = sight.recess || large_waiting_.empty() ? 0 : large_idle_ticks_ + 1;
-  const bool is_large_left_out = is_large_unfair_ || large_idle_ticks_ > time.timeout / 4;
+  const bool is_large_left_out = is_large_unfair_ || large_idle_ticks_ > time.timeout / 4 + 2 * time.round_trip;
   const bool is_left_out = is_large_left_out || (turns_.is_unfair() && somebody_waits(requests, time));
   if (is_left_out && is_recent) return "its primary served others first";
   return {};
@@ -111,6 +111,7 @@ std::string_view PrimaryJudge::find_reason(const Sight& sight, const RequestQueu
       --faults_;
     }
   }
+  lead_.follow(time.round_trip);
   lead_.tick(requests, time.now, sight.passed, sight.follows, sight.has_lost_one);
   if (faults_ >= kFault * time.timeout / 2) return last_fault_;
   // Even short pauses are too much if they take more than half of the time.

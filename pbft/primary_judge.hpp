@@ -22,10 +22,10 @@ class PrimaryJudge {
  public:
   // In ticks of the request clock.
   struct Time {
-    std::uint64_t now, timeout;
+    std::uint64_t now, timeout, round_trip = 0;
 
     // The longest time that the primary may take to answer a message when nothing is queued before it.
-    std::uint64_t longest_way() const { return timeout / 16; }
+    std::uint64_t longest_way() const { return timeout / 16 + round_trip; }
   };
   // What a backup sees of its primary in one tick.
   struct Sight {

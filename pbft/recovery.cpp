@@ -2,7 +2,7 @@
 //
 // Keys of Table::journal (sequence numbers big-endian), and values:
 //   'V'                     view u64, changing u8, own view-change (statement, body blob; absent: no bytes), new-view
-//                           in the same form
+//                           in the same form. In view 0, only a primary that has proposed has this record
 //   'S'                     the stable checkpoint's certificate
 //   'k' sequence            own checkpoint's statement
 //   's' sequence 'a'        accepted pre-prepare, then own prepare's statement if one was sent
@@ -82,6 +82,7 @@ void PbftEngine::journal_view() {
   encode_optional(out, own == view_changes_.end() ? ViewChangePtr{} : own->second);
   encode_optional(out, new_view_);
   outbox_.put(Table::journal, to_bytes("V"), out.take());
+  view_record_ = ViewRecord::unsaved;
 }
 
 // Stores the new-view of the view just entered, for audits after more than f replicas lied. It holds what a quorum said
@@ -221,6 +222,8 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
       view_changes_[config_.self] = own;
     }
     new_view_ = decode_optional<NewView>(in, decode_new_view_body);
+    view_record_ = ViewRecord::saved;
+    must_resign_ = !view_changing_ && is_primary() && !mutant(Mutant::leads_again);
   } else if (kind == 'S') {
     stable_certificate_ = decode_certificate(in);
     stable_ = stable_certificate_->statement.sequence;

@@ -69,7 +69,7 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
 // what they have.
 bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
   return active() && !is_primary() && slot.claimed && !slot.pre_prepare && !slot.decided && n > delivered_ &&
-         n <= delivered_.plus(config_.pipeline) && ticks_ - slot.claimed_at >= kProposalTicks &&
+         n <= delivered_.plus(most_open()) && ticks_ - slot.claimed_at >= kProposalTicks &&
          !mutant(Mutant::withheld_stays_so);
 }
 
@@ -96,7 +96,7 @@ void PbftEngine::on_status(const Status& m) {
   if (m.decided >= stable_) peer.fetches_since.reset();
   const bool is_left_to_fetch = m.fetching && peer.fetches_since && ticks_ - *peer.fetches_since < kFetchAloneTicks;
   if (!is_left_to_fetch && m.decided >= config_.base && m.decided < executed_ &&
-      (stuck || executed_.value - m.decided.value > kFarBehindSlots)) {
+      (stuck || executed_.value - m.decided.value > far_behind_slots())) {
     const std::uint64_t last = std::min(executed_.value, m.decided.value + kMaxServedSlots);
     outbox_.ready().serve.push_back({m.sender(), m.decided.next(), SequenceNumber(last)});
   }
@@ -127,6 +127,8 @@ void PbftEngine::retransmit_view_state(const Status& m) {
   };
   const auto own = view_changes_.find(config_.self);
   if (own != view_changes_.end() && lacks(config_.self)) send_now(own->second, m.sender());
+  const SignedStatement* const resignation = m.view < view_ && !m.view_changing ? resignation_from(m.view) : nullptr;
+  if (resignation != nullptr) pass_on(std::make_shared<ViewChangeHeader>(*resignation), m.sender());
   // Other replicas' view-changes are long, and are usually already on their way to the new primary.
   if (m.view != view_ || m.sender() != config_.primary_of(view_) || !is_new_view_late()) return;
   for (const auto& [asker, view_change] : view_changes_) {
@@ -153,26 +155,28 @@ void PbftEngine::retransmit_checkpoints(const Status& m) {
   }
 }
 
-// Sends a peer in the same view the proposals, prepares and commits that it reports as missing.
+// Sends a peer in the same view the proposals, prepares and commits that it reports as missing. What left less than a
+// round trip ago was still on its way when the peer made its report.
 void PbftEngine::retransmit_slots(const Status& m) {
   if (m.view != view_ || m.view_changing || !active()) return;
   const std::uint64_t horizon = m.stable_checkpoint.value + config_.log_window;
+  const auto is_overdue = [&](std::uint64_t sent) { return ticks_ - sent >= round_trip_ticks(); };
   std::size_t bytes = 0;
   for (const auto& [n, slot] : log_) {
-    if (n <= m.decided || n.value > horizon) continue;
+    if (n <= m.decided || n.value > horizon || !is_overdue(slot.accepted_at)) continue;
     if (bytes >= kMaxServedBytes) return;  // lowest slots first: the peer is waiting for those
     const auto entry = std::ranges::lower_bound(m.slots, n, {}, &Status::Slot::sequence);
     const std::uint8_t has = entry != m.slots.end() && entry->sequence == n ? entry->has : std::uint8_t{0};
     if (has & Status::kDecided) continue;
     if (!(has & Status::kHasPrePrepare) && is_primary() && slot.pre_prepare && slot.batch != nullptr) {
-      send_now(std::make_shared<PrePrepare>(*slot.pre_prepare, slot.batch), m.sender());
+      send_proposal(std::make_shared<PrePrepare>(*slot.pre_prepare, slot.batch), m.sender());
       bytes += bytes_in(slot.batch);
     }
-    bytes += kSlotVotesBytes;
-    if (!(has & Status::kPrepared)) {
-      if (slot.own_prepare != nullptr) send_now(slot.own_prepare, m.sender());
-      if (slot.prepared_in(view_)) pass_on_prepares(*slot.prepared, m.sender());
-    }
+    const bool lacks_prepares = !(has & Status::kPrepared), is_commit_overdue = is_overdue(slot.committed_at);
+    if (lacks_prepares || is_commit_overdue) bytes += kSlotVotesBytes;
+    if (lacks_prepares && slot.own_prepare != nullptr) send_now(slot.own_prepare, m.sender());
+    if (!is_commit_overdue) continue;
+    if (lacks_prepares && slot.prepared_in(view_)) pass_on_prepares(*slot.prepared, m.sender());
     if (slot.own_commit != nullptr) send_now(slot.own_commit, m.sender());
   }
 }
@@ -201,13 +205,8 @@ bool PbftEngine::wants_body(SequenceNumber n, const Slot& slot, const Batch& bat
 
 void PbftEngine::on_batch_body(const BatchBody& m) {
   for (auto& [n, slot] : log_) {
-    if (!wants_body(n, slot, *m.batch)) continue;
-    const SignedStatement pre_prepare = *slot.without_body();
-    if (!slot.pre_prepare) {
-      // At a primary, this is its own proposal from before a restart: see recollection.cpp.
-      if (!is_primary()) on_pre_prepare(PrePrepare(pre_prepare, m.batch));
-      continue;
-    }
+    if (!slot.pre_prepare || !wants_body(n, slot, *m.batch)) continue;
+    const SignedStatement pre_prepare = *slot.pre_prepare;
     // Accept the adopted proposal again, now with its body.
     slot.pre_prepare.reset();
     accept_pre_prepare(slot, pre_prepare, m.batch);

@@ -32,6 +32,7 @@ class TurnToLead {
     spells_.back() += {passed, waits ? passed : 0, follows && do_requests_wait ? passed : 0};
     if (spells_.back().led >= timeout_) judge();
   }
+  void follow(std::uint64_t round_trip) { round_trip_ = round_trip; }
   bool is_over() const { return is_over_; }
   std::string_view why() const { return why_; }
   void begin() { *this = TurnToLead(timeout_); }
@@ -63,7 +64,7 @@ class TurnToLead {
 
   // Whether a request has waited longer than it takes to order one.
   bool do_any_wait(const RequestQueue& requests, std::uint64_t now, std::uint64_t passed) {
-    const std::uint64_t long_time = timeout_ / 16;
+    const std::uint64_t long_time = timeout_ / 16 + 2 * round_trip_;
     clock_ += passed;
     marks_.push_back({clock_, now});
     while (marks_.size() > 1 && clock_ - marks_[1].at >= long_time) marks_.pop_front();
@@ -75,7 +76,7 @@ class TurnToLead {
     return is_waiting || was_waiting;
   }
 
-  std::uint64_t timeout_;
+  std::uint64_t timeout_, round_trip_ = 0;
   std::deque<Spell> spells_;  // the oldest first
   bool is_over_ = false;
   std::string_view why_;

@@ -30,6 +30,7 @@ bool PbftEngine::have_others_entered(ViewNumber view) const {
 void PbftEngine::close_view() {
   back_off_.leave_view(view_changing_ || judge_.blames(), request_clock_.now());
   judge_.left_view();
+  must_resign_ = false;
 }
 
 // Leaves the current view for `next`: from here on this replica votes in no view below it.
@@ -85,6 +86,7 @@ bool PbftEngine::note_who_asks(const StatementMessage& m) {
 void PbftEngine::on_view_change_header(const ViewChangeHeader& m) {
   if (!note_who_asks(m)) return;
   join_if_weak_quorum_left();
+  follow_resignation();
   consider_view_changes();
 }
 
@@ -98,6 +100,7 @@ void PbftEngine::on_view_change(std::shared_ptr<const ViewChange> m) {
   look_for_hidden_prepared(*m);
   view_changes_[m->sender()] = m;
   join_if_weak_quorum_left();
+  follow_resignation();
   consider_view_changes();
 }
 
@@ -112,6 +115,20 @@ void PbftEngine::join_if_weak_quorum_left() {
   std::ranges::sort(asked, std::greater{});
   const ViewNumber supported = asked[config_.quorums.weak - 1];
   if (supported > view_) leave_view_unless_silent(supported, "others left it");
+}
+
+// Returns the view-change with which the primary of `view` has left that view, or null.
+const SignedStatement* PbftEngine::resignation_from(ViewNumber view) const {
+  const auto asked = asked_.find(config_.primary_of(view));
+  return asked != asked_.end() && asked->second.statement.view > view ? &asked->second : nullptr;
+}
+
+// A view without its primary decides nothing. A liar could resign to one backup only, so each backup tells the others.
+void PbftEngine::follow_resignation() {
+  const SignedStatement* const resignation = resignation_from(view_);
+  if (resignation == nullptr || view_changing_ || is_primary() || !may_ask_for_views()) return;
+  send_now(std::make_shared<ViewChangeHeader>(*resignation));
+  leave_view_unless_silent(view_.next(), "its primary has left it");
 }
 
 // Once a quorum asks for view_ or a later view, the timer starts and the view's primary proposes the new view.

@@ -20,6 +20,7 @@ struct Config {
   std::uint32_t pipeline = 8;  // entries of a leader that are not committed yet
   // A follower that hears no leader for one to two timeouts asks for votes. A leader that hears no majority for one
   // timeout steps down.
+  std::uint64_t tick_us = 10'000;
   std::uint64_t election_timeout_ticks = 100;
   std::uint64_t heartbeat_ticks = 10;
   std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.cpp

@@ -24,12 +24,12 @@ void RaftEngine::set_election_deadline() {
     return;
   }
   Random spread((term_.value << 20) ^ (elections_ << 8) ^ config_.self.value);
-  election_deadline_ = ticks_ + config_.election_timeout_ticks + spread.below(config_.election_timeout_ticks);
+  election_deadline_ = ticks_ + election_timeout() + spread.below(election_timeout());
 }
 
 bool RaftEngine::leader_is_alive() const {
   if (role_ == Role::leader) return true;
-  return leader_heard_tick_ && ticks_ - *leader_heard_tick_ < config_.election_timeout_ticks;
+  return leader_heard_tick_ && ticks_ - *leader_heard_tick_ < election_timeout();
 }
 
 bool RaftEngine::is_up_to_date(const RequestVote& m) const {
@@ -162,7 +162,7 @@ void RaftEngine::become_leader() {
 void RaftEngine::check_quorum() {
   std::size_t heard = 1;
   for (const auto& [peer, progress] : progress_) {
-    const bool is_heard = ticks_ - progress.heard_tick < config_.election_timeout_ticks;
+    const bool is_heard = ticks_ - progress.heard_tick < election_timeout();
     heard += is_heard && (agrees_with(peer) || !leader_needs_agreeing_clocks()) ? 1 : 0;
   }
   if (heard < config_.quorums.quorum) become_follower(term_, std::nullopt);

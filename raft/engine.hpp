@@ -48,6 +48,7 @@ class RaftEngine final : public Engine {
   void convict(Verified<SignedLie> signed_lie) override;
   void submit(Verified<RequestPtr> request, bool relayed) override;
   void tick(AgreedTime wall_clock) override;
+  void keep_pace(const Pace& pace) override { pace_ = pace; }
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override;
@@ -114,6 +115,10 @@ class RaftEngine final : public Engine {
   SequenceNumber where_to_look(SequenceNumber previous) const;
   void propose_batches();
   Proposer::Sight look_at_log() const;
+  // An election takes two round trips.
+  std::uint64_t election_timeout() const {
+    return std::max(config_.election_timeout_ticks, 4 * pace_.round_trip_ticks(config_.tick_us));
+  }
   void append_own(Entry entry);
   void replicate();
   void send_entries(ReplicaId to, Progress& progress);
@@ -198,6 +203,7 @@ class RaftEngine final : public Engine {
   RequestQueue requests_;
   Recess recess_;
   Proposer proposer_;
+  Pace pace_;
   std::map<ReplicaId, Progress> progress_;
   SequenceNumber durable_;          // its own log is on disk up to here
   SequenceNumber pending_durable_;  // the same, once the current transaction is synced

@@ -67,15 +67,29 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
 }
 
 // Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
-std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message) const {
+std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
   if (is_paused()) return std::unexpected(RejectReason::no_room);
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
   if (chain_body<Follow>(*message) != nullptr) return message;
   const auto* part = dynamic_cast<const TransferMessage*>(message.get());
+  const bool is_direct = from == message->sender();
   if (part == nullptr) message = engine_->worth_checking(std::move(message));
   const std::optional<RejectReason> reason = part == nullptr ? engine_->admit(*message) : transfer_.admit(*part);
   if (reason) return std::unexpected(*reason);
-  return message;
+  return is_direct && from == message->sender() ? engine_->spare(std::move(message)) : message;
+}
+
+bool Replica::notice(ClientId client, KeyVersion key, const Notice& notice) {
+  return !is_paused() && group().client(client) != nullptr && engine_->notice(client, key, notice);
+}
+
+void Replica::check_late(const GateAuthenticator& gate) {
+  const MessagePtr message = is_paused() ? nullptr : engine_->to_check_late();
+  if (message == nullptr) return;
+  Authenticated verdict = gate.authenticate(message, message->sender());
+  if (verdict.good) return;
+  if (on_bad_hearsay) on_bad_hearsay(*message);
+  step(std::move(verdict));
 }
 
 std::optional<RejectReason> Replica::refusal_of_relay(const Message& message) const {

@@ -77,7 +77,8 @@ class Replica final : private World {
 
   // Cheap checks for the gate.
   // Returns the part of a peer's message to authenticate and pass to step(), or the reason to drop the message.
-  std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const;
+  // `from` is the replica whose channel it came over, if that is known.
+  std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from = {}) const;
   // Returns nothing if the request should be authenticated and passed to request().
   std::optional<RejectReason> admit(const RequestHead& request) const;
 
@@ -87,7 +88,12 @@ class Replica final : private World {
   // Answers from the session table, passes the request to the engine, or redirects the client.
   // Returns whether it was useful (replication/waste.hpp).
   bool request(Verified<RequestPtr> request);
+  // `key` is the version of the key whose channel the notice came over. Returns whether the notice was useful.
+  bool notice(ClientId client, KeyVersion key, const Notice& notice);
+  // Checks some signatures that notices have spared. Call it at each tick.
+  void check_late(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
+  void keep_pace(const Pace& pace) { engine_->keep_pace(pace); }
   // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 
@@ -122,6 +128,8 @@ class Replica final : private World {
   const ReplicaCounters& counters() const { return counters_; }
   // Called with each new piece of evidence, for the log.
   std::function<void(const EvidenceFound&)> on_evidence;
+  // Called with a proposal in which check_late() has found a bad signature, for the log.
+  std::function<void(const Message&)> on_bad_hearsay;
   // Called with each slot that was executed, for observers.
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_execute;
 

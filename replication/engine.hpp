@@ -13,6 +13,7 @@
 
 #include "replication/bytes.hpp"
 #include "replication/ids.hpp"
+#include "replication/pace.hpp"
 #include "replication/reject_reason.hpp"
 #include "replication/request.hpp"
 #include "replication/verified.hpp"
@@ -212,6 +213,14 @@ class Engine {
   // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Call
   // it before admit().
   virtual MessagePtr worth_checking(MessagePtr message) const { return message; }
+  // For an admitted message that came over its sender's own channel. Returns it without the client signatures that
+  // need no check now, because their clients have sent notices.
+  virtual MessagePtr spare(MessagePtr message) const { return message; }
+  // Returns a message with signatures that were spared earlier, to be checked now; or null. Call it at each tick. The
+  // engine wants to hear only of a lie.
+  virtual MessagePtr to_check_late() { return nullptr; }
+  // `key` is the version of the key whose channel the notice came over. Returns false if the notice is waste.
+  virtual bool notice(ClientId, KeyVersion /*key*/, const Notice&) { return false; }
   // Asked after step(). True if the sender cannot repeat such messages without limit.
   // Otherwise the message counts as waste (replication/waste.hpp).
   virtual bool has_used_up(const Message&) const { return true; }
@@ -225,9 +234,11 @@ class Engine {
   // Hands a client's request to a primary or a backup. `relayed` means that another replica passed the request on, so
   // this replica does not pass it on again.
   virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
-  // The engine's only source of time. A primary proposes `wall_clock` as agreed time, and a backup checks proposals
+  // Timers advance only here. A primary proposes `wall_clock` as agreed time, and a backup checks proposals
   // against it. After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
+  // Optional. The caller repeats it before each round's effects.
+  virtual void keep_pace(const Pace&) {}
   virtual void persisted(PersistToken token) = 0;
   // The slot was applied.
   virtual void executed(const Committed& slot, const Execution& execution) = 0;

@@ -21,6 +21,11 @@ namespace breakwater {
   X(no_domain_tag, "a prepare's signature serves as a commit's")                        \
   X(client_unsigned, "backups do not check client signatures")                          \
   X(any_time, "backups prepare a batch whatever its time")                              \
+  /* hearsay */                                                                         \
+  X(notice_of_any_body, "a notice vouches for any request under its number")            \
+  X(notice_of_any_key, "a notice vouches for requests under the client's other keys")   \
+  X(never_checked_later, "a signature that was spared is never checked")                \
+  X(repeated_body_judged, "the body of a repeated proposal needs good signatures")      \
   /* view change */                                                                     \
   X(new_view_skips_certificates, "a new-view's view-changes are taken as valid")        \
   X(o_unchecked, "a new-view's O set is taken as it is")                                \
@@ -43,6 +48,8 @@ namespace breakwater {
   /* durability */                                                                      \
   X(archive_unbounded, "decided slots are kept whatever room they take")                \
   X(send_before_sync, "messages leave before their transaction")                        \
+  X(leads_again, "a primary that restarts goes on proposing in its view")               \
+  X(lead_unsaved, "a first proposal leaves before the store says who leads")            \
   X(forget_view, "a restart loses the view and P")                                      \
   X(forget_votes, "a restart loses what was proposed and prepared, and signs again")    \
   X(failed_write_condemns, "one failed write of a meta page condemns the store")        \

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "replication/pace.hpp"
 #include "replication/request_queue.hpp"
 #include "replication/slot_times.hpp"
 #include "replication/small_clients.hpp"
@@ -26,6 +27,7 @@ class Proposer {
     std::uint64_t open;  // slots that are proposed and not decided
     bool is_behind;      // some decided slots have not executed yet
     bool recess;         // replication/recess.hpp
+    Pace pace = {};
   };
   // For `requests_per_tick`, see SlotTimes.
   Proposer(std::size_t max_batch_requests, std::uint64_t pipeline, std::size_t requests_per_tick)
@@ -46,12 +48,15 @@ class Proposer {
   }
 
  private:
-  bool do_small_clients_compete(const RequestQueue& requests) const;
+  bool is_way_long(const Pace& pace) const { return pace.is_far() || slot_times_.is_way_long(); }
+  bool do_small_clients_compete(const RequestQueue& requests, const Pace& pace) const;
+  bool has_gap_passed(const Pace& pace) const;
   bool is_next_slot_due(const RequestQueue& requests, const Sight& sight) const;
 
   const std::size_t max_batch_requests_;
   const std::uint64_t pipeline_;
   std::uint64_t ticks_ = 0;
+  std::uint64_t last_opened_ = 0;  // by Pace::now
   SlotTimes slot_times_;
   SmallClients small_clients_;
 };

@@ -44,6 +44,12 @@ std::optional<std::vector<ByteView>> decode_commands(ByteView body);
 std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
 KeyVersion key_version_of(ByteView body);
 
+// A client's word to a backup that it has sent this request to the primary. crypto/batch.hpp makes it.
+struct Notice {
+  RequestNumber number;
+  Digest print;  // of the request's digest and signature
+};
+
 // Identifies a request within the group.
 using RequestKey = std::pair<ClientId, RequestNumber>;
 

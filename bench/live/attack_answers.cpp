@@ -57,7 +57,7 @@ class HeavyRequests final : public LiveAttack {
   const Bytes body_ = many_lists();
   RequestNumber next_{1};  // the number of the opening request
   std::uint64_t at_once_ = 64;
-  Pace pace_{kPerS};
+  Cadence pace_{kPerS};
 };
 
 // Repeats one request again and again. The request executes once, and its cached answer has 520 KB.
@@ -83,7 +83,7 @@ class RepeatedRequest final : public LiveAttack {
   HarborClient desk_;
   const bool reads_;  // whether the desk reads its answers
   Bytes request_;
-  Pace pace_;
+  Cadence pace_;
 };
 
 }  // namespace

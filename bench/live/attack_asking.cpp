@@ -25,7 +25,7 @@ class Questions final : public LiveAttack {
 
   HarborClient desk_;
   const Bytes question_ = encode_frame(StatusQuery{false});
-  Pace pace_{kBytesPerS / static_cast<double>(question_.size())};
+  Cadence pace_{kBytesPerS / static_cast<double>(question_.size())};
 };
 
 // Each desk has as many requests in flight as its window holds.

@@ -50,7 +50,7 @@ class Connections final : public LiveAttack {
   std::shared_ptr<ClientIo> io_;
   std::vector<std::unique_ptr<HarborClient>> open_;
   std::uint64_t turns_ = 0;
-  Pace pace_{kPerS};
+  Cadence pace_{kPerS};
 };
 
 // Connects to both ports of every replica. Each connection starts like a client's, and then sends noise as its key
@@ -111,7 +111,7 @@ class Handshakes final : public LiveAttack {
   std::vector<sockaddr_in> places_;
   std::size_t next_ = 0;
   std::deque<int> open_;
-  Pace pace_{kPerS};
+  Cadence pace_{kPerS};
 };
 
 }  // namespace

@@ -30,7 +30,7 @@ void LiveAttack::flush(HarborClient& desk) {
   ClientTransport::wait_any({&desk.transport()}, std::chrono::milliseconds(0));
 }
 
-std::uint64_t Pace::await() {
+std::uint64_t Cadence::await() {
   constexpr auto kStep = std::chrono::milliseconds(1);
   std::this_thread::sleep_for(kStep);
   const Clock::time_point now = Clock::now();

@@ -40,9 +40,9 @@ class LiveAttack {
 };
 
 // Keeps a fixed rate per second, in steps of a millisecond. One thread.
-class Pace {
+class Cadence {
  public:
-  explicit Pace(double per_s) : per_s_(per_s) {}
+  explicit Cadence(double per_s) : per_s_(per_s) {}
   // Waits for the next step, and returns the amount that has become due since the last step. After a pause it catches
   // up by at most a tenth of a second.
   std::uint64_t await();

@@ -113,7 +113,7 @@ class FarBehind final : public StandIn {
   }
 
   Bytes status_;
-  Pace pace_;
+  Cadence pace_;
 };
 
 // Asks for one view after another. Each view-change holds a valid prepared certificate for every slot that the attacker
@@ -190,7 +190,7 @@ class StuffedViewChanges final : public StandIn {
   std::map<SequenceNumber, Slot> slots_;
   ViewNumber view_;
   std::uint64_t signed_ = 0;
-  Pace pace_{kPerS};
+  Cadence pace_{kPerS};
 };
 
 }  // namespace

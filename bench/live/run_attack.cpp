@@ -34,7 +34,8 @@ class Course {
   // `liars` gives the strategy of each lying replica.
   Course(const Harbor& harbor, const bench::Rung& rung, const BenchTiming& timing,
          const std::map<ReplicaId, std::string>& liars = {}, std::size_t most_files = 0)
-      : group_(harbor, liars, most_files), load_(harbor, rung, timing.open_loop_per_s), watch_(harbor) {
+      : rung_(rung), group_(harbor, liars, most_files), load_(harbor, rung, timing.open_loop_per_s), watch_(harbor) {
+    slow_down_links(harbor, rung);
     begun_ = Clock::now();
     load_.observe([this](const BenchLoad::Answer& answer) {
       timeline_.add(since_begin(answer.at), static_cast<std::uint64_t>(answer.latency.count()), answer.commands);
@@ -48,6 +49,7 @@ class Course {
   void restart(ReplicaId id) {
     group_.kill(id);
     group_.start(id);
+    slow_down_links(group_.harbor(), rung_);
   }
   SequenceNumber reached() const { return reached_; }
   std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
@@ -83,6 +85,7 @@ class Course {
     return std::chrono::duration_cast<std::chrono::microseconds>(at - begun_);
   }
 
+  const bench::Rung rung_;
   LiveGroup group_;
   BenchLoad load_;
   BenchWatch watch_;

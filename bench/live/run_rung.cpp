@@ -125,8 +125,9 @@ bench::Measurement measure_rung(const bench::Rung& rung, const BenchTiming& timi
   measured.checkpoint_interval = static_cast<double>(protocol.checkpoint_interval);
   try {
     const LiveGroup group(harbor);
+    slow_down_links(harbor, rung);
     BenchLoad load(harbor, rung, timing.open_loop_per_s);
-    for (bench::Window& window : measure(group, load, timing)) {
+    for (bench::Window& window : measure(group, load, timing.at(rung))) {
       auto invalid = why_invalid(window, limits);
       measured.windows.push_back({std::move(window), std::move(invalid)});
     }

@@ -11,6 +11,13 @@ struct BenchTiming {
   std::chrono::milliseconds window{1000};
   std::chrono::milliseconds warm_up{1000};
   std::optional<double> open_loop_per_s;  // commands; absent: closed loop
+
+  // Over distance, a load needs several requests in a row to settle.
+  BenchTiming at(const bench::Rung& rung) const {
+    BenchTiming longer = *this;
+    longer.warm_up += std::chrono::milliseconds(10 * rung.round_trip_ms);
+    return longer;
+  }
 };
 
 // Creates a new harbor in `dir`, starts the group, and measures it under load. Removes `dir` and its contents at the

@@ -1,5 +1,6 @@
 #include "bench/live/rung_harbor.hpp"
 
+#include "harbor/link_orders.hpp"
 #include "harbor/live_group.hpp"
 
 namespace breakwater {
@@ -9,7 +10,7 @@ Harbor make_bench_harbor(const bench::Rung& rung, const BenchHarborNeeds& needs,
   init.engine = name_of(rung.kind.protocol);
   init.replicas = rung.kind.replicas;
   init.desks = needs.desks;
-  init.fault_injection = needs.fault_injection;
+  init.fault_injection = needs.fault_injection || rung.has_slow_links();
   Harbor harbor = make_harbor(dir, init);
   const bool is_pbft = rung.kind.protocol == bench::Protocol::pbft;
   BenchSettings& settings = harbor.config.bench;
@@ -25,6 +26,14 @@ Harbor make_bench_harbor(const bench::Rung& rung, const BenchHarborNeeds& needs,
   const auto saved = save_cluster_config(harbor.cluster_file(), harbor.config);
   if (!saved) throw UserError(saved.error().message);
   return harbor;
+}
+
+// Each way takes whole milliseconds.
+void slow_down_links(const Harbor& harbor, const bench::Rung& rung) {
+  if (!rung.has_slow_links()) return;
+  const LinkFault fault{.delay_ms = rung.round_trip_ms / 2, .loss_ppm = rung.loss_ppm};
+  if (!set_links(harbor, fault, std::chrono::seconds(10)).empty())
+    throw ExperimentFailed("the replicas did not slow down their links in time");
 }
 
 }  // namespace breakwater

@@ -14,5 +14,7 @@ struct BenchHarborNeeds {
 // Creates a harbor with the product's settings, except for what the rung turns off. All clients except the attackers
 // may send the commands for the rung's payload. Throws UserError.
 Harbor make_bench_harbor(const bench::Rung& rung, const BenchHarborNeeds& needs, const std::filesystem::path& dir);
+// Gives the rung's round trip and loss to the links of all running replicas. Throws ExperimentFailed.
+void slow_down_links(const Harbor& harbor, const bench::Rung& rung);
 
 }  // namespace breakwater
