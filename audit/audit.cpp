@@ -518,7 +518,14 @@ class Examination {
       report_.doubts.push_back("the stores hold different states of one checkpoint: see " + states_.differing_places());
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
-    if (!report_.conflicts.empty() || !report_.double_sold.empty() || report_.signatures.requests_forged != 0 ||
+    // Backups take a client's own word in place of its signature. No store shows whether the client gave it.
+    const bool has_unsigned = report_.signatures.requests_forged != 0;
+    if (has_unsigned) {
+      report_.doubts.emplace_back(
+          "a decided request has no valid signature: either its client sent it so and a lying primary proposed it, or "
+          "a quorum lied; 'breakwater log --json' marks its slot as forged");
+    }
+    if (!report_.conflicts.empty() || !report_.double_sold.empty() || (has_unsigned && has_too_many_liars_) ||
         states_violate) {
       report_.verdict = Verdict::violated;
       report_.doubts.clear();

@@ -179,7 +179,7 @@ class Walk {
     if (period.signatures)
       visited.standing = signatures_.judge(*period.signatures, *slot, can_apply_ ? &clients_ : nullptr);
     if (visited.standing == Standing::unproven) is_whole_ = false;
-    if (visited.standing != Standing::decided && applies_only_certified_slots()) can_apply_ = false;
+    if (visited.standing == Standing::unproven && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
     if (can_apply_) apply(visited);
     is_over_ = !visit_(visited);

@@ -94,9 +94,6 @@ class StoreReading {
     const HistoryReport history = walk_history(store_, group_, signatures_, findings_, visit);
     report_.first_slot = history.first;
     if (history.first) report_.last_slot = history.last;
-    if (signatures_.counts().requests_forged != 0) {
-      problem(std::to_string(signatures_.counts().requests_forged) + " archived requests lack a good signature");
-    }
   }
 
   void read_evidence() {

@@ -92,7 +92,8 @@ std::vector<Curve> latency_curves(const std::vector<RungResult>& results, bool i
   std::vector<Curve> several;
   for (const Protocol protocol : {Protocol::pbft, Protocol::raft}) {  // in the colours of the ladder
     for (const auto& [key, curve] : curves) {
-      if (key.kind.protocol != protocol || curve.points.size() < (is_far ? 1 : 2) || several.size() == kCurveColours) continue;
+      if (key.kind.protocol != protocol || curve.points.size() < (is_far ? 1 : 2) || several.size() == kCurveColours)
+        continue;
       several.push_back(curve);
     }
   }
@@ -177,7 +178,8 @@ std::string machine_table(const Calibration& c) {
 }
 
 constexpr const char* kNotesHtml =
-    "<ul><li>Each rung is a group of real replica processes over loopback with CURVE (for a round trip, the replicas hold frames back), a fresh harbor in a temporary "
+    "<ul><li>Each rung is a group of real replica processes over loopback with CURVE (for a round trip, the replicas "
+    "hold frames back), a fresh harbor in a temporary "
     "directory, and its clients in one thread of another process. Figures are medians of the valid windows; the spread "
     "is the lowest and the highest window.</li>"
     "<li>A window is invalid when the view or term changed in it, when the clients did not keep the wanted number of "
@@ -192,7 +194,8 @@ constexpr const char* kNotesHtml =
     "are counted as the protocol needs them; “network” is the measured time of ZeroMQ’s threads; “client” is the time "
     "of the clients’ thread; the rest is codec, engine, applying, and kernel time in the replicas’ own threads.</li>"
     "<li>The signature floor is every signature and verification that the protocol needs at the observed batch size; "
-    "the latency floor is the round trips, the synced transactions (with all stores writing) and the signatures that must run in "
+    "the latency floor is the round trips, the synced transactions (with all stores writing) and the signatures that "
+    "must run in "
     "sequence. “Insecure” rungs omit signatures to measure their cost. Such a group cannot survive a liar.</li></ul>";
 
 }  // namespace
@@ -222,11 +225,12 @@ std::string report_page(const Calibration& calibration, const std::vector<RungRe
                   "Points further right have more commands outstanding. Both axes are logarithmic.",
                   curve_chart("Latency over throughput", "commands per second", "median latency, ms",
                               latency_curves(results, false)));
-  page += section("Over distance",
-                  "Every link has the same round trip, those of clients too. PBFT needs two and a half round trips, and "
-                  "Raft two. A curve rises where the processors become the limit.",
-                  curve_chart("Latency in round trips against load", "commands per second",
-                              "median latency, round trips", latency_curves(results, true), Scale::linear));
+  page +=
+      section("Over distance",
+              "Every link has the same round trip, those of clients too. PBFT needs two and a half round trips, and "
+              "Raft two. A curve rises where the processors become the limit.",
+              curve_chart("Latency in round trips against load", "commands per second", "median latency, round trips",
+                          latency_curves(results, true), Scale::linear));
   page += section("Larger groups", "The product, with more replicas on the same cores.", scaling_chart(rungs));
   page += section("All rungs", "", rung_table(results));
   if (attacks) page += attack_section(*attacks);

@@ -70,8 +70,8 @@ struct Choice {
   std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
   std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
   std::uint32_t loss_ppm = 0;
-  bool in_memory = false;                                     // instead of durable
-  std::string pattern;  // a part of a rung's name, in which * stands for anything; empty: all
+  bool in_memory = false;  // instead of durable
+  std::string pattern;     // a part of a rung's name, in which * stands for anything; empty: all
 
   bool is_by_hand() const;
 };

@@ -182,12 +182,13 @@ void print_bench(const Calibration& calibration, const std::vector<RungResult>& 
             << "   cmd/s       (spread)  p50 ms  p99 ms   floor  CPU us   floor   of it  batch windows\n";
   for (const RungResult& result : results) print_rung(result);
   print_steps(results);
-  std::cout << "\nb: commands in a request, o: commands outstanding. Values are medians of the valid windows.\nCPU: "
-               "per command, over all "
-               "replicas and clients. First floor: the round trips, synced transactions and signatures that run in sequence "
-               "(ms).\nSecond floor: all signatures (us). of it: the share reached of the throughput that this floor "
-               "allows on all cores.\nbatch: "
-               "requests in a slot. INSECURE rungs only show where the cost comes from.\n";
+  std::cout
+      << "\nb: commands in a request, o: commands outstanding. Values are medians of the valid windows.\nCPU: "
+         "per command, over all "
+         "replicas and clients. First floor: the round trips, synced transactions and signatures that run in sequence "
+         "(ms).\nSecond floor: all signatures (us). of it: the share reached of the throughput that this floor "
+         "allows on all cores.\nbatch: "
+         "requests in a slot. INSECURE rungs only show where the cost comes from.\n";
   print_disturbance(results);
 }
 

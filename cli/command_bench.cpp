@@ -195,11 +195,11 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   bench::Choice& choice = a->choice;
   command.add_flag("--full", choice.full,
                    "measure every setup and the attacks; takes about an hour instead of a few minutes");
-  command.add_flag(
-      "--attack", a->attack,
-      "measure only throughput under attack by lying replicas and by clients, "
-      "compared with the group without a fault; --replicas, --bundle, --outstanding, --payload, --round-trip-ms and --loss change the "
-      "group, --only chooses attacks");
+  command.add_flag("--attack", a->attack,
+                   "measure only throughput under attack by lying replicas and by clients, "
+                   "compared with the group without a fault; --replicas, --bundle, --outstanding, --payload, "
+                   "--round-trip-ms and --loss change the "
+                   "group, --only chooses attacks");
   command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
   command.add_option("--report", a->report, "also write a page with charts to this file");
   command.add_option("--only", choice.pattern,

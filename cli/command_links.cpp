@@ -21,8 +21,8 @@ struct LinksArguments {
 // Parses "0:1,2,3".
 std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const Harbor& harbor) {
   const auto wrong = [&](const std::string& why) {
-    return UserError("--between '" + text + "': " + why + "; write the two sides as 0:1,2 or clients:0, with replicas from " +
-                     ids_of(harbor.config));
+    return UserError("--between '" + text + "': " + why +
+                     "; write the two sides as 0:1,2 or clients:0, with replicas from " + ids_of(harbor.config));
   };
   if (std::ranges::count(text, ':') != 1) throw wrong("there must be two sides");
   std::array<std::set<ReplicaId>, 2> sides;
@@ -105,7 +105,10 @@ void add_links_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--delay-ms", a->delay_ms, "in each direction").range(0, LinkFault::kLongestMs);
   command.add_option("--jitter-ms", a->jitter_ms, "up to this much more, at random").range(0, LinkFault::kLongestMs);
   command.add_option("--loss", a->loss, "the share of messages that is lost, such as 0.01 or 1%; 1 cuts the links");
-  command.add_option("--between", a->between, "IDS:IDS, such as 0:1,2,3 or clients:0; other links stay as they are (default: all, those of clients too)")
+  command
+      .add_option(
+          "--between", a->between,
+          "IDS:IDS, such as 0:1,2,3 or clients:0; other links stay as they are (default: all, those of clients too)")
       .not_empty("name two sides, such as 0:1,2,3");
   command.runs([&options, a] { return links(options, *a); });
 }

@@ -46,6 +46,7 @@ Json report_json(const audit::StoreReport& report) {
           {"certificates_checked", report.signatures.certificates_checked},
           {"certificates_invalid", report.signatures.certificates_invalid},
           {"requests_checked", report.signatures.requests_checked},
+          {"requests_forged", report.signatures.requests_forged},
           {"evidence", report.evidence}};
 }
 
@@ -68,6 +69,9 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
               << report->signatures.certificates_checked - report->signatures.certificates_invalid
               << " kept with a good certificate\n";
   }
+  if (const std::uint64_t forged = report->signatures.requests_forged; forged != 0)
+    std::cout << forged
+              << " decided requests lack a good signature; the store is not the cause: run 'breakwater audit'\n";
   if (report->evidence != 0) std::cout << report->evidence << " pieces of evidence\n";
 }
 

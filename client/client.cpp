@@ -25,7 +25,8 @@ constexpr auto kBetweenEchoes = std::chrono::milliseconds(500);
 constexpr int kRoundTripsOfRequest = 3;  // PBFT needs two and a half
 
 std::uint64_t stamp_of(Client::Clock::time_point time) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
 }
 
 std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }

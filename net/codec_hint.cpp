@@ -11,7 +11,8 @@ constexpr std::size_t kMostBytes = 128;
 
 template <class T>
 Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, flatbuffers::Offset<T> message) {
-  wire::hint::FinishEnvelopeBuffer(builder, wire::hint::CreateEnvelope(builder, wire::kProtocol, kind, message.Union()));
+  wire::hint::FinishEnvelopeBuffer(builder,
+                                   wire::hint::CreateEnvelope(builder, wire::kProtocol, kind, message.Union()));
   return wire::take_frame(builder);
 }
 

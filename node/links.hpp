@@ -43,7 +43,9 @@ class Links {
   void release(Way way, Clock::time_point now, const ClientSend& send) {
     clients_[std::to_underlying(way)].release(now, send);
   }
-  void drop(Way way) { clients_[std::to_underlying(way)].release(Clock::time_point::max(), [](auto&&...) {}); }
+  void drop(Way way) {
+    clients_[std::to_underlying(way)].release(Clock::time_point::max(), [](auto&&...) {});
+  }
   Clock::time_point due() const;
 
  private:

@@ -180,8 +180,9 @@ std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
   parts_.host.outlet().release(now);
   Links& links = parts_.host.links();
-  links.release(Links::Way::from_clients, now,
-                [this](const FromClient& from, ByteView frame) { on_arrival(Payer::of(from.client), frame, from.route); });
+  links.release(Links::Way::from_clients, now, [this](const FromClient& from, ByteView frame) {
+    on_arrival(Payer::of(from.client), frame, from.route);
+  });
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
   const std::chrono::milliseconds none(0);
   const bool waits = may_wait && intake_.empty();

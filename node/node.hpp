@@ -139,9 +139,9 @@ class Node {
   ServingTime serving_time_;
   PaceMeter pace_meter_;
   Clock::time_point wake_at_ = Clock::time_point::max();  // when the next slot may be due
-  bool peer_was_heard_ = false;           // in this round, a peer sent something that may have effects
-  bool was_submitted_ = false;            // the input that is being served passed the cheap checks
-  std::optional<VerificationPool> pool_;  // empty only while the station changes
+  bool peer_was_heard_ = false;                           // in this round, a peer sent something that may have effects
+  bool was_submitted_ = false;                            // the input that is being served passed the cheap checks
+  std::optional<VerificationPool> pool_;                  // empty only while the station changes
 };
 
 }  // namespace breakwater

@@ -277,8 +277,8 @@ class PbftEngine final : public Engine {
   std::optional<std::uint64_t> new_view_deadline_;   // set once a quorum asked for view_
   // Who leads must be durable before a proposal leaves. The view's record says it.
   enum class ViewRecord : std::uint8_t { none, unsaved, saved } view_record_ = ViewRecord::none;
-  bool must_resign_ = false;                         // it led view_ before a restart, and may have lost proposals
-  bool has_decided_ = false;                         // a slot was decided in this view
+  bool must_resign_ = false;  // it led view_ before a restart, and may have lost proposals
+  bool has_decided_ = false;  // a slot was decided in this view
   // The last view that began without the body of a batch which this peer had prepared. Progress clears it.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
 

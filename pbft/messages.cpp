@@ -32,7 +32,8 @@ void list_requests(std::vector<Carried>& out, const BatchPtr& batch, const Diges
                    const std::vector<bool>& spared = {}) {
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
     const Request& request = *batch->requests[i];
-    if (spared.empty() || !spared[i]) out.push_back({carriage, {request_statement(cluster, request), request.signature}});
+    if (spared.empty() || !spared[i])
+      out.push_back({carriage, {request_statement(cluster, request), request.signature}});
   }
 }
 

@@ -74,7 +74,8 @@ std::string_view PrimaryJudge::fault(const Sight& sight, const RequestQueue& req
   unsaid_ticks_ = sight.owes_word ? unsaid_ticks_ + 1 : 0;
   const bool is_idle = withholds(sight, requests, time);
   idle_ticks_ = is_idle ? idle_ticks_ + 1 : 0;
-  const bool is_waited_for = unsaid_ticks_ > (time.longest_way() + time.round_trip) / 2 && !sight.recess && !is_crowded(time);
+  const bool is_waited_for =
+      unsaid_ticks_ > (time.longest_way() + time.round_trip) / 2 && !sight.recess && !is_crowded(time);
   pauses_ = is_idle || is_waited_for ? pauses_ + 1 : pauses_ - std::min<std::uint64_t>(pauses_, 1);
   // Large requests take longer, and so does everything else when the queue is crowded.
   const std::uint64_t patience = time.timeout / (sight.recess || is_crowded(time) ? 4 : 8) + time.round_trip;

@@ -121,8 +121,10 @@ void RaftEngine::propose_batches() {
 }
 
 Proposer::Sight RaftEngine::look_at_log() const {
-  return {
-      .open = log_.last().value - commit_.value, .is_behind = executed_ < delivered_, .recess = recess_.lasts(ticks_), .pace = pace_};
+  return {.open = log_.last().value - commit_.value,
+          .is_behind = executed_ < delivered_,
+          .recess = recess_.lasts(ticks_),
+          .pace = pace_};
 }
 
 void RaftEngine::append_own(Entry entry) {

@@ -20,8 +20,8 @@ bool Proposer::has_gap_passed(const Pace& pace) const {
 
 // Over distance, slots open at a steady pace, so that no request waits for a round trip.
 //
-// Otherwise, while slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of votes. While
-// small clients compete, no further slot opens, because an open slot delays every request behind it.
+// Otherwise, while slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of
+// votes. While small clients compete, no further slot opens, because an open slot delays every request behind it.
 //
 // Clients take turns only while their requests wait here. If every request went straight into a slot, a client with
 // four times as many in flight would get four times the share. So one client's surplus opens no further slot, unless

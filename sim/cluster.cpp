@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "replication/assert.hpp"
+#include "replication/round_trips.hpp"
 #include "sim/message_bytes.hpp"
 #include "sim/rosters.hpp"
 #include "store/repair.hpp"
@@ -284,6 +285,11 @@ void Cluster::tell_observer(Node& node) {
 void Cluster::settle(Node& node) {
   node.has_input = false;
   if (node.replica == nullptr) return;
+  if (options_.measures_distance) {
+    constexpr std::uint64_t kSlotGapUs = 4000;
+    const std::uint64_t round_trip = 1000 * (options_.min_delay_ms + options_.max_delay_ms);
+    node.replica->keep_pace({1000 * now_ms_, std::min(round_trip, RoundTrips::kLongest), kSlotGapUs});
+  }
   const auto done = node.succession->run();
   BW_ASSERT(done || node.dying || options_.may_change);
   if (node.dying) crash(node.place);
@@ -360,7 +366,7 @@ void Cluster::deliver(const Sent& sent) {
   const MessagePtr& message = sent.message;
   if (node.processor) charge(costs::kMessage + costs::kByte * message_bytes(*message));
   if (deliver_to_succession(sent)) return took_input(node);
-  const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message);
+  const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message, from);
   if (!admitted) return node.replica->count_rejected(admitted.error());
   Authenticated result = node.authenticator->authenticate(*admitted, from);
   if (result.dropped) note_fault(node, Payer::of(from), *result.dropped);

@@ -74,6 +74,8 @@ class Cluster {
   // Sends any request as it is, to one replica, now, over the channel of `from`.
   void send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost = nullptr);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
+  // Sends a notice of any request, over its client's channel.
+  void send_notice(const Request& request, ReplicaId to);
   RequestPtr make_signed_request(std::uint32_t client, std::uint64_t number, const booking::Command& command) {
     return make_signed_request(client, number, booking::encode(command));
   }

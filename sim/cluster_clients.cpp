@@ -77,7 +77,12 @@ std::size_t Cluster::submit(std::uint32_t client, booking::Command command, cons
   call->submitted_ms = call->last_sent_ms = now_ms_;
   call->asked_after = answered_;
   open_calls_[{call->client, call->number}] = call.get();
-  send_request(call->request, believed_primary(call->client));
+  const ReplicaId primary = believed_primary(call->client);
+  for (const auto& [id, member] : client_of(call->client).chain.latest().configuration.replicas) {
+    const bool is_lost = (calls_.size() + id.value) % 5 == 0;
+    if (id != primary && !is_lost) send_notice(*call->request, id);
+  }
+  send_request(call->request, primary);
   calls_.push_back(std::move(call));
   return calls_.size() - 1;
 }
@@ -93,6 +98,14 @@ ReplicaId Cluster::believed_primary(ClientId client) {
   return quorums.in_turn(claims[quorums.weak - 1].value);
 }
 
+void Cluster::send_notice(const Request& request, ReplicaId to) {
+  at(now_ms_ + options_.min_delay_ms,
+     [this, to, client = request.client, key = key_of(request.client.value), notice = notice_of(request)] {
+       Node& node = nodes_[to.value];
+       if (node.replica != nullptr && connects(client, node)) node.replica->notice(client, key, notice);
+     });
+}
+
 void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
   const auto judge = [this, request, from, place = to.value] {
     Node& node = nodes_[place];
@@ -101,6 +114,8 @@ void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, cons
     if (from != request->client) return node.replica->count_rejected(RejectReason::sender_mismatch);
     if (const auto reason = node.replica->admit(*request)) return node.replica->count_rejected(*reason);
     auto verified = node.authenticator->authenticate(request);
+    const bool is_accomplice = from.value > kDesks && options_.byzantine.contains(place);
+    if (!verified && is_accomplice) verified = ChannelAuthenticator().authenticate(request);
     if (!verified) {
       note_fault(node, Payer::of(from), verified.error());
       return node.replica->count_rejected(verified.error());

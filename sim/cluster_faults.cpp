@@ -195,7 +195,7 @@ void Cluster::lie_as_client(std::uint64_t how) {
     return make_signed_request(client, n, booking::Reserve{target, b});
   };
   for (std::uint32_t id = 0; id < options_.hosts(); ++id) {
-    switch (how % 6) {
+    switch (how % 9) {
       case 0: send_request(reserve(number, 900'000 + id % 2), ReplicaId(id)); break;
       case 1: send_request(reserve(UINT64_MAX, 910'000), ReplicaId(id)); break;
       case 2: send_request(reserve(number + 300, 920'000), ReplicaId(id)); break;
@@ -214,6 +214,16 @@ void Cluster::lie_as_client(std::uint64_t how) {
         for (std::uint64_t k = 0; k < 20; ++k) take(k, booking::Cancel{1 + (20 * number + k) % 60});
         take(20, booking::Acquire{"J0", "liar", 3600});
         for (std::uint64_t epoch = 0; epoch < 3; ++epoch) take(21 + epoch, booking::BumpEpoch{epoch});
+        break;
+      }
+      case 6:
+      case 7:
+      case 8: {  // a bad signature, which a lying primary takes; notices of it for all, for some, or of another request
+        Request bad = *reserve(number, 960'000 + number);
+        bad.signature.bytes[0] ^= 1;
+        const bool is_told = how % 9 == 6 || (how / 9 >> id % 10 & 1) != 0;
+        if (is_told || how % 9 == 8) send_notice(is_told ? bad : *reserve(number, 970'000), ReplicaId(id));
+        send_request(std::make_shared<const Request>(std::move(bad)), ReplicaId(id));
         break;
       }
       default:

@@ -29,6 +29,7 @@ void Cluster::tick(Node& node) {
   const AgreedTime wall_clock(wall_clock_us(node));
   if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
   const std::uint64_t cost = cost_of([&] {
+    node.replica->check_late(*node.authenticator);
     node.succession->tick(wall_clock);
     if (options_.may_change) ask_around(node);
     settle(node);

@@ -30,7 +30,7 @@ enum class FaultKind : std::uint8_t {
   replay_old,       // the network replays `value` old messages, the oldest first
   skew_clock,       // its wall clock is off by `value` us (two's complement) from now
   freeze_clock,     // its wall clock stands still
-  lying_client,     // a client signs two bodies under one number, skips ahead, or sends unsigned requests
+  lying_client,     // a client signs two bodies under one number, skips ahead, signs wrongly, or sends false notices
   impersonate,      // a liar sends messages in the names of others, without their signatures
   // This kind is not drawn at random. It follows disk_full.
   disk_room,  // there is room on its disk again

@@ -94,6 +94,7 @@ class Planner {
   void network() {
     ClusterOptions& o = plan_.options;
     o.max_delay_ms = random_.between(1, 60);
+    o.measures_distance = o.max_delay_ms % 2 == 0;
     if (chosen(40)) o.drop_percent = static_cast<std::uint32_t>(random_.below(31));
     if (chosen(40)) o.duplicate_percent = static_cast<std::uint32_t>(random_.below(21));
     if (chosen(25)) {
@@ -176,7 +177,7 @@ class Planner {
       case FaultKind::skew_clock:
         fault.value = static_cast<std::uint64_t>(static_cast<std::int64_t>(random_.below(7200)) - 3600) * 1'000'000;
         break;
-      case FaultKind::lying_client: fault.value = random_.below(6); break;
+      case FaultKind::lying_client: fault.value = random_.below(9 * 1024); break;
       case FaultKind::impersonate: fault.value = random_.below(3); break;
       default: break;
     }

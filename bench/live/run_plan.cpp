@@ -67,7 +67,8 @@ class PlanRun {
                 name + " ...");
       // Each attack gets its own baseline, because the speed of a shared machine changes within minutes.
       const bench::FaultFree fault_free = measure_fault_free(group, timing_.at(group), place_.path() / "no-fault");
-      findings_.attacks->results.push_back(measure_attack(attack, group, timing_.at(group), fault_free, place_.path() / name));
+      findings_.attacks->results.push_back(
+          measure_attack(attack, group, timing_.at(group), fault_free, place_.path() / name));
     }
   }
 

@@ -391,7 +391,7 @@ BOOST_AUTO_TEST_CASE(a_request_that_one_store_leaves_unchecked_is_checked_by_the
   group.decide(signed_batch(group.keys, kDesk, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1), 1));
   ChangingGroup::write(group[0], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
   const Report report = group.examine();
-  BOOST_TEST(report.violated());
+  BOOST_TEST((report.verdict == Verdict::indeterminate));
   BOOST_TEST((report.signatures.requests_forged == 1 && report.signatures.requests_unchecked == 0));
 }
 

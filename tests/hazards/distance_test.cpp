@@ -1,0 +1,82 @@
+// A group whose replicas and clients are far from each other.
+#include <boost/test/unit_test.hpp>
+
+#include "replication/round_trips.hpp"
+#include "tests/hazards/stage.hpp"
+
+using namespace breakwater;
+using namespace breakwater::hazards;
+
+BOOST_AUTO_TEST_SUITE(distance)
+
+static sim::ClusterOptions far_group(std::uint64_t round_trip_ms, std::map<std::uint32_t, std::string> liars = {}) {
+  sim::ClusterOptions options = group_of(4, std::move(liars));
+  options.min_delay_ms = options.max_delay_ms = round_trip_ms / 2;
+  options.measures_distance = true;
+  options.checkpoint_interval = 128;
+  options.log_window = 512;
+  options.checks_all_invariants = false;
+  return options;
+}
+
+// Sends a request every `between_ms`, for `ms`. Returns the longest wait.
+static std::uint64_t book_steadily(Stage& stage, std::uint64_t ms, std::uint64_t between_ms = 7) {
+  std::uint64_t longest = 0;
+  for (std::uint32_t i = 0; i < ms / between_ms; ++i) {
+    stage.submit(1 + i % Stage::kDesks, booking::Cancel{1});
+    stage.run_for(between_ms);
+    longest = std::max(longest, stage.longest_wait_ms());
+  }
+  return longest;
+}
+
+BOOST_AUTO_TEST_CASE(no_request_waits_for_the_slots_before_it) {
+  for (const std::uint64_t round_trip : {40u, 100u, 200u}) {
+    Stage stage(far_group(round_trip));
+    stage.open();
+    BOOST_TEST(book_steadily(stage, 3000) <= 5 * round_trip / 2 + 15);
+    BOOST_TEST(stage.highest_view() == 0u);
+  }
+}
+
+// Simulated clients tell all replicas after 300 ms, so the backups time every request.
+BOOST_AUTO_TEST_CASE(a_correct_primary_stays_at_200_ms_with_one_percent_lost) {
+  sim::ClusterOptions options = far_group(200);
+  options.drop_percent = 1;
+  Stage stage(options);
+  stage.open();
+  book_steadily(stage, 20'000, 20);
+  BOOST_TEST(stage.answered());
+  BOOST_TEST(stage.highest_view() == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(a_primary_that_delays_a_full_pipeline_is_replaced) {
+  Stage stage(far_group(200, {{0, "slow:delay_ms=900,from=2"}}));
+  stage.open();
+  book_steadily(stage, 6000, 20);
+  BOOST_TEST(stage.highest_view() == 1u);
+}
+
+BOOST_AUTO_TEST_CASE(a_liar_chooses_no_round_trip) {
+  const Quorums quorums = Quorums::byzantine(4);
+  for (const std::uint64_t claimed : {0u, 900'000u}) {
+    RoundTrips trips;
+    trips.returned(ReplicaId(1), 1'000'000 - claimed, 1'000'000);
+    BOOST_TEST(trips.to_quorum(quorums, 3, 1'000'000) == 0u);
+    trips.returned(ReplicaId(2), 960'000, 1'000'000);
+    trips.returned(ReplicaId(3), 950'000, 1'000'000);
+    BOOST_TEST(trips.to_quorum(quorums, 3, 1'000'000) == (claimed == 0 ? 40'000u : 50'000u));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(the_round_trip_follows_a_link_within_a_second) {
+  const Quorums quorums = Quorums::crash(3);
+  RoundTrips trips;
+  std::uint64_t now = 1'000'000;
+  for (const std::uint64_t took : {100u, 200'000u, 40'000u}) {
+    for (int echo = 0; echo < 6; ++echo, now += 120'000) trips.returned(ReplicaId(1), now - took, now);
+    BOOST_TEST(trips.to_quorum(quorums, 2, now) == took);
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
