@@ -65,6 +65,7 @@ export class World {
     if (this.group) this.tell(event, `Configuration ${event.configuration} begins: ${event.engine.toUpperCase()}, with ${replicas(event.members)}.`);
     this.group = event;
     this.newsView = 0;
+    for (const teller of this.tellers.values()) teller.slots.clear();  // the liars of two configurations must not add up
     for (const { status, id } of this.tellers.values()) if (status) this.teller(id).status = { ...status, view: 0 };
     for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);  // other replicas may lie from now on
   }

@@ -65,7 +65,6 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     age_ = server_.open.insert(server_.open.end(), this);
     Failure ignored;  // the first read fails as well
     static_cast<void>(socket_.non_blocking(true, ignored));
-    static_cast<void>(socket_.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes), ignored));
   }
   ~Connection() { let_go(); }
 
@@ -80,14 +79,23 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void close() {
     let_go();
     Failure ignored;
-    int unread = 0;
-    if (::ioctl(socket_.native_handle(), TIOCOUTQ, &unread) == 0 && unread > 0)
-      static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
+    if (kernel_holds_output()) static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
+    lingering_.cancel();
     static_cast<void>(socket_.close(ignored));
   }
   std::chrono::steady_clock::time_point until() const { return until_; }
 
  private:
+  bool kernel_holds_output() {
+    int bytes = 0;
+    return socket_.is_open() && ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) == 0 && bytes > 0;
+  }
+  // The caller sends no more. Its connection counts until it has taken its responses, or until close().
+  void linger() {
+    if (!kernel_holds_output()) return;
+    lingering_.expires_after(std::chrono::milliseconds(100));
+    lingering_.async_wait([self = shared_from_this()](const Failure&) { self->linger(); });
+  }
   void let_go() {
     stop_waiting();
     hold({});
@@ -116,7 +124,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void on_header(const Failure& unread, std::size_t size) {
     is_head_ = keeps_alive_ = false;
     if (unread == asio::error::not_found) return write(problem(431, "oversized", "the headers are too long"));
-    if (unread) return;
+    if (unread) return linger();
     http::request_parser<http::string_body> parser;
     parser.header_limit(kMostHeaderBytes);
     parser.body_limit(kMostBodyBytes);
@@ -147,7 +155,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     asio::async_read(
         socket_, asio::dynamic_buffer(in_), asio::transfer_exactly(size - std::min(size, in_.size())),
         [self = shared_from_this(), request = std::move(head), size](const Failure& failure, std::size_t) mutable {
-          if (failure || !self->socket_.is_open()) return;
+          if (failure || !self->socket_.is_open()) return self->linger();
           request.body = self->in_.substr(0, size);
           self->in_.erase(0, size);
           self->on_request(request);
@@ -201,12 +209,13 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void drain() {
     in_.resize(kMostHeaderBytes);
     socket_.async_read_some(asio::buffer(in_), [self = shared_from_this()](const Failure& failure, std::size_t) {
-      if (!failure) self->drain();
+      failure ? self->linger() : self->drain();
     });
   }
 
   Inner& server_;
   Tcp::socket socket_;
+  asio::steady_timer lingering_{server_.io};
   std::string in_;   // read, and not used yet
   std::string out_;  // a response; not empty only while it waits for its client
   bool is_head_ = false, keeps_alive_ = false;
@@ -239,6 +248,9 @@ HttpServer::HttpServer(const std::string& listen) : inner_(std::make_unique<Inne
   const Tcp::endpoint place(address, port);
   try {
     inner_->acceptor = Tcp::acceptor(inner_->io, place);  // it may reuse the address
+    // Connections inherit these.
+    inner_->acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
+    inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
   } catch (const boost::system::system_error& refusal) {
     throw UserError("--listen " + listen + ": " + refusal.code().message() + "; choose another address or port");
   }

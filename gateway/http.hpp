@@ -29,7 +29,7 @@ class HttpServer {
  public:
   // When there are more connections, the oldest is closed. They also get at most half of the open files.
   static constexpr std::size_t kMostConnections = 1024;
-  static constexpr int kKernelBufferBytes = 32 * 1024;                    // of each connection; Linux doubles it
+  static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMostUnsentBytes = std::size_t{32} << 20;  // of all responses
   static constexpr std::uint32_t kMostHeaderBytes = 8 * 1024, kMostBodyBytes = 16 * 1024;
   static constexpr std::chrono::seconds kPatience{10};  // for a whole request, and for taking a response

@@ -53,6 +53,8 @@ class Watch {
   // It reads cluster.toml each time, because the keys may have changed.
   void connect() {
     harbor_ = open_harbor(dir_);
+    // The file may be older than what was told. The liars of an ended configuration must not be asked again.
+    if (known_ && known_->named(harbor_->config.chain().latest().name) != nullptr) harbor_->config.move_to(*known_);
     auto name = client_here(dir_, harbor_->config.clients, ClientRole::reader);
     if (!name) name = client_here(dir_, harbor_->config.clients, ClientRole::operator_role);
     if (!name && !has_connected_)
@@ -66,7 +68,9 @@ class Watch {
     const Chain& chain = client_->chain();
     if (chain.latest().configuration.number != harbor_->config.number) harbor_->config.move_to(chain);
     for (const Era& era : chain.eras()) {
-      if (eras_told_.insert(era.name).second) chronicle_.add(events::group_event(era, wall_ms()));
+      if (!eras_told_.insert(era.name).second) continue;
+      chronicle_.add(events::group_event(era, wall_ms()));
+      known_ = chain;
     }
     std::erase_if(witnesses_, [&](const auto& entry) { return !harbor_->config.replicas.contains(entry.first); });
     for (const auto& [id, member] : harbor_->config.replicas) witnesses_.try_emplace(id, Testimony(id));
@@ -188,6 +192,7 @@ class Watch {
   bool has_connected_ = false;
   Clock::time_point connected_at_;
   std::set<Digest> eras_told_;
+  std::optional<Chain> known_;  // up to the last of those
   std::map<ReplicaId, Witness> witnesses_;
   std::vector<events::Event> untold_;
   std::string trouble_;  // the last one logged

@@ -98,9 +98,23 @@ class Gateway(WatchTest):
             self.assertEqual(get(self.url + "/readyz")[0], 200)
         peak = int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{self.gateway.pid}/status").read_text())[1])
         self.assertLess(peak, 100 * 1024)
+        self.assertLess(sum(self.unsent_in_kernel()), 128 << 20)
+
+    def unsent_in_kernel(self):
         port = f":{int(self.url.rsplit(':', 1)[1]):04X}"
         rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()]
-        self.assertLess(sum(int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(port)), 128 << 20)  # in the kernel
+        return [int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(port)]
+
+    def test_a_caller_that_has_closed_its_half_leaves_nothing_in_the_kernel(self):
+        self.run_words("init", "--desks", 1)
+        self.start_gateway()
+        with socket.socket() as caller:
+            caller.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)
+            caller.connect(("127.0.0.1", int(self.url.rsplit(":", 1)[1])))
+            caller.sendall(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n" * 80)
+            caller.shutdown(socket.SHUT_WR)
+            wait_until(lambda: sum(self.unsent_in_kernel()) > 1000, "responses wait")
+            wait_until(lambda: sum(self.unsent_in_kernel()) == 0, "they are dropped")
 
     def test_callers_that_wait_for_the_group_take_neither_all_places_nor_all_files(self):
         self.start()
