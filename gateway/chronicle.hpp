@@ -28,8 +28,11 @@ class Chronicle {
   std::string all() const;
   // True for some seconds after a viewer has asked.
   bool is_watched() const;
+  // Differs with each start of a gateway. Events of two runs must not be mixed.
+  const std::string& run() const { return run_; }
 
  private:
+  const std::string run_ = std::to_string(wall_ms());
   std::string lines(std::uint64_t n, std::size_t most, std::size_t bytes) const;
 
   mutable std::mutex mutex_;

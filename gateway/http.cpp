@@ -251,6 +251,7 @@ HttpServer::HttpServer(const std::string& listen) : inner_(std::make_unique<Inne
     // Connections inherit these.
     inner_->acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
     inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
+    inner_->acceptor.listen(kMostConnections / 2);  // those that wait here have such buffers too
   } catch (const boost::system::system_error& refusal) {
     throw UserError("--listen " + listen + ": " + refusal.code().message() + "; choose another address or port");
   }

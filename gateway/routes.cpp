@@ -31,7 +31,8 @@ bool is_foreign(const HttpRequest& request) {
 }
 
 std::string settings_of(const Site& site) {
-  std::string settings = std::string(R"({"live":)") + (site.lookouts.empty() ? "false" : "true");
+  std::string settings =
+      R"({"run":")" + site.chronicle.run() + R"(","live":)" + (site.lookouts.empty() ? "false" : "true");
   if (site.stage != nullptr) settings += R"(,"strategies":)" + strategies_json();
   if (site.stage != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
   return settings + "}";
@@ -53,7 +54,10 @@ HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
   const auto read =
       query.starts_with(kAfter) ? std::from_chars(query.data() + kAfter.size(), end, after) : std::from_chars_result{};
   if (read.ec != std::errc() || read.ptr != end) return problem(400, "malformed", "ask with ?after=NUMBER");
-  return {200, "application/jsonl", chronicle.after(after), {{"Breakwater-Time", std::to_string(wall_ms())}}};
+  return {200,
+          "application/jsonl",
+          chronicle.after(after),
+          {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", chronicle.run()}}};
 }
 
 // Digests are compared, so that the time of the comparison tells nothing about the token.

@@ -172,6 +172,19 @@ class InBrowser(BoardTest):
         self.gateway.terminate()
         self.see("#headline", "^The gateway does not answer")
 
+    def test_a_page_forgets_what_an_earlier_gateway_told(self):
+        self.start("--fault-injection", start=["--byzantine", "0=equivocate:from=2"])
+        self.reserve(7)
+        self.start_board()
+        self.browser.open(self.board)
+        self.see("#headline", "^Replica 0 lied")
+        self.stop_gateway()
+        self.run_words("stop")
+        self.dir.rename(self.home / "other")
+        self.start()
+        self.start_gateway("--listen", self.url.removeprefix("http://"))
+        self.see("#headline", "^All 4 replicas are up")
+
     def test_old_news_is_not_shown_as_live(self):
         self.start()
         self.start_board()

@@ -65,7 +65,7 @@ class WatchTest(HarborTest):
         self.run_replica(number, LD_PRELOAD=os.environ["BREAKWATER_BAD_HOST"], **environment)
 
     def start_gateway(self, *words, prefix=()):
-        program, *words = *prefix, PROGRAM, "gateway", "--listen", "127.0.0.1:0", "--json", *words
+        program, *words = *prefix, PROGRAM, "gateway", "--json", *(() if "--listen" in words else ("--listen", "127.0.0.1:0")), *words
         self.gateway = self.begin(*words, program=program)
         self.url = json.loads(self.gateway.stdout.readline())["url"]
 
