@@ -128,7 +128,7 @@ void PbftEngine::follow_resignation() {
   const SignedStatement* const resignation = resignation_from(view_);
   if (resignation == nullptr || view_changing_ || is_primary() || !may_ask_for_views()) return;
   send_now(std::make_shared<ViewChangeHeader>(*resignation));
-  leave_view_unless_silent(view_.next(), "its primary has left it");
+  leave_view_unless_silent(next_led_view(), "its primary has left it");
 }
 
 // Once a quorum asks for view_ or a later view, the timer starts and the view's primary proposes the new view.

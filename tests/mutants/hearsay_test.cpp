@@ -36,6 +36,7 @@ void open(Stage& stage) {
 }
 
 void tell(Stage& stage, const Request& request, const std::vector<std::uint32_t>& backups) {
+  stage.vouched.push_back(request);
   for (const std::uint32_t id : backups) stage.cluster.send_notice(request, ReplicaId(id));
   stage.cluster.run_for(10);
 }
@@ -112,9 +113,9 @@ BOOST_AUTO_TEST_CASE(repeated_body_judged) {
   propose(stage, request, {1, 2});
   stage.reserve(1, 101);
   if (!stage.settles()) BOOST_ERROR("violated: a batch that was prepared on hearsay stops the group");
-  const auto new_view = stage.said<NewView>(1, 1);
-  BOOST_REQUIRE(new_view != nullptr);
-  BOOST_TEST(new_view->body.pre_prepares.size() == 2u);
+  const auto view_change = stage.said<ViewChange>(1, 1);
+  BOOST_REQUIRE(view_change != nullptr);
+  BOOST_TEST(view_change->body.prepared.size() == 2u);
   stage.judge();
 }
 

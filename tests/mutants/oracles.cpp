@@ -35,7 +35,8 @@ std::string Stage::decisions() {
       log_.emplace(slot.commits.statement.sequence, slot.batch);
       if (slot.batch == nullptr) return true;
       for (const RequestPtr& request : slot.batch->requests) {
-        if (!cluster.crypto().holds({request_statement(cluster.config(id).cluster, *request), request->signature})) {
+        if (!cluster.crypto().holds({request_statement(cluster.config(id).cluster, *request), request->signature}) &&
+            std::ranges::find(vouched, *request) == vouched.end()) {
           problem = "validity: " + where + " holds a request that its client never signed";
         }
       }

@@ -23,6 +23,7 @@ class Stage {
   explicit Stage(ClusterOptions options);
 
   Cluster cluster;
+  std::vector<Request> vouched;  // their clients sent notices of these, whatever their signatures
 
   // Chooses which messages the network carries. Every sent message is recorded, whether it is carried or not.
   void carry(Cluster::Filter filter) { carried_ = std::move(filter); }

@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(a_pbft_group_decides_and_changes_its_view) {
   BOOST_TEST(rig.sent_of<NewView>().size() == 1u);
   BOOST_TEST(rig.engine->status().role == "primary");
   rig.restart();
-  BOOST_TEST(rig.engine->status().view.value == 1u);
+  BOOST_TEST(rig.engine->status().view.value == 2u);  // it resigns
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_group_commits_and_replaces_its_leader) {

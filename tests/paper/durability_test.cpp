@@ -77,16 +77,16 @@ BOOST_AUTO_TEST_CASE(view_state_survives_a_restart_in_mid_view_change) {
   BOOST_TEST(rig.sent_of<Prepare>().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_new_view_is_sent_again_after_a_restart_to_a_replica_that_lacks_it) {
+BOOST_AUTO_TEST_CASE(a_primary_resigns_after_a_restart_and_signs_no_second_new_view) {
   EngineRig rig(1);
   rig.step_all({rig.view_change(2, 1), rig.view_change(3, 1)});
-  const auto sent = rig.sent_of<NewView>();
-  BOOST_REQUIRE_EQUAL(sent.size(), 1u);
-  const SignedStatement header = sent[0]->header;
-  rig.restart();
-  rig.step(std::make_shared<Status>(status_lacking_everything(3, 0)));
   BOOST_REQUIRE_EQUAL(rig.sent_of<NewView>().size(), 1u);
-  BOOST_TEST((rig.sent_of<NewView>()[0]->header == header));
+  rig.restart();
+  rig.step_all({rig.view_change(2, 1), rig.view_change(3, 1)});
+  rig.step(std::make_shared<Status>(status_lacking_everything(3, 0)));
+  BOOST_TEST(rig.sent_of<NewView>().empty());
+  BOOST_REQUIRE(!rig.sent_of<ViewChange>().empty());
+  BOOST_TEST(rig.sent_of<ViewChange>().back()->view().value == 2u);
 }
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_becomes_stable_at_a_quorum_and_frees_the_log) {

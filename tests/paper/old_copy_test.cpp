@@ -120,7 +120,7 @@ BOOST_AUTO_TEST_CASE(in_a_view_change_it_signs_the_checkpoint_that_it_reached_in
   EngineRig rig(1);
   listen(rig);
   for (std::uint64_t n = 1; n < 8; ++n) rig.decide(0, n, rig.batch(n));
-  for (const std::uint32_t id : {0u, 2u}) rig.step(rig.view_change(id, 2));
+  for (const std::uint32_t id : {2u, 3u}) rig.step(rig.view_change(id, 2));
   BOOST_REQUIRE(rig.sent_of<ViewChange>().size() == 1u);
   rig.tick(2);  // the archive has them all
   rig.restart();

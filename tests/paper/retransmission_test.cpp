@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(what_others_signed_is_passed_on_to_who_lacks_it) {
   BOOST_TEST(rig.sent_of<StableCheckpoint>().size() == 1u);
 
   // The view-changes of others are passed on only when the new primary has lacked them for a long time.
-  rig.step_all({rig.view_change(0, 2), rig.view_change(3, 2)});
+  rig.step_all({rig.view_change(3, 2), rig.view_change(0, 2)});
   const auto primary = status_of(2, 2);
   primary->view_changing = true;
   primary->view_changes = {ReplicaId(0)};

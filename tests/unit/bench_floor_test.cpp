@@ -30,15 +30,15 @@ std::ostream& operator<<(std::ostream& out, const Slot& slot) { return out << sl
 const Slot kSlots[] = {
     // 1 + 3 + 4 + 4; 3 pre-prepares, 2 prepares at the primary and 1 at each backup, 2 commits at each replica.
     {"n = 4, votes alone", kVotesAlone, 58, 12, 16},
-    {"n = 4, requests alone", kRequestsAlone, 10, 10, 40},
-    {"n = 4, both", kProduct, 10, 22, 56},
+    {"n = 4, requests alone", kRequestsAlone, 10, 10, 10},
+    {"n = 4, both", kProduct, 10, 22, 26},
     {"n = 4, nothing is signed", kNothing, 10, 0, 0},
     // quorum 5: 1 + 6 + 7 + 7; 6, then 4 and 6 times 3, then 7 times 4.
-    {"n = 7", product_of(7), 1, 21 + 1, 6 + 4 + 18 + 28 + 7},
+    {"n = 7", product_of(7), 1, 21 + 1, 6 + 4 + 18 + 28 + 1},
     // quorum 7: 1 + 9 + 10 + 10; 9, then 6 and 9 times 5, then 10 times 6.
-    {"n = 10", product_of(10), 1, 30 + 1, 9 + 6 + 45 + 60 + 10},
+    {"n = 10", product_of(10), 1, 30 + 1, 9 + 6 + 45 + 60 + 1},
     // Not 3f+1: the quorum of 5 is 4.
-    {"n = 5", product_of(5), 1, 1 + 4 + 5 + 5 + 1, 4 + 3 + 8 + 15 + 5},
+    {"n = 5", product_of(5), 1, 1 + 4 + 5 + 5 + 1, 4 + 3 + 8 + 15 + 1},
     {"Raft", kRaft, 10, 0, 0},
     {"Raft with signed requests: the leader checks", kRaftSigned, 10, 10, 10},
 };
@@ -64,32 +64,33 @@ BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
     const Rung rung{kProduct, true, bundle, 256, 16};
     return floor_of(rung, requests_per_slot, 128, unit, 2).cpu_us_per_command;
   };
-  BOOST_TEST(cpu(58, 1) == 223, boost::test_tools::tolerance(0.01));
-  BOOST_TEST(cpu(8.2, 1) == 323, boost::test_tools::tolerance(0.01));
-  BOOST_TEST(cpu(120 / 16.0, 16) == 21, boost::test_tools::tolerance(0.01));
+  BOOST_TEST(cpu(58, 1) == 80.6, boost::test_tools::tolerance(0.01));
+  BOOST_TEST(cpu(8.2, 1) == 181, boost::test_tools::tolerance(0.01));
+  BOOST_TEST(cpu(120 / 16.0, 16) == 12, boost::test_tools::tolerance(0.01));
 }
 
 BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
   const UnitCosts unit{10, 50, 0};
   const Floor one = floor_of({kProduct, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 1);
-  BOOST_TEST(one.cpu_us_per_command == (22 * 10 + 56 * 50) / 10.0, boost::test_tools::tolerance(1e-9));
+  BOOST_TEST(one.cpu_us_per_command == (22 * 10 + 26 * 50) / 10.0, boost::test_tools::tolerance(1e-9));
   BOOST_TEST(*one.throughput_per_s == 1e6 / one.cpu_us_per_command, boost::test_tools::tolerance(1e-9));
   const Floor four = floor_of({kProduct, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 4);
   BOOST_TEST(*four.throughput_per_s == 4 * *one.throughput_per_s, boost::test_tools::tolerance(1e-9));
   BOOST_TEST(!floor_of({kRaft, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 4).throughput_per_s.has_value());
 }
 
-// The request waits for three transactions and five signatures in sequence. It also waits for these verifications: the
-// request at the primary and at a backup, the pre-prepare, one prepare, and two commits.
-BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_three_transactions) {
+// The request waits for two transactions and five signatures in sequence. It also waits for these verifications: the
+// request at the primary, the pre-prepare, one prepare, and two commits.
+BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_two_transactions) {
   const UnitCosts unit{10, 50, 1000};
   const Rung alone{kProduct, true, 1, 1, 16};
-  BOOST_TEST(floor_of(alone, 1, kNoCheckpoints, unit, 2).latency_us == 3000 + 5 * 10 + 6 * 50,
+  BOOST_TEST(floor_of(alone, 1, kNoCheckpoints, unit, 2).latency_us == 2000 + 5 * 10 + 5 * 50,
              boost::test_tools::tolerance(1e-9));
+  BOOST_TEST(floor_of({kNothing, false, 1, 1, 16, 40}, 1, kNoCheckpoints, unit, 2).latency_us == 100'000);
   const Rung in_memory{kProduct, false, 1, 1, 16};
-  BOOST_TEST(floor_of(in_memory, 1, kNoCheckpoints, unit, 2).latency_us == 5 * 10 + 6 * 50,
+  BOOST_TEST(floor_of(in_memory, 1, kNoCheckpoints, unit, 2).latency_us == 5 * 10 + 5 * 50,
              boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(floor_of({kNothing, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 3000,
+  BOOST_TEST(floor_of({kNothing, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 2000,
              boost::test_tools::tolerance(1e-9));
 }
 

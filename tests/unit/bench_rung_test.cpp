@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(names_are_unique_and_none_is_twice) {
 // 8 kinds, durable or not, 2 payloads, and those 12 of the 15 (bundle, outstanding) pairs that allow a whole bundle.
 BOOST_AUTO_TEST_CASE(all_are_all) {
   const std::vector<Rung> all = all_rungs();
-  BOOST_TEST(all.size() == 8u * 2 * 2 * 12);
+  BOOST_TEST(all.size() == 8u * 2 * 2 * 12 + 2 * 5);  // and two kinds at five loads over 40 ms
   for (const Rung& rung : default_rungs()) BOOST_TEST(contains(all, rung), rung.name());
   for (const Rung& rung : all) BOOST_TEST(rung.requests_in_flight() > 0u, rung.name());
 }
