@@ -79,7 +79,8 @@ function followLink() {
 async function ask() {
   const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => null);
   // Another run of the gateway may tell of another group, or begin in an earlier configuration.
-  if (answer?.ok && answer.headers.get("Breakwater-Run") !== settings.run) return new Promise(() => location.reload());
+  const isOtherRun = answer?.ok && (answer.headers.get("Breakwater-Run") ?? settings.run) !== settings.run;
+  if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));
   const lines = answer?.ok ? await answer.text().catch(() => null) : null;
   isLost = lines === null;
   gatewayTime = Number(answer?.headers.get("Breakwater-Time"));

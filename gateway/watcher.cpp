@@ -52,7 +52,10 @@ class Watch {
 
   // It reads cluster.toml each time, because the keys may have changed.
   void connect() {
-    harbor_ = open_harbor(dir_);
+    Harbor found = open_harbor(dir_);
+    if (harbor_ && harbor_->config.cluster != found.config.cluster)
+      throw UserError("the directory holds another group now; start the gateway again");
+    harbor_ = std::move(found);
     // The file may be older than what was told. The liars of an ended configuration must not be asked again.
     if (known_ && known_->named(harbor_->config.chain().latest().name) != nullptr) harbor_->config.move_to(*known_);
     auto name = client_here(dir_, harbor_->config.clients, ClientRole::reader);
@@ -97,8 +100,10 @@ class Watch {
     for (const ReplicaId id : awaited) note_silence(id);
     tell();
     judge();
-    // Our key may have been rotated or revoked.
-    if (awaited.size() == witnesses_.size() && Clock::now() - connected_at_ > 2 * Watcher::kSilence) connect();
+    // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
+    if (witnesses_.size() - awaited.size() < harbor_->quorums().quorum &&
+        Clock::now() - connected_at_ > 2 * Watcher::kSilence)
+      connect();
   }
 
   std::set<ReplicaId> ask() {

@@ -178,12 +178,22 @@ class InBrowser(BoardTest):
         self.start_board()
         self.browser.open(self.board)
         self.see("#headline", "^Replica 0 lied")
-        self.stop_gateway()
         self.run_words("stop")
         self.dir.rename(self.home / "other")
         self.start()
+        self.see("body", "cannot use its harbor")
+        self.stop_gateway()
         self.start_gateway("--listen", self.url.removeprefix("http://"))
         self.see("#headline", "^All 4 replicas are up")
+
+    def test_a_replica_that_missed_a_new_key_does_not_blind_the_page(self):
+        self.start("--fault-injection")
+        self.start_board()
+        self.browser.open(self.board)
+        self.see("#headline", "^All 4")
+        self.run_words("links", "--loss", 1, "--between", "3:0,1,2")
+        self.run_words("client", "rotate", "operator")
+        self.see("#headline", "^Replica 3 is down, but 3 of 4 are enough")
 
     def test_old_news_is_not_shown_as_live(self):
         self.start()
