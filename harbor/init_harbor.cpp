@@ -13,6 +13,7 @@
 #include "harbor/interrupts.hpp"
 #include "harbor/temporary_directory.hpp"
 #include "node/ports.hpp"
+#include "node/program.hpp"
 
 namespace breakwater {
 
@@ -34,6 +35,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   ClusterConfig config;
   config.cluster = hash("cluster id", SigningKey::random_seed().view());
   config.engine = a.engine;
+  config.rules = this_program().latest_rules;
   config.fault_injection = a.fault_injection;
   const std::uint32_t replicas = *a.replicas;
   std::vector<std::uint16_t> ports;

@@ -5,7 +5,7 @@
 namespace breakwater {
 
 Program this_program() {
-  return {1, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
+  return {kRulesWithNotices, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
             return std::make_unique<booking::BookingMachine>(seed);
           }};
 }

@@ -167,11 +167,32 @@ MessagePtr PbftEngine::as_proposal(const BatchBody& m) const {
 
 MessagePtr PbftEngine::spare(MessagePtr message) const {
   const auto* m = dynamic_cast<const PrePrepare*>(message.get());
-  if (m == nullptr || m->batch == nullptr) return message;
+  if (m == nullptr || m->batch == nullptr || !config_.takes_notices) return message;
   auto lighter = std::make_shared<PrePrepare>(*m);
   lighter->spared.clear();
   for (const RequestPtr& request : m->batch->requests) lighter->spared.push_back(notices_.name(*request));
   return std::ranges::find(lighter->spared, true) == lighter->spared.end() ? message : lighter;
+}
+
+// Whether this replica holds the proposal, and may not have checked all its signatures.
+bool PbftEngine::has_let_pass(const SignedStatement& proposal) const {
+  const Statement& it = proposal.statement;
+  const Slot* const slot = find_slot(it.sequence);
+  const auto early = early_.find(it.sequence);
+  return unchecked_.contains(proposal) ||
+         (slot != nullptr && slot->is_unchecked && slot->pre_prepare && slot->pre_prepare->statement == it) ||
+         (early != early_.end() && !early->second->spared.empty() && early->second->header.statement == it);
+}
+
+// The caller guarantees that all its signatures hold.
+void PbftEngine::note_checked(const PrePrepare& m) {
+  unchecked_.forget(m.header);
+  Slot* const slot = find_slot(m.sequence());
+  if (slot != nullptr && slot->pre_prepare && slot->pre_prepare->statement == m.header.statement)
+    slot->is_unchecked = false;
+  const auto early = early_.find(m.sequence());
+  if (early != early_.end() && early->second->header.statement == m.header.statement)
+    early->second = std::make_shared<PrePrepare>(m.header, m.batch);
 }
 
 // A busy replica checks one request in each tick. An idle one catches up.

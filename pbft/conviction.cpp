@@ -78,7 +78,7 @@ void PbftEngine::convict(Verified<SignedLie> signed_lie) {
     evidence.body = pre_prepare->batch->encoded;
     message = std::make_shared<PrePrepare>(m->header, pre_prepare->batch);
     const auto kept = unchecked_.new_view_of(m->header);
-    was_let_pass = kept.has_value();
+    was_let_pass = kept || has_let_pass(m->header);
     unchecked_.forget(m->header);
     if (m->view() > ViewNumber(0)) {
       const std::shared_ptr<const NewView> begun = kept.value_or(new_view_);

@@ -83,7 +83,9 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> voting_view_only(ViewNumber view) const;
   std::optional<RejectReason> admit_own(const PbftMessage& m) const;
   MessagePtr as_proposal(const BatchBody& m) const;
-  bool is_second_look(const PrePrepare& m) const { return m.spared.empty() && unchecked_.contains(m.header); }
+  bool is_second_look(const PrePrepare& m) const { return m.spared.empty() && has_let_pass(m.header); }
+  bool has_let_pass(const SignedStatement& proposal) const;
+  void note_checked(const PrePrepare& m);
 
   // --- requests.cpp (section 4.1)
   struct RelayPlace {

@@ -93,9 +93,8 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   const SequenceNumber n = m.sequence();
   if (is_second_look(m)) {  // all its signatures hold
     last_second_look_ = m.header.statement;
-    return unchecked_.forget(m.header);
+    return note_checked(m);
   }
-  unchecked_.add(m, new_view_);
   last_proposal_tick_ = ticks_;
   if (!may_vote_on(n)) {
     early_.emplace(n, std::make_shared<PrePrepare>(m));
@@ -110,6 +109,8 @@ void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   if (slot.decided && *slot.decided != m.digest()) {
     return reject(RejectReason::contradicts_vote, m.name(), m.sender());
   }
+  slot.is_unchecked = !m.spared.empty();
+  unchecked_.add(m, new_view_);
   accept_pre_prepare(slot, m.header, m.batch);
   judge_turns();
 }

@@ -235,6 +235,7 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
       Slot& slot = log_[n];
       slot.pre_prepare = slot.claimed = pre_prepare;
       if (own) {
+        slot.is_unchecked = !is_repeated(pre_prepare);
         slot.own_prepare = std::make_shared<Prepare>(*own, pre_prepare.statement.signer, pre_prepare.signature);
         slot.prepares[config_.self] = *own;
       }

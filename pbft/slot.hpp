@@ -21,6 +21,7 @@ struct Slot {
   std::optional<SignedStatement> claimed;           // first proposal seen signed by the current view's primary
   std::uint64_t claimed_at = 0;                     // the tick, if `claimed` came with another backup's vote
   std::uint64_t accepted_at = 0, committed_at = 0;  // the ticks at which this replica sent its words
+  bool is_unchecked = false;                        // notices may have spared some of its client signatures
   bool is_untimely = false;                         // its time was refused here: this replica does not vote for it
   BatchPtr batch;  // body of `pre_prepare`; null for a null request or while it is fetched
   Votes prepares;
@@ -67,7 +68,7 @@ struct Slot {
   void leave_view() {
     pre_prepare.reset();
     claimed.reset();
-    is_untimely = false;
+    is_untimely = is_unchecked = false;
     batch = nullptr;
     own_prepare = nullptr;
     own_commit = nullptr;

@@ -41,10 +41,12 @@ void tell(Stage& stage, const Request& request, const std::vector<std::uint32_t>
   stage.cluster.run_for(10);
 }
 
-void propose(Stage& stage, const RequestPtr& request, const std::vector<std::uint32_t>& backups) {
+MessagePtr propose(Stage& stage, const RequestPtr& request, const std::vector<std::uint32_t>& backups) {
   const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * stage.cluster.now_ms()), {request});
   const SignedStatement header = stage.sign(StatementKind::pre_prepare, 0, 0, 2, batch->digest);
-  stage.say(0, backups, std::make_shared<PrePrepare>(header, batch));
+  const auto proposal = std::make_shared<PrePrepare>(header, batch);
+  stage.say(0, backups, proposal);
+  return proposal;
 }
 
 bool has_voted_on_slot_2(const Stage& stage, std::uint32_t id) {
@@ -143,6 +145,24 @@ BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
   BOOST_TEST(all_suspect_the_primary(stage));
   stage.cluster.run_for(100);
   for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(stage.cluster.replica(id).status().view.value == 1u);
+}
+
+// The same, when the others have forgotten what they let pass.
+BOOST_AUTO_TEST_CASE(a_proposal_gets_a_second_look_after_a_restart) {
+  ClusterOptions options = with_played_primary();
+  options.min_delay_ms = options.max_delay_ms = 1;
+  Stage stage(options);
+  open(stage);
+  const RequestPtr request = badly_signed(stage);
+  tell(stage, *request, {1});
+  stage.cluster.run_until([&] { return stage.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  const MessagePtr proposal = propose(stage, request, {1});
+  stage.cluster.run_for(2);
+  BOOST_REQUIRE(has_voted_on_slot_2(stage, 1) && stage.cluster.replica(1).status().suspects.empty());
+  stage.cluster.crash(1);
+  stage.cluster.restart(1);
+  stage.say(0, {3}, proposal);
+  BOOST_TEST(all_suspect_the_primary(stage));
 }
 
 namespace {
