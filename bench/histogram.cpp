@@ -7,7 +7,7 @@
 namespace breakwater::bench {
 
 namespace {
-constexpr unsigned kBits = 7;  // the bits of a value that are kept after its highest set bit
+constexpr unsigned kBits = 10;  // the bits of a value that are kept after its highest set bit
 constexpr std::uint64_t kPerPower = std::uint64_t{1} << kBits;
 }  // namespace
 

@@ -123,21 +123,31 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending.next_send = now + pending.pause;
   pending.was_for_one = confidence_.is_given();
   measure_distance(now);
-  if (pending.was_for_one) send_notices(pending.request);
+  if (pending.was_for_one) add_notice(pending.request, now);
   if (pending.was_for_one) send_to_first_choice(pending.frame);
   else send_to_all(pending.frame);
   note_due(pending);
   pending_.emplace(number, std::move(pending));
 }
 
+// A message with one notice costs about as much as the check that it saves. So notices travel together. Over distance
+// they can wait for each other, because the proposal takes another half round trip to the backups.
+void Client::add_notice(const Request& request, Clock::time_point now) {
+  if (!sends_hints_ || !guide_->sends_notices()) return;
+  if (notices_.empty()) notices_due_ = now + way_ / (4 * kRoundTripsOfRequest);
+  notices_.push_back(encode_frame(notice_of(request)));
+  static const std::size_t least = getenv("XN") ? atoi(getenv("XN")) : 2;
+  if (way_ == Clock::duration::zero() && ++noticed_in_a_row_ >= least) send_notices();
+}
+
 // A program that returns no echo does not know notices either.
-void Client::send_notices(const Request& request) {
+void Client::send_notices() {
   const std::optional<ReplicaId> primary = guide_->first_choice(believed_view());
-  if (!sends_hints_ || !primary || !guide_->sends_notices()) return;
-  const Bytes frame = encode_frame(notice_of(request));
   for (const ReplicaId id : quorums_.ids()) {
-    if (id != *primary && round_trips_.has_answered(id)) transport_.send(id, frame);
+    if (id == primary || !round_trips_.has_answered(id)) continue;
+    for (const Bytes& frame : notices_) transport_.send(id, frame);
   }
+  notices_.clear();
 }
 
 void Client::measure_distance(Clock::time_point now) {
@@ -322,6 +332,9 @@ void Client::look_for_receipt(Pending& pending) const {
 }
 
 void Client::drive(Clock::time_point now) {
+  noticed_in_a_row_ = 0;
+  if (now >= notices_due_ && notices_.size() > 1) send_notices();
+  if (now >= notices_due_) notices_.clear();
   if (!pending_.empty() && guide_->is_looking() && now >= next_look_) {
     send_to_all(encode_frame(StatusQuery{false}));
     next_look_ = now + kLookPause;

@@ -124,7 +124,8 @@ class Client {
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
   void redirect();
-  void send_notices(const Request& request);
+  void add_notice(const Request& request, Clock::time_point now);
+  void send_notices();
   void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);
   void measure_distance(Clock::time_point now);
   Clock::duration first_pause() const;
@@ -155,6 +156,9 @@ class Client {
   std::map<ReplicaId, ViewNumber> claimed_views_;
   std::map<ReplicaId, RequestNumber> last_requests_;  // since the last greet()
   bool sends_hints_ = false;
+  std::vector<Bytes> notices_;  // not sent yet
+  Clock::time_point notices_due_;
+  std::size_t noticed_in_a_row_ = 0;  // since the last drive()
   RoundTrips round_trips_;
   Clock::duration way_{};  // what distance adds to each pause
   Clock::time_point next_echo_;

@@ -125,7 +125,7 @@ class ReplicaTransport {
   // Waits until input arrives, `wake_fd` becomes readable, a signal comes or `timeout` passes. Then it delivers up to
   // `max_frames` from each socket (replicas first), plus the rest of the last pack. Returns the number of frames
   // delivered. A frame is valid only during its callback.
-  virtual std::size_t poll(std::chrono::milliseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
+  virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
   // Sets a descriptor that also wakes poll (an eventfd of the verification pool), or -1 for none. It is not read here.
   virtual void watch(int wake_fd) = 0;

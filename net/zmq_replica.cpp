@@ -102,7 +102,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void wasted(ClientId client) override { client_door_.wasted(client.value); }
   void wasted(ReplicaId peer, std::size_t bytes) override { replica_door_.wasted(peer.value, bytes); }
   void flush() override;
-  std::size_t poll(std::chrono::milliseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
+  std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
   void watch(int wake_fd) override { wake_fd_ = wake_fd; }
   const TransportCounters& counters() const override { return counters_; }
@@ -459,16 +459,17 @@ bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   }
   std::vector<pollfd> watched(signals.size() + 1, {wake_fd_, POLLIN, 0});
   for (std::size_t i = 0; i < signals.size(); ++i) watched[i].fd = signals[i]->descriptor;
-  const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(end - Clock::now()), {});
   const bool may_wait = std::ranges::none_of(signals, &StreamSocket::Signal::is_set);
-  if (::poll(watched.data(), watched.size(), may_wait ? static_cast<int>(left.count()) : 0) < 0) return true;
+  const std::chrono::nanoseconds left = may_wait ? std::max(end - Clock::now(), {}) : Clock::duration();
+  const timespec wait{left.count() / std::nano::den, left.count() % std::nano::den};
+  if (::ppoll(watched.data(), watched.size(), &wait, nullptr) < 0) return true;
   for (std::size_t i = 0; i < signals.size(); ++i) {
     if (watched[i].revents != 0) signals[i]->is_set = true;
   }
   return watched.back().revents != 0;
 }
 
-std::size_t ZmqReplicaTransport::poll(std::chrono::milliseconds timeout, std::size_t max_frames,
+std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::size_t max_frames,
                                       const ReplicaHandler& on_replica, const ClientHandler& on_client) {
   const Clock::time_point deadline = Clock::now() + timeout;
   const auto from_replica = [&](const Door::Arrival& from, ByteView frame) {

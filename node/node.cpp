@@ -183,8 +183,8 @@ std::size_t Node::read_sockets(bool may_wait) {
   links.release(Links::Way::from_clients, now, [this](const FromClient& from, ByteView frame) {
     on_arrival(Payer::of(from.client), frame, from.route);
   });
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
-  const std::chrono::milliseconds none(0);
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
+  const std::chrono::microseconds none(0);
   const bool waits = may_wait && intake_.empty();
   const std::size_t frames = transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,

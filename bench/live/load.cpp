@@ -66,7 +66,10 @@ void BenchLoad::run_until(Clock::time_point until, BenchWatch& watch) {
 
 void BenchLoad::send_what_is_due() {
   if (!requests_per_s_) {
-    while (in_flight_ < rung_.requests_in_flight() && send(Clock::now())) {
+    // Over distance, requests that begin together stay together, and queue at every step. Real desks do not.
+    const std::chrono::duration<double, std::milli> passed = Clock::now() - started_;
+    const double begun = std::min(1.0, passed.count() / std::max(1e-9, 8.0 * rung_.round_trip_ms));
+    while (static_cast<double>(in_flight_) < begun * rung_.requests_in_flight() && send(Clock::now())) {
     }
     return;
   }

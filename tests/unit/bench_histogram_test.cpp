@@ -1,4 +1,4 @@
-// The latency histogram loses no sample, and overstates no value by more than 1/128.
+// The latency histogram loses no sample, and overstates no value by more than 1/1024.
 #include "bench/histogram.hpp"
 
 #include <algorithm>
@@ -53,7 +53,7 @@ BOOST_AUTO_TEST_CASE(percentiles_are_close_to_those_of_the_sorted_values) {
     const double exact = static_cast<double>(values[static_cast<std::size_t>(p * 10'000) - 1]);
     const double told = static_cast<double>(h.percentile(p));
     BOOST_TEST(told >= exact);
-    BOOST_TEST(told <= exact * (1 + 1.0 / 128) + 1);
+    BOOST_TEST(told <= exact * (1 + 1.0 / 1024) + 1);
   }
   BOOST_TEST(h.max() == values.back());
 }
