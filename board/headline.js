@@ -32,6 +32,10 @@ function aboutLies(world) {
   return `${who}. The others ${time === null ? "noticed" : "noticed after " + duration(time)}${isReplaced ? " and replaced it" : ""}.`;
 }
 
+function aboutReports({ reportedLiars }) {
+  return reportedLiars.length > 0 ? `The others say that ${replicas(reportedLiars)} lied. This page has not seen their proof.` : "";
+}
+
 function aboutTrouble(world) {
   const { members, up, leader, group: { quorum } } = world, n = members.length;
   if (world.logOwner) return "";
@@ -70,7 +74,7 @@ function aboutSales(world) {
 
 // `doubt` takes the place of the sentences if they may be out of date.
 export function drawHeadline(world, doubt) {
-  const sentences = [[aboutLies(world), aboutTrouble(world)].filter(Boolean).join(" ") || aboutCalm(world), aboutSales(world)];
+  const sentences = [[aboutLies(world), aboutReports(world), aboutTrouble(world)].filter(Boolean).join(" ") || aboutCalm(world), aboutSales(world)];
   show(byId("headline"), doubt || sentences.filter(Boolean).join(" "));
   const { members, faults, quorum } = world.group, rate = [...world.points.values()].at(-1)?.rate;
   const survives = world.isSigned ? `${faults} may lie` : `${faults} may crash, but none may lie`;

@@ -55,6 +55,11 @@ export class World {
   get convictions() {
     return [...this.lies.values()].filter((lie) => lie.isBelieved).sort((a, b) => b.group.configuration - a.group.configuration);
   }
+  // Enough replicas say that they have proof against these, but the page has seen none. A desk's key gets no events.
+  get reportedLiars() {
+    const isNamed = (id) => this.members.filter((member) => member.status?.suspects.includes(id)).length >= this.witnesses;
+    return this.isLive && this.isSigned ? this.group.members.filter((id) => isNamed(id) && !this.isLiar(id)) : [];
+  }
   isLiar(id) { return this.convictions.some((lie) => lie.accused === id && lie.group === this.group); }
 
   // --- one method for each type of event
@@ -66,7 +71,7 @@ export class World {
     this.group = event;
     this.newsView = 0;
     for (const teller of this.tellers.values()) teller.slots.clear();  // the liars of two configurations must not add up
-    for (const { status, id } of this.tellers.values()) if (status) this.teller(id).status = { ...status, view: 0 };
+    for (const { status, id } of this.tellers.values()) if (status) this.teller(id).status = { ...status, view: 0, suspects: [] };
     for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);  // other replicas may lie from now on
   }
   on_status(event, teller) {

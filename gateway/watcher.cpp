@@ -60,11 +60,16 @@ class Watch {
     if (known_ && known_->named(harbor_->config.chain().latest().name) != nullptr) harbor_->config.move_to(*known_);
     auto name = client_here(dir_, harbor_->config.clients, ClientRole::reader);
     if (!name) name = client_here(dir_, harbor_->config.clients, ClientRole::operator_role);
-    if (!name && !has_connected_)
+    if (!std::exchange(is_desk_, !name) && is_desk_)
       chronicle_.note("The gateway has only a desk's key, so it sees no votes and no bookings.");
     client_.emplace(*harbor_, name ? *name : asking_client(*harbor_));
-    has_connected_ = true;
+    read_at_ = file_time();
     connected_at_ = Clock::now();
+  }
+
+  std::filesystem::file_time_type file_time() const {
+    std::error_code missing;
+    return std::filesystem::last_write_time(harbor_->cluster_file(), missing);
   }
 
   void follow_group() {
@@ -101,9 +106,9 @@ class Watch {
     tell();
     judge();
     // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
-    if (witnesses_.size() - awaited.size() < harbor_->quorums().quorum &&
-        Clock::now() - connected_at_ > 2 * Watcher::kSilence)
-      connect();
+    const std::size_t answers = witnesses_.size() - awaited.size();
+    const bool is_in_doubt = answers == 0 || (answers < harbor_->quorums().quorum && file_time() != read_at_);
+    if (is_in_doubt && Clock::now() - connected_at_ > 2 * Watcher::kSilence) connect();
   }
 
   std::set<ReplicaId> ask() {
@@ -194,7 +199,8 @@ class Watch {
   Judge judge_{chronicle_};
   std::optional<Harbor> harbor_;
   std::optional<HarborClient> client_;
-  bool has_connected_ = false;
+  bool is_desk_ = false;
+  std::filesystem::file_time_type read_at_;  // of cluster.toml
   Clock::time_point connected_at_;
   std::set<Digest> eras_told_;
   std::optional<Chain> known_;  // up to the last of those

@@ -195,6 +195,15 @@ class InBrowser(BoardTest):
         self.run_words("client", "rotate", "operator")
         self.see("#headline", "^Replica 3 is down, but 3 of 4 are enough")
 
+    def test_a_page_without_the_proof_does_not_deny_the_lie(self):
+        self.start("--fault-injection", start=["--byzantine", "0=equivocate:from=2"])
+        self.reserve(7)
+        (self.dir / "clients" / "operator").rename(self.home / "operator")
+        self.start_board()
+        self.browser.open(self.board)
+        self.see("#headline", "^The others say that replica 0 lied")
+        self.see("#lies", "^The replicas report a lie")
+
     def test_old_news_is_not_shown_as_live(self):
         self.start()
         self.start_board()
