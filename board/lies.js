@@ -84,7 +84,8 @@ function drawContrast(world) {
 export function drawLies(world) {
   const [first] = world.convictions, lies = world.convictions.filter((lie) => lie.group === first.group);
   show(byId("lie-hint"), first && `what ${replicas(lies.map((lie) => lie.accused))} signed`);
-  const nobody = world.isSigned ? world.reportedLiars.length > 0 ? "The replicas report a lie, but the gateway has not got the proof. It needs a reader's or an operator's key." : "Nobody has been caught in a lie." : "Under Raft nothing is signed, so nobody can be caught in a lie.";
+  const reported = world.reportedLiars.length > 0 && "The replicas report a lie, but the gateway has not got the proof. Start it with a reader's key.";
+  const nobody = world.isSigned ? reported || `Nobody has been caught in a lie${world.groups.size > 1 ? " in this configuration" : ""}.` : "Under Raft nothing is signed, so nobody can be caught in a lie.";
   show(byId("lies"), first ? lies.flatMap((lie) => drawLie(world, lie)) : html("p", { class: "why" }, nobody));
   show(byId("contrast"), drawContrast(world));
 }

@@ -148,6 +148,7 @@ class Watch {
     if (report == nullptr || report->replica != from) return false;
     Witness& witness = witnesses_.at(from);
     if (!harbor_->config.fault_injection) report->cut_off = report->slowed = {};  // only a liar would name any
+    if (report->configuration != harbor_->config.number) report->suspects.clear();
     witness.testimony.take(*report, wall_ms(), untold_);
     report->events.clear();
     witness.report = std::move(*report);
