@@ -130,14 +130,13 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending_.emplace(number, std::move(pending));
 }
 
-// A message with one notice costs about as much as the check that it saves. So notices travel together. Over distance
-// they can wait for each other, because the proposal takes another half round trip to the backups.
+// A message with one notice costs nearly as much as the check that it saves. Over distance, notices wait a quarter of a
+// round trip for each other, because the proposal takes half of one more to reach the backups.
 void Client::add_notice(const Request& request, Clock::time_point now) {
   if (!sends_hints_ || !guide_->sends_notices()) return;
   if (notices_.empty()) notices_due_ = now + way_ / (4 * kRoundTripsOfRequest);
   notices_.push_back(encode_frame(notice_of(request)));
-  static const std::size_t least = getenv("XN") ? atoi(getenv("XN")) : 2;
-  if (way_ == Clock::duration::zero() && ++noticed_in_a_row_ >= least) send_notices();
+  if (now >= notices_due_) send_notices();
 }
 
 // A program that returns no echo does not know notices either.
@@ -332,9 +331,7 @@ void Client::look_for_receipt(Pending& pending) const {
 }
 
 void Client::drive(Clock::time_point now) {
-  noticed_in_a_row_ = 0;
-  if (now >= notices_due_ && notices_.size() > 1) send_notices();
-  if (now >= notices_due_) notices_.clear();
+  if (!notices_.empty() && now >= notices_due_) send_notices();
   if (!pending_.empty() && guide_->is_looking() && now >= next_look_) {
     send_to_all(encode_frame(StatusQuery{false}));
     next_look_ = now + kLookPause;

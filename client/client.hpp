@@ -158,7 +158,6 @@ class Client {
   bool sends_hints_ = false;
   std::vector<Bytes> notices_;  // not sent yet
   Clock::time_point notices_due_;
-  std::size_t noticed_in_a_row_ = 0;  // since the last drive()
   RoundTrips round_trips_;
   Clock::duration way_{};  // what distance adds to each pause
   Clock::time_point next_echo_;

@@ -8,7 +8,7 @@
 namespace breakwater {
 
 // Over distance, a request that waits for the next slot loses time that nothing makes up. But each slot costs votes and
-// a transaction. So slots may take half of the time that the replica does not need for requests. No clock; one thread.
+// a transaction. So slots may take a third of the time that the replica does not need for requests. No clock; one thread.
 class SlotCost {
  public:
   using Clock = std::chrono::steady_clock;
@@ -22,7 +22,7 @@ class SlotCost {
     if (now - begun_ < kPeriod) return gap_;
     if (slots_ > 0) {
       const double free = std::chrono::duration<double>(idle_ + work_) / (now - begun_);
-      const auto measured = std::chrono::duration_cast<Clock::duration>((getenv("XK") ? atoi(getenv("XK")) : 2) * work_ / slots_ / std::max(free, 0.01));
+      const auto measured = std::chrono::duration_cast<Clock::duration>(3 * work_ / slots_ / std::max(free, 0.01));
       gap_ = (gap_ + std::min<Clock::duration>(measured, kPeriod)) / 2;
     }
     begun_ = now;
