@@ -6,8 +6,8 @@
 
 namespace breakwater::bench {
 
-// Log-linear, like Tene's HdrHistogram. Each power of two is cut into 1024 equal buckets, so a reported value is at most
-// 1/1024 too high. No value is dropped. We store microseconds, but any whole number works. One thread.
+// Log-linear, like Tene's HdrHistogram. Each power of two is cut into 1024 equal buckets, so a reported value is at
+// most 1/1024 too high. No value is dropped. We store microseconds, but any whole number works. One thread.
 class Histogram {
  public:
   void add(std::uint64_t value, std::uint64_t times = 1);
