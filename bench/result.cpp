@@ -79,6 +79,15 @@ std::optional<double> RungResult::share_of_floor() const {
   return throughput_per_s.median / *floor.throughput_per_s;
 }
 
+double RungResult::verifications_per_request() const {
+  std::uint64_t verifications = 0, requests = 0;
+  for (const JudgedWindow& w : windows) {
+    verifications += w.window.verifications;
+    requests += w.window.requests;
+  }
+  return requests == 0 ? 0 : static_cast<double>(verifications) / static_cast<double>(requests);
+}
+
 RungResult summarize(Measurement measurement, const Calibration& calibration) {
   RungResult result;
   static_cast<Measurement&>(result) = std::move(measurement);

@@ -48,6 +48,7 @@ struct RungResult : Measurement {
 
   // The throughput as a share of the limit that signatures set. Returns nothing if there is no such limit.
   std::optional<double> share_of_floor() const;
+  double verifications_per_request() const;  // of all replicas, votes included
   double p50_in_round_trips() const { return p50_us.median / 1000 / rung.round_trip_ms; }  // not for loopback
 };
 

@@ -93,6 +93,7 @@ Json rung_json(const RungResult& r) {
        {"cpu_us_per_command", rounded(r.cpu_us_per_command.median)},
        {"cpu_parts_us_per_command", cpu_json(r.cpu)},
        {"requests_per_slot", rounded(r.requests_per_slot.median)},
+       {"verifications_per_request", rounded(r.verifications_per_request())},
        {"bytes_sent_per_command", rounded(r.bytes_per_command.median)},
        {"signature_floor_us_per_command", rounded(r.floor.cpu_us_per_command)},
        {"floor_throughput_per_s", r.floor.throughput_per_s ? rounded(*r.floor.throughput_per_s) : Json(nullptr)},

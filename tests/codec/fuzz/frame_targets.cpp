@@ -41,6 +41,15 @@ bool chain_frame(ByteView bytes) {
   return true;
 }
 
+bool hint_frame(ByteView bytes) {
+  const std::optional<Hint> hint = decode_hint_frame(bytes);
+  if (!hint) return false;
+  const auto encoded = [](const Hint& one) { return std::visit([](const auto& it) { return encode_frame(it); }, one); };
+  const std::optional<Hint> again = decode_hint_frame(encoded(*hint));
+  BW_ASSERT(again.has_value() && encoded(*again) == encoded(*hint));
+  return true;
+}
+
 bool client_frame(ByteView bytes) {
   const auto frame = decode_client_frame(bytes);
   if (!frame) return false;

@@ -11,6 +11,7 @@ constexpr Target kTargets[] = {
     {"raft_frame", raft_frame},
     {"transfer_frame", transfer_frame},
     {"chain_frame", chain_frame},
+    {"hint_frame", hint_frame},
     {"client_frame", client_frame},
     {"answer_frame", answer_frame},
     {"frame_pack", frame_pack},

@@ -34,6 +34,7 @@ bool replica_frame(ByteView bytes);
 bool raft_frame(ByteView bytes);
 bool transfer_frame(ByteView bytes);
 bool chain_frame(ByteView bytes);
+bool hint_frame(ByteView bytes);
 bool client_frame(ByteView bytes);
 bool answer_frame(ByteView bytes);
 bool frame_pack(ByteView bytes);
