@@ -13,7 +13,7 @@ pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
   config.cluster = era.name;
   config.group = group;
   config.base = era.base;
-  config.takes_notices = era.configuration.rules >= kRulesWithNotices;
+  config.takes_notices = config.proposes_early = era.configuration.rules >= kRulesWithNotices;
   config.lowest_request = RequestNumber(p.lowest_request);
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;

@@ -136,10 +136,11 @@ void Node::on_checked(VerificationPool::Done done) {
   // At most one copy for each thread gets that excuse.
   const auto* message = std::get_if<Authenticated>(&done.result);
   const bool is_late = pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
+  const bool is_about_slots = message != nullptr && message->good && (**message->good)->passed_on() == nullptr;
   const bool was_useful = step(done.payer, std::move(done.result)) && !is_late;
   const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.payer);
   if (!was_useful) waste(done.payer, cost, done.bytes);
-  else if (done.payer.is_replica) pace_meter_.slot_cost().worked_on_slots(cost);
+  else if (is_about_slots) pace_meter_.slot_cost().worked_on_slots(cost);
 }
 
 // Returns whether the input was useful (replication/waste.hpp).
