@@ -42,19 +42,30 @@ BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
   stage.judge();
 }
 
-// A primary dies during the transaction of its first proposal, which reaches one backup at most. After its restart, it
-// makes a new proposal.
-BOOST_AUTO_TEST_CASE(send_before_sync) {
-  Stage stage({});
-  stage.carry([](ReplicaId, ReplicaId to, const Message& m) { return m.name() != "pre-prepare" || to.value == 1; });
+// A lying primary gives replica 1 a proposal, and another one after its restart.
+static void propose_before_and_after_a_restart(bool loses_transaction) {
+  ClusterOptions options;
+  options.byzantine[0] = Stage::kPlayed;
+  Stage stage(options);
+  const auto propose = [&](booking::BookingNumber booking) {
+    const BatchPtr batch = stage.batch(1, booking);
+    stage.say(0, {1},
+              std::make_shared<PrePrepare>(stage.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest), batch));
+    stage.cluster.run_for(20);
+  };
+  stage.carry([](ReplicaId from, ReplicaId, const Message&) { return from.value == 0; });
   stage.cluster.run_for(50);
-  stage.cluster.crash_at_commit(0, 0);
-  stage.open_voyage();
-  BOOST_REQUIRE(stage.cluster.run_until([&] { return !stage.cluster.is_up(0); }, 10'000));
-  stage.carry_all();
-  stage.cluster.restart(0);
+  if (loses_transaction) stage.cluster.crash_at_commit(1, 0);
+  propose(1);
+  BOOST_REQUIRE(stage.cluster.is_up(1) != loses_transaction);
+  if (!loses_transaction) stage.cluster.crash(1);
+  stage.cluster.restart(1);
+  stage.cluster.run_for(20);
+  propose(2);
   stage.judge();
 }
+BOOST_AUTO_TEST_CASE(send_before_sync) { propose_before_and_after_a_restart(true); }
+BOOST_AUTO_TEST_CASE(forget_votes) { propose_before_and_after_a_restart(false); }
 
 // A liar answers first.
 BOOST_AUTO_TEST_CASE(f_replies) {

@@ -184,8 +184,8 @@ BOOST_AUTO_TEST_CASE(no_join) {
   stage.judge();
 }
 
-// One replica is gone for good, so that the others need each other. The primary was down while they left its view, and
-// hears of it before it speaks again.
+// The primary is gone for good, so that the others need each other. Replica 3 was down while two left the view, and
+// hears of it before it speaks again. It has no request that would make it doubt by itself.
 BOOST_AUTO_TEST_CASE(left_while_silent) {
   ClusterOptions options;
   options.recollection_ticks = 30;
@@ -194,11 +194,12 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
   stage.settles();
   stage.cluster.crash(3);
   stage.cluster.crash(0);
-  stage.reserve(1, 8841);
+  for (const std::uint32_t id : {1u, 2u}) stage.cluster.send_request(stage.batch(1, 8841)->requests[0], ReplicaId(id));
   BOOST_REQUIRE(
       stage.cluster.run_until([&] { return stage.said<ViewChange>(1, 1) && stage.said<ViewChange>(2, 1); }, 60'000));
-  stage.cluster.restart(0);
-  stage.judge();
+  stage.cluster.restart(3);
+  if (!stage.cluster.run_until([&] { return stage.said<ViewChange>(3, 1) != nullptr; }, 1000))
+    BOOST_ERROR("violated: liveness: a replica stays in a view that the others have left");
 }
 
 // Of seven replicas, two get no proposals and one is gone. The rest are too few to decide, and the two are too few to
