@@ -6,6 +6,7 @@
 #include "net/codec.hpp"
 #include "node/engine_config.hpp"
 #include "node/engine_kits.hpp"
+#include "pbft/engine.hpp"
 #include "pbft/factory.hpp"
 #include "pbft/rules.hpp"
 
@@ -55,6 +56,7 @@ class PbftKit final : public EngineKit {
   std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
 
   std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
+    if (auto* engine = dynamic_cast<pbft::PbftEngine*>(correct.get())) engine->cling_to_lead();
     return adversary::decorate(std::move(correct), strategy, config_, signer_);
   }
   SignatureCounts signatures() const override {

@@ -62,6 +62,8 @@ class PbftEngine final : public Engine {
   std::vector<Held> held() const override;
 
   const Config& config() const { return config_; }
+  // Fault injection only, before the first tick: a liar need not resign after a restart.
+  void cling_to_lead() { must_resign_ = false; }
 
  private:
   PbftEngine(Config config, Signer& signer)

@@ -44,7 +44,7 @@ class Routes(BoardTest):
         self.run_words("init", "--desks", 1)
         self.start_board()
         self.assertEqual((self.token, self.play({"action": "heal"})), (None, 404))
-        self.assertIn('id="settings">{"live":true}<', get(self.url)[1])
+        self.assertRegex(get(self.url)[1], r'id="settings">{"run":"\d+","live":true}<')
 
     def test_play_needs_the_token_and_our_own_origin(self):
         self.run_words("init", "--desks", 1, "--fault-injection")
