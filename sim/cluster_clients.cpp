@@ -78,9 +78,10 @@ std::size_t Cluster::submit(std::uint32_t client, booking::Command command, cons
   call->asked_after = answered_;
   open_calls_[{call->client, call->number}] = call.get();
   const ReplicaId primary = believed_primary(call->client);
-  for (const auto& [id, member] : client_of(call->client).chain.latest().configuration.replicas) {
+  const Configuration& group = client_of(call->client).chain.latest().configuration;
+  for (const auto& [id, member] : group.replicas) {
     const bool is_lost = (calls_.size() + id.value) % 5 == 0;
-    if (id != primary && !is_lost) send_notice(*call->request, id);
+    if (group.kind().signs && id != primary && !is_lost) send_notice(*call->request, id);
   }
   send_request(call->request, primary);
   calls_.push_back(std::move(call));
