@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "booking/booking_machine.hpp"
+#include "chain/rules.hpp"
 #include "crypto/keys.hpp"
 #include "replica/seat.hpp"
 
@@ -77,6 +78,7 @@ pbft::Config judging_config(const Digest& group, const Era& era) {
   config.cluster = era.name;
   config.group = group;
   config.base = era.base;
+  config.takes_notices = era.configuration.rules >= kRulesWithNotices;
   config.checkpoint_interval = protocol.checkpoint_interval;
   config.log_window = protocol.log_window;
   config.max_batch_requests = protocol.max_batch_requests;

@@ -1,7 +1,7 @@
 #include "node/engine_config.hpp"
 
+#include "chain/rules.hpp"
 #include "crypto/digest.hpp"
-#include "node/program.hpp"
 
 namespace breakwater {
 

@@ -1,6 +1,7 @@
 #include "node/program.hpp"
 
 #include "booking/booking_machine.hpp"
+#include "chain/rules.hpp"
 
 namespace breakwater {
 

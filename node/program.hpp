@@ -7,10 +7,6 @@
 
 namespace breakwater {
 
-// Under rules 2, a PBFT backup takes a client's notice in place of its signature, and a primary sends a proposal before
-// it stores it. An older program could follow neither.
-inline constexpr std::uint32_t kRulesWithNotices = 2;
-
 // A rule that changes a result needs a new version. The service applies it only if CommandContext::rules_version
 // allows that, so programs can be replaced one by one before an operator orders the switch.
 struct Program {
