@@ -29,7 +29,7 @@ class PaceMeter {
   Quorums quorums_;
   std::vector<ReplicaId> peers_;
   std::size_t turn_ = 0;
-  Clock::time_point next_echo_;
+  Clock::time_point next_echo_, hurries_until_;
   std::map<ReplicaId, std::size_t> taken_;  // in this tick
   RoundTrips round_trips_;
   std::uint64_t round_trip_ = 0;
