@@ -55,6 +55,7 @@ class Distance(HarborTest):
         self.reserve(1)
         self.assertEqual(self.replicas()[0]["view"], 0)
         self.assertEqual(self.change("--rules", "latest")["rules"], 2)
+        self.assertIn("know no later ones", "".join(self.run_words("group", "change", "--rules", "latest", expect=1)))
         self.reserve(2)
 
     def test_the_ladder_counts_round_trips_and_checks_a_request_once(self):
