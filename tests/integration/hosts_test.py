@@ -38,9 +38,9 @@ def answered(place, trace, *more):
 
 
 class Group:
-    """A replica on each host."""
+    """A replica on each host. A troubled group has lossy links and a short log window."""
 
-    def __init__(self, program, home, network, engine):
+    def __init__(self, program, home, network, engine, is_troubled=True):
         self.home, self.network, self.running = home, network, {}
         self.seeds = []  # of the loads that were acknowledged
         self.n = {"pbft": 4, "raft": 3}[engine]
@@ -51,10 +51,12 @@ class Group:
         made = Place(program, self.office)
         made.run("init", "--engine", engine, "--hosts", ",".join(self.hosts.values()), "--base-port", str(PORT),
                  "--desks", "8", "--fault-injection")
-        with_short_window(self.office)
+        if is_troubled:
+            with_short_window(self.office)
         for host, address in [*self.hosts.items(), (DESKS, "10.77.0.100")]:
             network.add(host, address)
-            network.trouble(host)
+            if is_troubled:
+                network.trouble(host)
         self.places = {host: self.copy(program, host, f"replica-{number}") for number, host in enumerate(self.hosts)}
         self.client = self.copy(program, DESKS, "clients")
 

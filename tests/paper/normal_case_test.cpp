@@ -44,6 +44,20 @@ BOOST_AUTO_TEST_CASE(a_primary_proposes_and_sends_no_prepare) {
   BOOST_TEST(rig.sent.back().after.has_value());
 }
 
+// Under rules 1 a primary does not resign after a restart, so it must remember each proposal that left.
+BOOST_DATA_TEST_CASE(only_under_rules_2_a_proposal_leaves_before_its_transaction,
+                     boost::unit_test::data::make({false, true}), has_rules_2) {
+  EngineRig rig(0);
+  rig.config.proposes_early = has_rules_2;
+  rig.restart();
+  rig.submit(rig.request(1, 1));  // the first one waits until the store says who leads
+  const std::size_t records = rig.disk[Table::journal].size();
+  rig.submit(rig.request(2, 1));
+  BOOST_REQUIRE_EQUAL(rig.sent_of<PrePrepare>().size(), 2u);
+  BOOST_TEST(rig.sent.back().after.has_value() == !has_rules_2);
+  BOOST_TEST(rig.disk[Table::journal].size() == records + (has_rules_2 ? 0 : 2));  // the body and the proposal
+}
+
 // prepared(m, v, n) needs the pre-prepare and quorum-1 prepares of distinct backups.
 BOOST_DATA_TEST_CASE(a_commit_follows_exactly_the_prepared_predicate, boost::unit_test::data::make({4u, 5u, 7u, 10u}),
                      n) {
