@@ -559,7 +559,7 @@ class Examination {
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
   bool has_too_many_liars_ = false;
   bool has_quorum_forged_ = false;  // a bad signature was decided where every voter had to check it
-  SequenceNumber recomputed_to_;  // from slot 1 on, in some store
+  SequenceNumber recomputed_to_;    // from slot 1 on, in some store
 };
 
 }  // namespace
