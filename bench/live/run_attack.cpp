@@ -51,6 +51,7 @@ class Course {
     group_.start(id);
     slow_down_links(group_.harbor(), rung_);
   }
+  milliseconds round_trip() const { return milliseconds(rung_.round_trip_ms); }
   SequenceNumber reached() const { return reached_; }
   std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
 
@@ -137,7 +138,8 @@ std::string strategy_text(const bench::Attack& attack, SequenceNumber from, cons
 // done.
 Clock::time_point await_attack(Course& course, AttackerProcess* attacker, const bench::Attack& attack,
                                SequenceNumber from, const BenchTiming& timing, const ProtocolSettings& protocol) {
-  const Clock::time_point deadline = Clock::now() + kAttackerPatience;
+  constexpr int kRoundTripsToPrepare = 64 * 5;  // `far-behind` first sends 64 requests, one after the other
+  const Clock::time_point deadline = Clock::now() + kAttackerPatience + kRoundTripsToPrepare * course.round_trip();
   while (attacker != nullptr && !attacker->is_ready()) {
     if (Clock::now() >= deadline) throw ExperimentFailed("the attacker was not ready in time");
     course.run_for(bench::Timeline::kBucket / 4);
