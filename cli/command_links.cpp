@@ -32,7 +32,8 @@ std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const 
     ReplicaId id = kAllClients;
     if (word != "clients") {
       const auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id.value);
-      if (error != std::errc() || stop != text.data() + end) throw wrong("a replica's number is missing");
+      if (error != std::errc() || stop != text.data() + end)
+        throw wrong(word.empty() ? "a replica's number is missing" : word + " is no replica's number");
       if (!harbor.config.replicas.contains(id)) throw wrong("there is no replica " + word);
     }
     if (sides[0].contains(id) || !sides[at > text.find(':') ? 1 : 0].insert(id).second)
@@ -92,7 +93,7 @@ std::uint32_t parse_loss(const std::string& text) {
   const char* const end = text.data() + text.size() - (is_percent ? 1 : 0);
   double share = -1;
   const bool is_number = std::from_chars(text.data(), end, share).ptr == end;
-  if (is_percent || share > 1) share /= 100;
+  if (is_percent) share /= 100;
   if (!is_number || !(share >= 0 && share <= 1))
     throw UserError("--loss " + text + ": give a share such as 0.01 or 1%; 1 or 100% cuts the links");
   return static_cast<std::uint32_t>(std::lround(share * LinkFault::kAllLost));

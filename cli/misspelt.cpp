@@ -27,7 +27,7 @@ std::optional<std::string> nearest(const std::string& word, const std::vector<st
   std::optional<std::string> best;
   std::size_t least = (word.size() + 2) / 3 + 1;
   for (const std::string& candidate : known) {
-    const std::size_t changes = distance(word, candidate);
+    const std::size_t changes = candidate.starts_with(word + "-") ? 1 : distance(word, candidate);  // --delay(-ms)
     if (changes >= least) continue;
     least = changes;
     best = candidate;

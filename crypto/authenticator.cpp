@@ -66,24 +66,32 @@ Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId
     return dropped(RejectReason::sender_mismatch);
   }
 
+  // A failure under a later key proves nothing to others. It must not hide a proof further on, which a replica that
+  // skipped this signature has found.
+  std::optional<Authenticated> unproven;
   for (const Carried& item : rest) {
-    if (holds(item.signed_statement)) continue;
-    // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
     const Signatory& signer = item.signed_statement.statement.signer;
     // Only the log says which keys clients got later, and this replica may be behind.
     const bool is_later_key = signer.role == SignerRole::client && signer.version != KeyVersion(0);
+    const bool may_convict = has_outer && item.carriage == Carriage::covered && !is_later_key;
+    if ((unproven && !may_convict) || holds(item.signed_statement)) continue;
+    if (may_convict) return {.signed_lie = mint(SignedLie{std::move(message)})};
     if ((item.carriage != Carriage::covered || is_later_key) && !checker_.knows(signer)) {
-      return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender);
+      // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
+      unproven =
+          dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender);
+    } else if (item.carriage != Carriage::covered) {
+      unproven = dropped(RejectReason::bad_carried_signature);
+    } else if (!has_outer) {  // only the channel identifies the sender, and that proves nothing to others
+      unproven = dropped(RejectReason::bad_nested_signature);
+    } else if (message->sender() != channel_sender) {  // a correct replica may have had the client's notice
+      unproven = dropped(RejectReason::not_permitted);
+    } else {  // more than f liars could tell a correct replica another key of that version, so this convicts nobody
+      unproven = unsigned_lie(RejectReason::bad_nested_signature);
     }
-    if (item.carriage != Carriage::covered) return dropped(RejectReason::bad_carried_signature);
-    // Without an outer signature, only the channel identifies the sender, and that proves nothing to others.
-    if (!has_outer) return dropped(RejectReason::bad_nested_signature);
-    // More than f liars could tell a correct replica another key of that version. So this convicts nobody.
-    // A correct replica may pass such a proposal on, because the client has sent it a notice.
-    if (is_later_key && message->sender() != channel_sender) return dropped(RejectReason::not_permitted);
-    if (is_later_key) return unsigned_lie(RejectReason::bad_nested_signature);
-    return {.signed_lie = mint(SignedLie{std::move(message)})};
+    if (!is_later_key) break;
   }
+  if (unproven) return std::move(*unproven);
   return {.good = mint(std::move(message))};
 }
 

@@ -289,7 +289,7 @@ class Planner {
     for (const auto& [id, member] : plan_.next.replicas) {
       if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_rules < wanted)) behind.insert(id);
     }
-    if (!known.empty() && known.front() <= plan_.next.rules) {
+    if (plan_.absent.empty() && known.front() <= plan_.next.rules) {
       throw refused("the group runs rules " + std::to_string(plan_.next.rules) +
                     ", and its programs know no later ones. Nothing was changed");
     }

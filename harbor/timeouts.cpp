@@ -31,7 +31,9 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
       trips_us.push_back(counter(report, "round_trip_us_to_" + std::to_string(peer.value)));
       apart_ms.push_back(std::chrono::abs(status.clocks_ahead.at(peer) - status.clocks_ahead.at(id)).count());
     }
-    steps_ms.push_back(counter(report, "store_sync_lately_us") / 1000 + need_of_quorum(trips_us, quorum) / 1000);
+    // TCP sees only the way to the next proxy. An echo goes all the way.
+    const std::uint64_t trip_us = std::max(need_of_quorum(trips_us, quorum), counter(report, "quorum_round_trip_us"));
+    steps_ms.push_back(counter(report, "store_sync_lately_us") / 1000 + trip_us / 1000);
     skews_ms.push_back(need_of_quorum(apart_ms, quorum));
   }
   const std::uint64_t step_ms = need_of_quorum(steps_ms, quorum), skew_ms = need_of_quorum(skews_ms, quorum);

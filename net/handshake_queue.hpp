@@ -34,12 +34,20 @@ class HandshakeQueue {
     lanes_.erase(found);
   }
 
+  // While steps have to wait, a crowded lane loses its oldest connection. Its turn would hardly come, and its client
+  // should try again soon.
+  std::optional<Connections::Id> hopeless(const Lane& lane, Clock::time_point now) const {
+    constexpr std::size_t kCrowd = 128;
+    const auto found = lanes_.find(lane);
+    if (now >= due_ || lane.second || found == lanes_.end() || found->second.ids.size() <= kCrowd) return std::nullopt;
+    return *found->second.ids.begin();
+  }
+
   // The earliest time for the next step, or the maximum time if no connection waits.
   Clock::time_point due() const { return lanes_.empty() ? Clock::time_point::max() : due_; }
   std::optional<Connections::Id> take(Clock::time_point now) {
     if (now < due()) return std::nullopt;
-    constexpr Clock::duration kSecond = std::chrono::seconds(1);
-    due_ = std::max(due_, now - kSecond) + kSecond / kHandshakeStepsPerS;
+    due_ = std::max(due_, now - kSecond) + kBetweenSteps;
     if (!turns_[!was_familiar_].empty()) was_familiar_ = !was_familiar_;
     std::list<Lane>& turns = turns_[was_familiar_];
     const Lane lane = turns.front();
@@ -48,8 +56,14 @@ class HandshakeQueue {
     remove(lane, id);
     return id;
   }
+  // Reports the time that the last step took. A suspended process must not delay the next steps for long.
+  void took(Clock::duration time) {
+    constexpr Clock::duration kLongestStep = std::chrono::milliseconds(10);
+    due_ += std::max(kHandshakeShare * std::min(time, kLongestStep), kBetweenSteps) - kBetweenSteps;
+  }
 
  private:
+  static constexpr Clock::duration kSecond = std::chrono::seconds(1), kBetweenSteps = kSecond / kHandshakeStepsPerS;
   struct Waiting {
     std::set<Connections::Id> ids;
     bool is_familiar;

@@ -169,6 +169,7 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
     reading_ = id;
   } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
     handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
+    displace(handshakes_.hopeless(connection.lane(), Clock::now()));
   } else if (connection.handshake_reads > kMostReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);
@@ -258,7 +259,9 @@ void Door::tend(Clock::time_point now) {
   for (int i = 0; i < kStepsAtOnce; ++i) {
     const std::optional<Id> id = handshakes_.take(now);
     if (!id) break;
+    const Clock::time_point begun = Clock::now();
     shake_hands(*id);
+    handshakes_.took(Clock::now() - begun);
   }
   shut_down_ended(now);
   pace_newcomers();

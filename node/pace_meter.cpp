@@ -26,8 +26,7 @@ bool PaceMeter::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
   if (++taken_[from] > kMostEchoesInTick) return false;
   if (!echo.is_answer || !quorums_.has(from)) return true;
   const std::uint64_t us = in_microseconds(now.time_since_epoch());
-  round_trips_.returned(from, echo.sent, us);
-  if (Pace{.round_trip = us - std::min(us, echo.sent)}.is_far()) hurries_until_ = now + kEchoesHurry;
+  if (round_trips_.returned(from, echo.sent, us) >= Pace::kFar) hurries_until_ = now + kEchoesHurry;
   return true;
 }
 

@@ -62,6 +62,9 @@ bool PbftEngine::owes_word_of_primary() const {
                        [](const auto& later) { return later.second.claimed.has_value(); });
   }
   if (!next->pre_prepare || next->is_untimely) return true;
+  // Backups that share a site commit at once, and the primary's commit comes a round trip later. While slots overlap,
+  // some commit is always on its way.
+  if (2 * (ticks_ - next->accepted_at) < 3 * round_trip_ticks()) return false;
   const ReplicaId primary = config_.primary_of(view_);
   const auto votes = matching(next->commits, view_, next->pre_prepare->statement.digest);
   const bool has_committed = std::ranges::find(votes, primary, &Certificate::Entry::signer) != votes.end();
@@ -112,10 +115,13 @@ bool PbftEngine::is_doubt_shared() const {
   return others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone);
 }
 
-// Skips views whose primary has long been silent. Otherwise clients would wait for a timeout on each of its turns.
+// Skips views whose primary has long been silent. Otherwise clients would wait for a timeout on each of its turns. A
+// replica that hears no quorum may be the one that was cut off, so it skips nobody.
 ViewNumber PbftEngine::next_led_view() const {
   const std::uint64_t long_time = std::max(config_.view_change_timeout_ticks, config_.idle_status_interval_ticks);
   const std::uint64_t since = ticks_ - std::min(ticks_, 5 * long_time);
+  const auto is_heard = [&](const auto& peer) { return peer.first != config_.self && peer.second.heard >= since; };
+  if (std::ranges::count_if(peers_, is_heard) + 1 < config_.quorums.quorum) return view_.next();
   for (ViewNumber view = view_.next(); view.value <= view_.value + config_.quorums.f + 1; view = view.next()) {
     const ReplicaId primary = config_.primary_of(view);
     const auto peer = peers_.find(primary);

@@ -13,7 +13,8 @@ struct Pace {
   std::uint64_t slot_gap = 0;    // slots that open more often than this cost more than they save (node/slot_cost.hpp)
 
   // On a busy machine, even loopback takes a few milliseconds.
-  bool is_far() const { return round_trip >= 12'000; }
+  static constexpr std::uint64_t kFar = 12'000;
+  bool is_far() const { return round_trip >= kFar; }
   // How many slots may be open. The setting `pipeline` is enough for a round trip of 16 ms.
   std::uint64_t most_open(std::uint64_t pipeline) const {
     constexpr std::uint64_t kCovered = 16'000, kMostTimes = 16;

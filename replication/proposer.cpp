@@ -37,11 +37,16 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
   if (has_gap_passed(sight.pace)) return true;
   const std::size_t in_flight = requests.size() - requests.unproposed();
   const std::size_t enough = std::min(max_batch_requests_, in_flight);
-  return waiting >= enough && (is_way_long(sight.pace) || requests.has_from_several(enough));
+  if (waiting < enough || waiting - requests.held_back(max_batch_requests_) < enough) return false;
+  return is_way_long(sight.pace) || requests.has_from_several(enough);
 }
 
 // While small clients compete, slots are short and the small clients get the first half of each. So they wait about
 // twice as long as they would without the other clients.
+//
+// Otherwise a greedy client does not get the places that the others leave empty. If it sends no notices, each of its
+// requests costs the group as much as three of theirs. That holds over distance too, because an overloaded host looks
+// far. A primary that is far and idle opens slots more often, so the greedy client still gets what the others leave.
 std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight) {
   if (!is_next_slot_due(requests, sight)) return {};
   constexpr std::size_t kLeastHalf = 16;
@@ -51,6 +56,8 @@ std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& 
     const std::size_t half = std::max(kLeastHalf, requests.unproposed_of_few());
     limits.requests = std::min(2 * half, max_batch_requests_);
     limits.first_for_few = limits.requests / 2;
+  } else {
+    limits.holds_back = true;
   }
   std::vector<RequestPtr> batch = requests.take_batch(limits);
   last_opened_ = sight.pace.now;

@@ -338,6 +338,21 @@ void RequestQueue::forget_who_had_more() {
   }
 }
 
+// A greedy client has half a window here, and more than twice as many requests as the others have on average.
+bool RequestQueue::is_greedy(const OfClient& held) const {
+  const std::size_t others = per_client_.size() - 1, own = held.waiting();
+  return own > kSessionWindow / 2 && own * others > 2 * (waiting_.size() - own);
+}
+
+std::size_t RequestQueue::held_back(std::size_t batch) const {
+  std::size_t left = 0;
+  for (const auto& [client, held] : per_client_) {
+    const std::size_t usual = held.usual.to_propose.size();
+    if (is_greedy(held) && !takes_long(client)) left += usual - std::min(usual, equal_part_of(batch));
+  }
+  return left;
+}
+
 std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   forget_who_had_more();
   constexpr std::size_t kSmallRequest = kLeastRequestWork + 512;
@@ -369,6 +384,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   };
   std::size_t bytes = 0, large_bytes = 0;
   auto room = static_cast<std::int64_t>(2 * limits.first_for_few * kSmallRequest);  // in a short batch
+  std::map<ClientId, std::size_t> of_greedy;
   while (order_.waiting() > 0 && batch.size() + (takes_large ? 1 : 0) < limits.requests) {
     const bool is_full = is_short && room <= 0;
     const bool is_first = batch.size() < limits.first_for_few && bytes < limits.bytes / 2;
@@ -377,7 +393,11 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     const auto work = take(is_of_few ? few_first_ : order_, bytes);
     if (!work) break;
     if (is_first || !is_of_few) room -= static_cast<std::int64_t>(*work);
+    const ClientId client = batch.back()->client;
+    if (!limits.holds_back || !is_greedy(per_client_.at(client))) continue;
+    if (++of_greedy[client] >= equal_part_of(limits.requests)) order_.leave(client);
   }
+  for (const auto& [client, taken] : of_greedy) change(client, [](OfClient&) {});  // back into its line
   while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {
   }
   return batch;

@@ -86,6 +86,7 @@ class RequestQueue {
     std::size_t bytes;              // for large and small requests separately; one of each kind always fits
     std::size_t first_for_few = 0;  // places for small clients; using one does not cost a normal turn
     bool is_recess = false;         // take nothing from the line for large requests
+    bool holds_back = false;        // a greedy client gets only its equal part of `requests`
   };
   // Returns a primary's next batch of requests not yet proposed in this view, and marks them as proposed. Large
   // requests come last. If places are reserved for small clients, the other requests are limited to the work of twice
@@ -98,6 +99,8 @@ class RequestQueue {
   std::size_t unproposed_of_few() const { return sums_.unproposed_of_few; }  // small requests of small clients
   // Whether `enough` requests are unproposed, if no client counts with more than twice its equal part of `enough`.
   bool has_from_several(std::size_t enough) const;
+  // The unproposed requests of greedy clients that a batch of this size would leave here.
+  std::size_t held_back(std::size_t batch) const;
   bool is_unproposed(const Key& key) const;
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view
@@ -168,6 +171,8 @@ class RequestQueue {
 
   bool has_few(ClientId client, std::uint64_t work) const;
   void forget_who_had_more();
+  bool is_greedy(const OfClient& held) const;
+  std::size_t equal_part_of(std::size_t batch) const { return std::max<std::size_t>(8, batch / per_client_.size()); }
   Sums sums_of(ClientId client, const OfClient& held) const;
   template <class Change>
   void change(ClientId client, const Change& make);

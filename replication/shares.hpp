@@ -185,9 +185,11 @@ struct ConnectionRoom {
 inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64, 256, 4};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
-// Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps. Each takes up to 0.1 ms,
-// so strangers get at most a fifth of a processor.
+// Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps.
 inline constexpr int kHandshakeStepsPerS = 2000;
+// A step takes 0.05 to 0.5 ms, depending on the machine and its load. So steps also get only one part in this many of
+// the replica's time.
+inline constexpr int kHandshakeShare = 16;
 // A handshake arrives in about six reads. One that is sent byte by byte would cost a thousand.
 inline constexpr int kMostReadsOfHandshake = 16;
 // All clients of one process together make about this many connections a second to a replica that keeps hanging up.

@@ -50,6 +50,27 @@ BOOST_AUTO_TEST_CASE(a_correct_primary_stays_at_200_ms_with_one_percent_lost) {
   BOOST_TEST(stage.highest_view() == 0u);
 }
 
+// Replicas 2 and 3 get each other's votes at once.
+BOOST_AUTO_TEST_CASE(a_correct_primary_stays_when_two_backups_share_a_site) {
+  Stage stage(far_group(200));
+  stage.open();
+  std::vector<std::pair<ReplicaId, MessagePtr>> near;
+  stage.filter([&](ReplicaId from, ReplicaId to, const Message& message) {
+    if (from.value + to.value != 5) return true;
+    if (const auto* m = dynamic_cast<const pbft::Prepare*>(&message))
+      near.emplace_back(to, std::make_shared<pbft::Prepare>(*m));
+    if (const auto* m = dynamic_cast<const pbft::Commit*>(&message))
+      near.emplace_back(to, std::make_shared<pbft::Commit>(*m));
+    return true;
+  });
+  for (std::uint32_t i = 0; i < 1200; ++i) {
+    if (i % 4 == 0) stage.submit(1 + i / 4 % Stage::kDesks, booking::Cancel{1});
+    stage.run_for(5);
+    for (const auto& [to, vote] : std::exchange(near, {})) stage.inject(ReplicaId(5 - to.value), to, vote);
+  }
+  BOOST_TEST(stage.highest_view() == 0u);
+}
+
 BOOST_AUTO_TEST_CASE(a_primary_that_delays_a_full_pipeline_is_replaced) {
   Stage stage(far_group(200, {{0, "slow:delay_ms=900,from=2"}}));
   stage.open();
@@ -77,6 +98,13 @@ BOOST_AUTO_TEST_CASE(the_round_trip_follows_a_link_within_a_second) {
     for (int echo = 0; echo < 6; ++echo, now += 120'000) trips.returned(ReplicaId(1), now - took, now);
     BOOST_TEST(trips.to_quorum(quorums, 2, now) == took);
   }
+}
+
+BOOST_AUTO_TEST_CASE(the_round_trip_grows_within_a_second_when_the_near_peer_falls_silent) {
+  RoundTrips trips;
+  trips.returned(ReplicaId(1), 999'900, 1'000'000);
+  trips.returned(ReplicaId(2), 1'600'000, 1'800'000);
+  BOOST_TEST(trips.to_quorum(Quorums::crash(3), 2, 1'900'000) == 200'000u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

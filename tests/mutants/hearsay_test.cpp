@@ -147,7 +147,55 @@ BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
   for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(stage.cluster.replica(id).status().view.value == 1u);
 }
 
-// The same, when the others have forgotten what they let pass.
+// Replica 3 skips the first request, and finds proof in the second. The others must read on after the first.
+BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
+  ClusterOptions options = with_played_primary();
+  options.may_change = true;
+  Stage stage(options);
+  Cluster& world = stage.cluster;
+  open(stage);
+  RotateClient rotation;
+  rotation.name = world.replica(1).group().client(ClientId(17))->name;
+  rotation.keys.key.bytes[0] = rotation.keys.curve_key.bytes[0] = 77;
+  world.submit_to_group(0, Approve{rotation});
+  world.run_for(500);
+  world.use_key(17, KeyVersion(1));
+  std::vector<RequestPtr> requests;
+  for (const std::uint32_t client : {17u, 18u}) {
+    Request request = *world.make_signed_request(client, 1, booking::Cancel{1});
+    request.signature.bytes[0] ^= 1;
+    requests.push_back(std::make_shared<const Request>(request));
+  }
+  tell(stage, *requests[0], {3});
+  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * world.now_ms()), requests);
+  const pbft::Config& config = world.config(0);
+  const Statement statement{StatementKind::pre_prepare,      config.cluster,
+                            config.signatory(ReplicaId(0)),  ViewNumber(0),
+                            world.status(1).executed.next(), batch->digest};
+  stage.say(0, {3},
+            std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
+  BOOST_TEST(all_suspect_the_primary(stage));
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resignation) {
+  Cluster world({});
+  world.submit(0, booking::Open{"V", "A", 2, {}});
+  world.run_for(1500);
+  MessagePtr resignation;
+  world.filter([&](ReplicaId from, ReplicaId to, const Message& message) {
+    const auto* const asks = dynamic_cast<const pbft::ViewChange*>(&message);
+    if (asks != nullptr && from.value == 0 && !resignation) resignation = std::make_shared<pbft::ViewChange>(*asks);
+    return from.value != 2 && to.value != 2;
+  });
+  world.crash(0);
+  world.restart(0);
+  world.run_for(12'000);
+  world.inject(ReplicaId(0), ReplicaId(2), resignation);
+  world.run_for(50);
+  BOOST_TEST(world.status(2).view.value == 1u);
+}
+
+// The same as a_backup_that_finds_a_bad_signature_is_not_left_alone, when the others have forgotten what they let pass.
 BOOST_AUTO_TEST_CASE(a_proposal_gets_a_second_look_after_a_restart) {
   ClusterOptions options = with_played_primary();
   options.min_delay_ms = options.max_delay_ms = 1;

@@ -197,6 +197,15 @@ BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
   BOOST_TEST(steps == kHandshakeStepsPerS + 1);
 }
 
+BOOST_AUTO_TEST_CASE(slow_handshakes_get_no_more_time_than_quick_ones) {
+  HandshakeQueue queue;
+  const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
+  for (Connections::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
+  int milliseconds = 0;
+  for (; queue.take(now); ++milliseconds) queue.took(std::chrono::milliseconds(1));
+  BOOST_TEST(milliseconds == 1000 / kHandshakeShare + 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

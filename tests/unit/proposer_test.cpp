@@ -62,6 +62,20 @@ BOOST_AUTO_TEST_CASE(the_surplus_of_one_client_opens_no_further_slot) {
   BOOST_TEST(std::ranges::count(next(), ClientId(5), &Request::client) <= 16);
 }
 
+BOOST_AUTO_TEST_CASE(a_greedy_client_gets_its_equal_part_of_a_slot_and_no_empty_places) {
+  Primary primary;
+  for (std::uint32_t client = 1; client <= 3; ++client) primary.ask(client, 1, 40);
+  while (!primary.proposer.next_requests(primary.next, primary.queue, {0, false, false}).empty()) {
+  }
+  primary.ask(4, 1, 256);
+  primary.ask(1, 41, 70);
+  const auto next = [&] { return primary.proposer.next_requests(primary.next, primary.queue, {0, false, false}); };
+  const std::vector<RequestPtr> batch = next();
+  BOOST_TEST(std::ranges::count(batch, ClientId(4), &Request::client) == 16);
+  BOOST_TEST(batch.size() == 46u);
+  BOOST_TEST(next().size() == 16u);
+}
+
 BOOST_AUTO_TEST_CASE(a_client_alone_may_fill_the_pipeline) {
   Primary primary;
   primary.ask(1, 1, 256);
