@@ -56,11 +56,17 @@ class HandshakeQueue {
     remove(lane, id);
     return id;
   }
-  // Reports the time that the last step took. A suspended process must not delay the next steps for long.
-  void took(Clock::duration time) {
+  // Reports the time that the last step took, and returns how much that delays the next ones. A suspended process must
+  // not delay them for long.
+  Clock::duration took(Clock::duration time) {
     constexpr Clock::duration kLongestStep = std::chrono::milliseconds(10);
-    due_ += std::max(kHandshakeShare * std::min(time, kLongestStep), kBetweenSteps) - kBetweenSteps;
+    const Clock::duration delay =
+        std::max(kHandshakeShare * std::min(time, kLongestStep), kBetweenSteps) - kBetweenSteps;
+    due_ += delay;
+    return delay;
   }
+  // The step was for an admitted key after all.
+  void forgive(Clock::duration delay) { due_ -= delay; }
 
  private:
   static constexpr Clock::duration kSecond = std::chrono::seconds(1), kBetweenSteps = kSecond / kHandshakeStepsPerS;

@@ -1,5 +1,6 @@
 #include "net/zmq_door.hpp"
 
+#include <ctime>
 #include <thread>
 #include <utility>
 
@@ -12,6 +13,12 @@ constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answ
 constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
 // ZeroMQ numbers connections in 32 bits. It aborts the process if the counter wraps to a number that is still in use.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
+
+std::chrono::nanoseconds processor_time() {  // of this thread
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
 }  // namespace
 
 Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
@@ -260,8 +267,16 @@ void Door::tend(Clock::time_point now) {
     const std::optional<Id> id = handshakes_.take(now);
     if (!id) break;
     const Clock::time_point begun = Clock::now();
+    const Clock::duration used = processor_time();
     shake_hands(*id);
-    handshakes_.took(Clock::now() - begun);
+    const auto left = by_id_.find(*id);
+    if (left != by_id_.end() && left->second.is_in_use() && !left->second.is_guest()) {
+      handshakes_.forgive(std::exchange(left->second.handshake_delay, {}));
+      continue;
+    }
+    // On an overloaded host, most of a step's time is a wait for the processor. Only a failed step pays for that too.
+    if (left == by_id_.end()) handshakes_.took(Clock::now() - begun);
+    else left->second.handshake_delay += handshakes_.took(processor_time() - used);
   }
   shut_down_ended(now);
   pace_newcomers();

@@ -77,6 +77,7 @@ class Door {
     std::shared_ptr<Receiver> receiver = {};  // its owner's, or a guest's own
     Clock::time_point next_message = {};      // of a guest
     int early_messages = 0;
+    Clock::duration handshake_delay = {};  // that its steps have caused
 
     bool is_guest() const { return owner == Connections::kGuests; }
     bool is_in_use() const { return owner && !is_retired; }

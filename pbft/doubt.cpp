@@ -116,12 +116,14 @@ bool PbftEngine::is_doubt_shared() const {
 }
 
 // Skips views whose primary has long been silent. Otherwise clients would wait for a timeout on each of its turns. A
-// replica that hears no quorum may be the one that was cut off, so it skips nobody.
+// replica that hears fewer than f backups may be the one that was cut off, so it skips nobody.
 ViewNumber PbftEngine::next_led_view() const {
   const std::uint64_t long_time = std::max(config_.view_change_timeout_ticks, config_.idle_status_interval_ticks);
   const std::uint64_t since = ticks_ - std::min(ticks_, 5 * long_time);
-  const auto is_heard = [&](const auto& peer) { return peer.first != config_.self && peer.second.heard >= since; };
-  if (std::ranges::count_if(peers_, is_heard) + 1 < config_.quorums.quorum) return view_.next();
+  const auto is_heard = [&](const auto& peer) {
+    return peer.first != config_.primary_of(view_) && peer.second.heard >= since;
+  };
+  if (std::ranges::count_if(peers_, is_heard) < config_.quorums.f) return view_.next();
   for (ViewNumber view = view_.next(); view.value <= view_.value + config_.quorums.f + 1; view = view.next()) {
     const ReplicaId primary = config_.primary_of(view);
     const auto peer = peers_.find(primary);

@@ -63,7 +63,7 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   owed_ = std::move(owed);
 
   // This threshold leaves a margin. If a batch has few places, only the turns can show unfairness.
-  constexpr std::uint64_t kFull = 24 * kLeastRequestWork;
+  constexpr std::uint64_t kFull = kLeastFullBatch * kLeastRequestWork;
   const bool is_full = work >= kFull || max_batch_requests_ * kLeastRequestWork <= kFull;
   is_unfair_ = !left_out.empty() && (!is_full || is_starved) && notices_clients_left_out();
 }

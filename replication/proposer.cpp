@@ -4,6 +4,11 @@
 
 namespace breakwater {
 
+namespace {
+// Over distance, a greedy client uses time that nobody else wants. But an overloaded host looks a little far, too.
+bool holds_back(const Pace& pace) { return pace.round_trip < 3 * Pace::kFar; }
+}  // namespace
+
 // Small clients wait for each answer, while large clients always have more requests. Small clients need no help in two
 // cases. If votes travel slowly, the large clients are not the cause of the delay. If the small clients alone fill a
 // batch, their normal turns are enough.
@@ -37,7 +42,8 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
   if (has_gap_passed(sight.pace)) return true;
   const std::size_t in_flight = requests.size() - requests.unproposed();
   const std::size_t enough = std::min(max_batch_requests_, in_flight);
-  if (waiting < enough || waiting - requests.held_back(max_batch_requests_) < enough) return false;
+  if (waiting < enough) return false;
+  if (holds_back(sight.pace) && waiting - requests.held_back(max_batch_requests_) < enough) return false;
   return is_way_long(sight.pace) || requests.has_from_several(enough);
 }
 
@@ -45,8 +51,7 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
 // twice as long as they would without the other clients.
 //
 // Otherwise a greedy client does not get the places that the others leave empty. If it sends no notices, each of its
-// requests costs the group as much as three of theirs. That holds over distance too, because an overloaded host looks
-// far. A primary that is far and idle opens slots more often, so the greedy client still gets what the others leave.
+// requests costs the group as much as three of theirs.
 std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight) {
   if (!is_next_slot_due(requests, sight)) return {};
   constexpr std::size_t kLeastHalf = 16;
@@ -57,7 +62,7 @@ std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& 
     limits.requests = std::min(2 * half, max_batch_requests_);
     limits.first_for_few = limits.requests / 2;
   } else {
-    limits.holds_back = true;
+    limits.holds_back = holds_back(sight.pace);
   }
   std::vector<RequestPtr> batch = requests.take_batch(limits);
   last_opened_ = sight.pace.now;

@@ -395,7 +395,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     if (is_first || !is_of_few) room -= static_cast<std::int64_t>(*work);
     const ClientId client = batch.back()->client;
     if (!limits.holds_back || !is_greedy(per_client_.at(client))) continue;
-    if (++of_greedy[client] >= equal_part_of(limits.requests)) order_.leave(client);
+    if (++of_greedy[client] >= equal_part_of(limits.requests) && batch.size() >= kLeastFullBatch) order_.leave(client);
   }
   for (const auto& [client, taken] : of_greedy) change(client, [](OfClient&) {});  // back into its line
   while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {

@@ -14,6 +14,8 @@
 
 namespace breakwater {
 
+// Backups blame a primary that leaves a waiting request out of a smaller batch (pbft/turn_monitor.hpp).
+inline constexpr std::size_t kLeastFullBatch = 24;
 inline constexpr std::size_t kMaxWaitingRequests = 4096;  // in total: sixteen full windows, a few seconds of work
 // In units of work_of(): the total limit, and the limit for one client's large requests. No client needs a full window
 // of large requests.

@@ -187,8 +187,8 @@ inline constexpr ConnectionRoom kRoomForClients{2048, 1024, 64, 256, 4};
 inline constexpr ConnectionRoom kRoomForReplicas{256, 64, 4};
 // Handshake steps per second at one port (net/handshake_queue.hpp). A client needs two steps.
 inline constexpr int kHandshakeStepsPerS = 2000;
-// A step takes 0.05 to 0.5 ms, depending on the machine and its load. So steps also get only one part in this many of
-// the replica's time.
+// A step takes 0.05 to 0.5 ms, depending on the machine and its load. So the steps of strangers also get only one part
+// in this many of the replica's time.
 inline constexpr int kHandshakeShare = 16;
 // A handshake arrives in about six reads. One that is sent byte by byte would cost a thousand.
 inline constexpr int kMostReadsOfHandshake = 16;
