@@ -33,9 +33,11 @@ class Fencing {
   using Objection = std::optional<std::string>;
 
   // Commands that change no lease, shard or epoch. A new command must be added here, or get a function of its own.
-  template <booking::OneOf<booking::Open, booking::Reserve, booking::Hold, booking::Confirm, booking::Cancel,
-                           booking::Show, booking::ShowShard, booking::ShowJob, booking::ShowEpoch>
-                Command>
+  template <
+      booking::OneOf<booking::Open, booking::Reserve, booking::Hold, booking::Confirm, booking::Cancel, booking::Show,
+                     booking::ShowShard, booking::ShowJob, booking::ShowEpoch, booking::ChangeSuite, booking::Party,
+                     booking::Wait, booking::Extend, booking::CloseSuite, booking::ReopenSuite, booking::CloseVoyage>
+          Command>
   Objection of(const Command&, const booking::Result&) {
     return std::nullopt;
   }

@@ -2,6 +2,7 @@
 // exposes bugs in the other.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -26,7 +27,8 @@ struct DoubleSale {
   bool operator==(const DoubleSale&) const = default;
 };
 
-// Takes the accepted results of one history, in order. One thread.
+// Takes the accepted results of one history, in order. No result tells who got a suite from a waitlist, so the model
+// works that out itself. If the suite went to anybody else, that shows as a double sale. One thread.
 class Occupancy {
  public:
   // Sets the agreed time of the next slot, and frees the expired holds.
@@ -39,8 +41,18 @@ class Occupancy {
   std::function<void(const SuiteId&, booking::BookingNumber, bool gets)> on_change;
 
  private:
+  using ClassId = std::pair<std::string, std::string>;  // voyage and class
   void free(booking::BookingNumber booking);
+  std::optional<DoubleSale> take(const booking::BookingView& view);
+  std::optional<DoubleSale> note_booking(const booking::Command& command, booking::BookingView view);
+  void offer(const SuiteId& suite);
+  void add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names);
+  void close_voyage(const std::string& voyage);
 
+  std::map<SuiteId, std::string> class_of_;
+  std::set<SuiteId> closed_;
+  std::map<ClassId, std::deque<booking::BookingNumber>> waitlists_;
+  std::map<booking::BookingNumber, ClassId> waits_for_;
   std::map<SuiteId, booking::BookingNumber> occupied_;
   std::map<booking::BookingNumber, SuiteId> suite_of_;
   std::map<booking::BookingNumber, std::uint64_t> hold_expires_us_;

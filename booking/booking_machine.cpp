@@ -16,21 +16,10 @@ bool limits_holds() { return !mutant(Mutant::holds_uncounted); }
 bool keeps_desks_from_barring() { return !mutant(Mutant::any_desk_bars); }
 bool counts_listed_work() { return !mutant(Mutant::work_uncharged); }
 
-Bytes class_key(const std::string& voyage, const std::string& suite_class) {
-  return Writer().u8('b').u8('c').text(voyage).text(suite_class).take();
-}
-
-// The names that `open` asks for; empty when they are not well-formed.
-std::vector<std::string> names_of(const Open& open) {
-  if (!open.names.empty()) {
-    std::set<std::string> distinct(open.names.begin(), open.names.end());
-    return open.suites == 0 && distinct.size() == open.names.size() ? open.names : std::vector<std::string>{};
-  }
-  std::vector<std::string> names;
-  if (open.suites > kMaxSuitesPerClass) return names;
-  for (std::uint32_t i = 1; i <= open.suites; ++i) names.push_back(open.suite_class + "-" + std::to_string(i));
-  if (!names.empty() && !is_name(names.back())) names.clear();  // the number made it too long
-  return names;
+std::optional<Command> decode_under(ByteView bytes, const CommandContext& context) {
+  std::optional<Command> command = decode_command(bytes);
+  if (command && describe_kind(*command).since_rules > context.rules_version) command.reset();
+  return command;
 }
 
 template <class C>
@@ -40,13 +29,27 @@ constexpr bool kBarsOthers = C::kKind.effect == Effect::bars_others;
 
 static_assert(kMaxSuitesPerVoyage * kWorkPerSuiteListed <= kMaxExtraWork, "any voyage can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");
-constexpr std::size_t kLineBytes = 2 * (4 + kMaxNameBytes) + 1 + 1 + 8;                     // of an encoded SuiteView
-constexpr std::size_t kMostOtherBytes = 64 + (kMaxClassesNamed + 1) * (4 + kMaxNameBytes);  // of any other result
+constexpr std::size_t kLineBytes = 2 * (4 + kMaxNameBytes) + 1 + 1 + 8;         // of an encoded SuiteView
+constexpr std::size_t kMostOtherBytes = 64 + kMaxPartySize * (kLineBytes + 9);  // of a party, the longest of the others
 static_assert(kMaxExtraWork / kWorkPerSuiteListed * kLineBytes + kMaxCommandsPerRequest * kMostOtherBytes <=
                   kMaxCachedBytesPerClient,
               "the answer to one request fits in a session and in a frame");
 
-Result unknown_suite(const Voyage& voyage) {
+}  // namespace
+
+// The names that `open` or `extend` asks for, in natural order; empty when they are not well-formed.
+std::vector<std::string> BookingMachine::names_of(const std::string& suite_class, std::uint32_t suites,
+                                                  const std::vector<std::string>& names) {
+  std::vector<std::string> all = names;
+  if (suites > kMaxSuitesPerClass || (suites > 0 && !names.empty())) return {};
+  for (std::uint32_t i = 1; i <= suites; ++i) all.push_back(suite_class + "-" + std::to_string(i));
+  if (suites > 0 && !is_name(all.back())) return {};  // the number made it too long
+  std::ranges::sort(all, NaturalLess{});
+  if (std::ranges::adjacent_find(all) != all.end()) all.clear();
+  return all;
+}
+
+Result BookingMachine::unknown_suite(const Voyage& voyage) {
   ClassesView view{voyage.name(), {}, static_cast<std::uint32_t>(voyage.classes().size())};
   for (const auto& [name, position] : voyage.classes()) {
     if (view.classes.size() == kMaxClassesNamed) break;
@@ -55,7 +58,15 @@ Result unknown_suite(const Voyage& voyage) {
   return {false, Reason::unknown_suite, std::move(view)};
 }
 
-}  // namespace
+Result BookingMachine::no_such_voyage(std::string_view name) const {
+  return refused(inventory_.closed().contains(name) ? Reason::voyage_closed : Reason::unknown_voyage);
+}
+
+void BookingMachine::clear() {
+  BookingMachine empty(secret_);
+  empty.on_event = std::move(on_event);
+  *this = std::move(empty);
+}
 
 Applied BookingMachine::apply(ByteView bytes, const CommandContext& context) {
   expire_holds(context.now);
@@ -74,7 +85,7 @@ Applied BookingMachine::read(ByteView bytes, const CommandContext& context) cons
 // Stays within the request's budget, because the cost of a command is known before it runs.
 template <class Run>
 Applied BookingMachine::answer(ByteView bytes, const CommandContext& context, const Run& run) const {
-  const std::optional<Command> command = decode_command(bytes);
+  const std::optional<Command> command = decode_under(bytes, context);
   if (!command) return {encode(refused(Reason::malformed))};
   const std::uint64_t work = extra_work(*command, context);
   if (work > context.extra_work_left) return {encode(refused(Reason::too_much_at_once))};
@@ -82,7 +93,7 @@ Applied BookingMachine::answer(ByteView bytes, const CommandContext& context, co
 }
 
 std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& context) const {
-  const std::optional<Command> command = decode_command(bytes);
+  const std::optional<Command> command = decode_under(bytes, context);
   return command ? extra_work(*command, context) : 0;
 }
 
@@ -93,6 +104,10 @@ std::uint64_t BookingMachine::extra_work(const Command& command, const CommandCo
     const bool is_begun = context.role == ClientRole::operator_role && open->suites <= kMaxSuitesPerClass;
     return is_begun ? (open->suites + open->names.size()) * kWorkPerSuiteOpened : 0;
   }
+  // These two may touch a whole voyage, so each takes all that a request has.
+  if (std::holds_alternative<Extend>(command) || std::holds_alternative<CloseVoyage>(command))
+    return context.role == ClientRole::operator_role ? kMaxExtraWork : 0;
+
   const auto* const show = std::get_if<Show>(&command);
   if (show == nullptr || !show->voyage || show->suite) return 0;
   const Voyage* const voyage = inventory_.find_voyage(*show->voyage);
@@ -130,9 +145,10 @@ void BookingMachine::expire_holds(AgreedTime now) {
   while (!holds_.empty() && holds_.begin()->first <= now.value) {
     const auto [expires_us, number] = *holds_.begin();
     Booking& booking = *bookings_.find(number);
-    inventory_.voyage(booking.voyage).vacate(booking.suite);
     end_hold(number, booking);
     booking.state = BookingState::expired;
+    tell(Event::Type::hold_expired, number, booking);
+    release(booking.voyage, booking.suite);
     expired_.emplace(expires_us, number);
     note_change(number, booking);
     if (expired_.size() > kExpiredHoldsKept) forget(expired_.begin()->second);
@@ -152,8 +168,9 @@ void BookingMachine::end_hold(BookingNumber number, const Booking& booking) {
 
 Result BookingMachine::on(const Open& open, const CommandContext& context) {
   if (context.role != ClientRole::operator_role) return refused(Reason::not_permitted);
-  std::vector<std::string> names = names_of(open);
+  const std::vector<std::string> names = names_of(open.suite_class, open.suites, open.names);
   if (names.empty()) return refused(Reason::malformed);
+  if (inventory_.closed().contains(open.voyage)) return refused(Reason::voyage_closed);
   if (const Voyage* const voyage = inventory_.find_voyage(open.voyage)) {
     const auto own = voyage->classes().find(open.suite_class);
     const bool clash = std::ranges::any_of(names, [&](const std::string& name) {
@@ -164,69 +181,99 @@ Result BookingMachine::on(const Open& open, const CommandContext& context) {
     if (own != voyage->classes().end()) return refused(Reason::voyage_exists);
     if (voyage->size() + names.size() > kMaxSuitesPerVoyage) return refused(Reason::malformed);
   }
-  std::ranges::sort(names, NaturalLess{});
   const bool added = inventory_.voyage(inventory_.find_or_add(open.voyage)).add_class(open.suite_class, names);
   BW_ASSERT(added);  // the names are distinct, and no class uses any of them
   changed_.insert(class_key(open.voyage, open.suite_class));
+  if (on_event)
+    on_event({.type = Event::Type::opened, .voyage = open.voyage, .suite_class = open.suite_class, .suites = names});
   return accepted(OpenView{open.voyage, open.suite_class, static_cast<std::uint32_t>(names.size())});
 }
 
 Result BookingMachine::on(const Reserve& reserve, const CommandContext& context) {
-  Booking booking;
-  booking.owner = context.client;
-  return take(reserve.target, reserve.booking, reserve.guard, booking, context);
+  return take(reserve.target, reserve.booking, reserve.guard, std::nullopt, context);
 }
 
 Result BookingMachine::on(const Hold& hold, const CommandContext& context) {
   if (hold.ttl_seconds == 0 || hold.ttl_seconds > context.rules.max_hold_seconds) return refused(Reason::malformed);
-  Booking booking;
-  booking.owner = context.client;
-  booking.state = BookingState::held;
-  booking.expires_us = context.now.value + hold.ttl_seconds * 1'000'000;
-  return take(hold.target, hold.booking, hold.guard, booking, context);
+  return take(hold.target, hold.booking, hold.guard, hold.ttl_seconds, context);
 }
 
-// `booking` is the booking to create. Only its suite is still missing.
-Result BookingMachine::take(const Target& target, BookingNumber number, const Guard& guard, Booking booking,
-                            const CommandContext& context) {
+Result BookingMachine::take(const Target& target, BookingNumber number, const Guard& guard,
+                            std::optional<std::uint64_t> ttl_seconds, const CommandContext& context) {
+  const std::expected<Choice, Result> choice = choose(target);
+  if (!choice) return choice.error();
+  Reason reason = exists(number) ? Reason::booking_exists : judge_suite(*choice);
+  if (reason == Reason::none) reason = judge_newcomers({&number, 1}, guard, ttl_seconds.has_value(), context);
+  return reason == Reason::none ? accepted(sell(number, *choice, ttl_seconds, context)) : refused(reason);
+}
+
+std::expected<BookingMachine::Choice, Result> BookingMachine::choose(const Target& target) const {
   const std::optional<VoyageIndex> at = inventory_.find(target.voyage);
-  if (!at) return refused(Reason::unknown_voyage);
-  Voyage& voyage = inventory_.voyage(*at);
-  std::optional<SuiteIndex> index;
-  const SuiteClass* suite_class = nullptr;
+  if (!at) return std::unexpected(no_such_voyage(target.voyage));
+  const Voyage& voyage = inventory_.voyage(*at);
   if (target.suite) {
-    index = voyage.find_suite(*target.suite);
-    if (!index) return unknown_suite(voyage);
-  } else {
-    suite_class = voyage.find_class(*target.suite_class);
-    if (suite_class == nullptr) return unknown_suite(voyage);
+    const std::optional<SuiteIndex> index = voyage.find_suite(*target.suite);
+    if (!index) return std::unexpected(unknown_suite(voyage));
+    return Choice{*at, voyage.suite(*index).suite_class, index};
   }
-  const Booking* const known = bookings_.find(number);
-  if (known != nullptr && known->state != BookingState::expired) return refused(Reason::booking_exists);
-  if (suite_class != nullptr) {
-    if (suite_class->free.empty()) return refused(Reason::sold_out);
-    index = suite_class->suites[suite_class->free.lowest()];
-  }
-  if (voyage.suite(*index).booking) return refused(Reason::suite_taken);
-  if (const Reason stale = control_.judge(guard, context.now); stale != Reason::none) return refused(stale);
-  const bool is_held = booking.state == BookingState::held;
-  if (is_held && limits_holds()) {
+  const auto found = voyage.classes().find(*target.suite_class);
+  if (found == voyage.classes().end()) return std::unexpected(unknown_suite(voyage));
+  const SuiteClass& all = voyage.suite_class(found->second);
+  return Choice{*at, found->second, all.free.empty() ? std::nullopt : std::optional(all.suites[all.free.lowest()])};
+}
+
+Reason BookingMachine::judge_suite(const Choice& choice) const {
+  if (!choice.suite) return Reason::sold_out;
+  const Suite& suite = inventory_.voyage(choice.voyage).suite(*choice.suite);
+  return suite.is_closed ? Reason::suite_closed : suite.booking ? Reason::suite_taken : Reason::none;
+}
+
+// The last checks before new bookings are made.
+Reason BookingMachine::judge_newcomers(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
+                                       const CommandContext& context) const {
+  if (const Reason stale = control_.judge(guard, context.now); stale != Reason::none) return stale;
+  if (are_held && limits_holds()) {
     const auto held = holds_of_.find(context.client);
     const std::uint64_t holds = held == holds_of_.end() ? 0 : held->second;
-    if (holds >= context.rules.max_holds_per_client) return refused(Reason::too_many_holds);
+    if (holds + numbers.size() > context.rules.max_holds_per_client) return Reason::too_many_holds;
   }
-  booking.bucket = bucket_of(number);
-  if (!spread_.has_room(booking.owner, booking.bucket)) return refused(Reason::crowded_number);
-  if (known != nullptr) forget(number);
-  spread_.add(booking.owner, booking.bucket);
-  voyage.occupy(*index, number);
-  booking.voyage = *at;
-  booking.suite = *index;
-  note_creation(number, bookings_[number] = booking);
-  if (is_held) begin_hold(number, booking);
+  const auto has_room = [&](BookingNumber number) { return spread_.has_room(context.client, bucket_of(number)); };
+  return std::ranges::all_of(numbers, has_room) ? Reason::none : Reason::crowded_number;
+}
+
+bool BookingMachine::exists(BookingNumber number) const {
+  const Booking* const known = bookings_.find(number);
+  return known != nullptr && known->state != BookingState::expired;
+}
+
+// Replaces an expired hold of that number.
+BookingMachine::Booking& BookingMachine::create(BookingNumber number, VoyageIndex voyage, ClientId owner) {
+  if (bookings_.contains(number)) forget(number);
+  Booking& booking = bookings_[number] = {.voyage = voyage, .owner = owner, .bucket = bucket_of(number)};
+  spread_.add(owner, booking.bucket);
+  note_creation(number, booking);
+  return booking;
+}
+
+// The caller has made all checks.
+BookingView BookingMachine::sell(BookingNumber number, const Choice& choice, std::optional<std::uint64_t> ttl_seconds,
+                                 const CommandContext& context) {
+  Booking& booking = create(number, choice.voyage, context.client);
+  booking.suite = *choice.suite;
+  inventory_.voyage(choice.voyage).occupy(booking.suite, number);
   BookingView view = view_of(number, booking);
-  if (is_held) view.hold_expires_us = booking.expires_us;
-  return accepted(std::move(view));
+  if (ttl_seconds) {
+    booking.state = BookingState::held;
+    view.hold_expires_us = booking.expires_us = context.now.value + *ttl_seconds * 1'000'000;
+    begin_hold(number, booking);
+  }
+  tell(ttl_seconds ? Event::Type::held : Event::Type::reserved, number, booking);
+  return view;
+}
+
+void BookingMachine::release(VoyageIndex voyage, SuiteIndex suite) {
+  inventory_.voyage(voyage).vacate(suite);
+  serve_waitlist(voyage, inventory_.voyage(voyage).suite(suite).suite_class);
 }
 
 BookingView BookingMachine::view_of(BookingNumber number, const Booking& booking) const {
@@ -247,10 +294,13 @@ Result BookingMachine::on(const Confirm& confirm, const CommandContext& context)
   if (const Reason reason = judge_change(booking, confirm.guard, context); reason != Reason::none) {
     return refused(reason);
   }
+  if (booking->state == BookingState::waiting) return refused(Reason::still_waiting);
   if (booking->state == BookingState::held) end_hold(confirm.booking, *booking);
-  if (booking->state != BookingState::confirmed) note_change(confirm.booking, *booking);
-  booking->state = BookingState::confirmed;
   booking->expires_us = 0;
+  if (std::exchange(booking->state, BookingState::confirmed) != BookingState::confirmed) {
+    note_change(confirm.booking, *booking);
+    tell(Event::Type::confirmed, confirm.booking, *booking);
+  }
   return accepted(view_of(confirm.booking, *booking));
 }
 
@@ -259,10 +309,17 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
   if (const Reason reason = judge_change(booking, cancel.guard, context); reason != Reason::none) {
     return refused(reason);
   }
-  BookingView view = view_of(cancel.booking, *booking);
-  inventory_.voyage(booking->voyage).vacate(booking->suite);
+  tell(Event::Type::cancelled, cancel.booking, *booking);
+  Result result;
+  if (booking->state == BookingState::waiting) {
+    result = accepted(wait_view_of(cancel.booking, *booking));
+    inventory_.voyage(booking->voyage).step_out(booking->suite, {booking->expires_us, cancel.booking});
+  } else {
+    result = accepted(view_of(cancel.booking, *booking));
+    release(booking->voyage, booking->suite);
+  }
   forget(cancel.booking);
-  return accepted(std::move(view));
+  return result;
 }
 
 Result BookingMachine::on(const Show& show, const CommandContext& context) const {
@@ -270,6 +327,7 @@ Result BookingMachine::on(const Show& show, const CommandContext& context) const
   const Booking* const booking = bookings_.find(*show.booking);
   if (booking == nullptr) return refused(Reason::unknown_booking);
   if (is_over(*booking, context.now)) return refused(Reason::hold_expired);
+  if (booking->state == BookingState::waiting) return accepted(wait_view_of(*show.booking, *booking));
   BookingView view = view_of(*show.booking, *booking);
   view.state = static_cast<SuiteState>(booking->state);
   if (booking->state == BookingState::held) view.hold_expires_us = booking->expires_us;
@@ -278,7 +336,7 @@ Result BookingMachine::on(const Show& show, const CommandContext& context) const
 
 Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {
   const Voyage* const voyage = inventory_.find_voyage(*show.voyage);
-  if (voyage == nullptr) return refused(Reason::unknown_voyage);
+  if (voyage == nullptr) return no_such_voyage(*show.voyage);
   if (show.suite) {
     const std::optional<SuiteIndex> index = voyage->find_suite(*show.suite);
     if (!index) return unknown_suite(*voyage);
@@ -296,10 +354,11 @@ Result BookingMachine::show_voyage(const Show& show, AgreedTime now) const {
 
 SuiteView BookingMachine::line_of(const Voyage& voyage, const Suite& suite, AgreedTime now) const {
   SuiteView line{suite.name, voyage.suite_class(suite.suite_class).name, SuiteState::free, std::nullopt};
+  if (suite.is_closed) line.state = SuiteState::closed;
   if (!suite.booking) return line;
   const Booking& booking = *bookings_.find(*suite.booking);
   if (is_over(booking, now)) return line;
-  line.state = static_cast<SuiteState>(booking.state);
+  if (!suite.is_closed) line.state = static_cast<SuiteState>(booking.state);
   line.booking = suite.booking;
   return line;
 }
@@ -344,9 +403,8 @@ void BookingMachine::sweep_noted() {
 
 std::optional<BookingMachine::Glance> BookingMachine::glance_at(std::string_view name, std::size_t most,
                                                                 AgreedTime now) const {
-  if (inventory_.voyages().empty()) return std::nullopt;
-  const auto last = static_cast<VoyageIndex>(inventory_.voyages().size() - 1);
-  const Voyage& voyage = inventory_.voyage(inventory_.find(name).value_or(last));
+  if (inventory_.latest() == nullptr) return std::nullopt;
+  const Voyage& voyage = inventory_.find(name) ? *inventory_.find_voyage(name) : *inventory_.latest();
   Glance glance{{voyage.name(), {}}, voyage.size()};
   for (const auto& [class_name, position] : voyage.classes()) {
     for (const SuiteIndex index : voyage.suite_class(position).suites) {

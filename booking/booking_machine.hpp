@@ -1,6 +1,8 @@
 // The booking state machine: suites, bookings and holds, and who may write them.
 #pragma once
 
+#include <expected>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -8,6 +10,7 @@
 
 #include "booking/commands.hpp"
 #include "booking/control_plane.hpp"
+#include "booking/event.hpp"
 #include "booking/inventory.hpp"
 #include "booking/names.hpp"
 #include "booking/spread.hpp"
@@ -33,8 +36,8 @@ inline constexpr std::size_t kExpiredHoldsKept = 10000;
 //   command is.
 // - `confirm` of a confirmed booking is accepted again.
 // - A command that needs more work than its request has left gives `too_much_at_once`, and does not start.
-// One thread. Leaves: "bc" + voyage, class: the class's suites; "bb" + number (big-endian): a booking; and those
-// of the control plane.
+// - A suite that becomes free goes to the first booking on its class's waitlist, in the same step.
+// One thread. booking/leaves.cpp describes the leaves.
 class BookingMachine final : public StateMachine {
  public:
   // `secret` is any number that clients do not know (SecretHash). It may differ between replicas.
@@ -48,13 +51,23 @@ class BookingMachine final : public StateMachine {
   std::uint64_t extra_work(ByteView command, const CommandContext& context) const override;
   bool only_reads(ByteView command) const override;
   Applied read(ByteView command, const CommandContext& context) const override;
+  bool is_overdue(AgreedTime now) const override;
   std::vector<Bytes> take_changed() override;
   std::optional<Bytes> leaf(ByteView key) const override;
   std::size_t changes() const override { return changes_ + gone_.size(); }
   bool load_leaf(ByteView key, ByteView value) override;
-  void clear() override { *this = BookingMachine(secret_); }
+  void clear() override;
 
   Result apply_command(const Command& command, const CommandContext& context);
+
+  // Called with each change, in order. It stays after clear().
+  std::function<void(Event)> on_event;
+  // Tells the present state, as events that would lead to it.
+  void tell_state(const std::function<void(Event)>& tell) const;
+  // Like `show`, but a hold counts until a command has ended it. So the result agrees with the events so far.
+  Result look(const Show& show) const { return on(show, CommandContext{}); }
+  const Inventory& inventory() const { return inventory_; }
+  std::optional<AgreedTime> next_expiry() const;
 
   // The booking's bucket in the state tree.
   static std::uint16_t bucket_of(BookingNumber number);
@@ -75,16 +88,16 @@ class BookingMachine final : public StateMachine {
   std::optional<Glance> glance_at(std::string_view name, std::size_t most, AgreedTime now) const;
 
  private:
-  enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4 };
+  enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
   enum class Change : std::uint8_t { none, created, changed };  // since the last take_changed()
   struct Booking {
     VoyageIndex voyage = 0;
-    SuiteIndex suite = 0;
+    SuiteIndex suite = 0;  // while it waits: the position of its class
     ClientId owner;
     BookingState state = BookingState::reserved;
     Change change = Change::none;
     std::uint16_t bucket = 0;      // of its leaf
-    std::uint64_t expires_us = 0;  // of a hold, current or expired
+    std::uint64_t expires_us = 0;  // of a hold, current or expired; while it waits: its ticket
   };
   using ByExpiry = std::set<std::pair<std::uint64_t, BookingNumber>>;
 
@@ -94,8 +107,42 @@ class BookingMachine final : public StateMachine {
   Result on(const Confirm& confirm, const CommandContext& context);
   Result on(const Cancel& cancel, const CommandContext& context);
   Result on(const Show& show, const CommandContext& context) const;
-  Result take(const Target& target, BookingNumber number, const Guard& guard, Booking booking,
+  Result on(const ChangeSuite& change, const CommandContext& context);
+  Result on(const Party& party, const CommandContext& context);
+  Result on(const Wait& wait, const CommandContext& context);
+  Result on(const Extend& extend, const CommandContext& context);
+  Result on(const CloseSuite& close, const CommandContext& context);
+  Result on(const ReopenSuite& reopen, const CommandContext& context);
+  Result on(const CloseVoyage& close, const CommandContext& context);
+  Result set_closed(const std::string& voyage, const std::string& suite, bool is_closed, const CommandContext& context);
+
+  // Where a target points. For a class, `suite` is its lowest free suite, if it has one.
+  struct Choice {
+    VoyageIndex voyage;
+    std::uint32_t suite_class;
+    std::optional<SuiteIndex> suite;
+  };
+  std::expected<Choice, Result> choose(const Target& target) const;
+  Reason judge_suite(const Choice& choice) const;
+  Result take(const Target& target, BookingNumber number, const Guard& guard, std::optional<std::uint64_t> ttl_seconds,
               const CommandContext& context);
+  Reason judge_newcomers(std::span<const BookingNumber> numbers, const Guard& guard, bool are_held,
+                         const CommandContext& context) const;
+  bool exists(BookingNumber number) const;
+  Booking& create(BookingNumber number, VoyageIndex voyage, ClientId owner);
+  BookingView sell(BookingNumber number, const Choice& choice, std::optional<std::uint64_t> ttl_seconds,
+                   const CommandContext& context);
+  void release(VoyageIndex voyage, SuiteIndex suite);
+  void serve_waitlist(VoyageIndex voyage, std::uint32_t suite_class);
+  Result no_such_voyage(std::string_view name) const;
+  static Result unknown_suite(const Voyage& voyage);
+  static std::vector<std::string> names_of(const std::string& suite_class, std::uint32_t suites,
+                                           const std::vector<std::string>& names);
+  Event event_of(Event::Type type, BookingNumber number, const Booking& booking) const;
+  void tell(Event::Type type, BookingNumber number, const Booking& booking) const {
+    if (on_event) on_event(event_of(type, number, booking));
+  }
+  WaitView wait_view_of(BookingNumber number, const Booking& booking) const;
   Result read_command(const Command& command, const CommandContext& context) const;
   Result show_voyage(const Show& show, AgreedTime now) const;
   template <class Run>
@@ -118,6 +165,10 @@ class BookingMachine final : public StateMachine {
   void note_change(BookingNumber number, Booking& booking);
   void note_creation(BookingNumber number, Booking& booking);
   void sweep_noted();
+  static Bytes class_key(const std::string& voyage, const std::string& suite_class);
+  static Bytes closed_suite_key(const std::string& voyage, const std::string& suite);
+  static Bytes closed_voyage_key(const std::string& voyage);
+  bool load_closure(ByteView key, ByteView value);
   bool load_class(ByteView key, ByteView value);
   bool load_booking(ByteView key, ByteView value);
 

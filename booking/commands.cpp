@@ -23,9 +23,10 @@ void put_guard(Writer& out, const Guard& guard) {
 void put_field(Writer& out, const std::string& name) { out.text(name); }
 void put_field(Writer& out, std::uint32_t number) { out.u32(number); }
 void put_field(Writer& out, std::uint64_t number) { out.u64(number); }
-void put_field(Writer& out, const std::vector<std::string>& names) {
-  out.u32(static_cast<std::uint32_t>(names.size()));
-  for (const std::string& name : names) out.text(name);
+template <class T>
+void put_field(Writer& out, const std::vector<T>& items) {
+  out.u32(static_cast<std::uint32_t>(items.size()));
+  for (const T& item : items) put_field(out, item);
 }
 template <class T>
 void put_field(Writer& out, const std::optional<T>& value) {
@@ -35,9 +36,10 @@ void put_field(Writer& out, const std::optional<T>& value) {
 void get_field(Reader& in, std::string& name) { name = get_name(in); }
 void get_field(Reader& in, std::uint32_t& number) { number = in.u32(); }
 void get_field(Reader& in, std::uint64_t& number) { number = in.u64(); }
-void get_field(Reader& in, std::vector<std::string>& names) {
-  names.resize(in.count(kMaxNamesPerOpen, 5));
-  for (std::string& name : names) name = get_name(in);
+template <class T>
+void get_field(Reader& in, std::vector<T>& items) {
+  items.resize(in.count(kMaxNamesPerOpen, 5));
+  for (T& item : items) get_field(in, item);
 }
 template <class T>
 void get_field(Reader& in, std::optional<T>& value) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -116,6 +117,126 @@ struct Show {
   bool operator==(const Show&) const = default;
 };
 
+// --- what a booking site needs (rules 3)
+
+// Without a voyage, the booking stays on its own. A booking that has such a suite already keeps it.
+struct ChangeSuite {
+  BookingNumber booking = 0;
+  std::optional<std::string> voyage, suite, suite_class;
+  Guard guard = {};
+
+  static constexpr Kind kKind{17,
+                              "change",
+                              Effect::needs_slot,
+                              "booking",
+                              "move a booking to another suite; if that is refused, it keeps its suite",
+                              kRulesOfSites};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("booking"), c.booking);
+    visit(optional_field("voyage", "another voyage (default: the booking's own)"), c.voyage);
+    visit(optional_field("suite", "a suite by name"), c.suite);
+    visit(optional_field("class", "the lowest free suite of this class"), c.suite_class);
+  }
+  bool is_valid() const { return suite.has_value() != suite_class.has_value(); }
+  bool operator==(const ChangeSuite&) const = default;
+};
+// Give either a class for all bookings, or one suite for each.
+struct Party {
+  std::string voyage;
+  std::vector<BookingNumber> bookings;
+  std::optional<std::string> suite_class;
+  std::vector<std::string> suites;
+  std::optional<std::uint64_t> ttl_seconds;
+  Guard guard = {};
+
+  static constexpr Kind kKind{
+      18,           "party", Effect::needs_slot, "voyage", "take a suite for each of several bookings, or none at all",
+      kRulesOfSites};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("voyage"), c.voyage);
+    visit(field("bookings", "their numbers"), c.bookings);
+    visit(optional_field("class", "the lowest free suites of this class"), c.suite_class);
+    visit(optional_field("suites", "one suite for each booking, by name"), c.suites);
+    visit(optional_field("ttl", "hold the suites for this many seconds, instead of reserving them"), c.ttl_seconds);
+  }
+  bool is_valid() const {
+    const std::size_t size = bookings.size();
+    return size > 0 && size <= kMaxPartySize && std::set(bookings.begin(), bookings.end()).size() == size &&
+           suites.size() == (suite_class ? 0 : size) && std::set(suites.begin(), suites.end()).size() == suites.size();
+  }
+  bool operator==(const Party&) const = default;
+};
+struct Wait {
+  std::string voyage, suite_class;
+  BookingNumber booking = 0;
+  Guard guard = {};
+
+  static constexpr Kind kKind{19,
+                              "wait",
+                              Effect::needs_slot,
+                              "booking",
+                              "reserve a suite of a class, or join its waitlist if none is free",
+                              kRulesOfSites};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("voyage"), c.voyage);
+    visit(field("class"), c.suite_class);
+    visit(field("booking"), c.booking);
+  }
+  bool operator==(const Wait&) const = default;
+};
+// Adds those of the suites that the class does not have yet. So repeating it changes nothing.
+struct Extend {
+  std::string voyage, suite_class;
+  std::uint32_t suites = 0;
+  std::vector<std::string> names;
+
+  static constexpr Kind kKind{
+      20, "extend", Effect::needs_slot, "voyage", "add suites to a class that exists (operator only)", kRulesOfSites};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("voyage"), c.voyage);
+    visit(field("class"), c.suite_class);
+    visit(optional_field("suites", "N: the class then has CLASS-1 ... CLASS-N"), c.suites);
+    visit(optional_field("names", "the names of the new suites, instead of --suites"), c.names);
+  }
+  bool operator==(const Extend&) const = default;
+};
+// A booking keeps a suite that is closed, and the result names it.
+struct CloseSuite {
+  std::string voyage, suite;
+
+  static constexpr Kind kKind{21,
+                              "close-suite",
+                              Effect::needs_slot,
+                              "voyage",
+                              "stop selling a suite, and name the booking that has it (operator only)",
+                              kRulesOfSites};
+  static void fields(auto& c, const auto& visit) {
+    visit(field("voyage"), c.voyage);
+    visit(field("suite"), c.suite);
+  }
+  bool operator==(const CloseSuite&) const = default;
+};
+struct ReopenSuite {
+  std::string voyage, suite;
+
+  static constexpr Kind kKind{
+      22, "reopen-suite", Effect::needs_slot, "voyage", "sell a closed suite again (operator only)", kRulesOfSites};
+  static void fields(auto& c, const auto& visit) { CloseSuite::fields(c, visit); }
+  bool operator==(const ReopenSuite&) const = default;
+};
+struct CloseVoyage {
+  std::string voyage;
+
+  static constexpr Kind kKind{23,
+                              "close-voyage",
+                              Effect::needs_slot,
+                              "voyage",
+                              "close a voyage for good, and forget its suites and bookings (operator only)",
+                              kRulesOfSites};
+  static void fields(auto& c, const auto& visit) { visit(field("voyage"), c.voyage); }
+  bool operator==(const CloseVoyage&) const = default;
+};
+
 // --- the control plane (booking/control_plane.hpp has the rules)
 
 struct AssignShard {
@@ -208,7 +329,8 @@ struct ShowEpoch {
 };
 
 using Command = std::variant<Open, Reserve, Hold, Confirm, Cancel, Show, AssignShard, Acquire, Renew, Release,
-                             CheckFence, BumpEpoch, ShowShard, ShowJob, ShowEpoch>;
+                             CheckFence, BumpEpoch, ShowShard, ShowJob, ShowEpoch, ChangeSuite, Party, Wait, Extend,
+                             CloseSuite, ReopenSuite, CloseVoyage>;
 
 // Calls `visit` with the type of each command.
 void for_each_kind(const auto& visit) {

@@ -14,6 +14,11 @@ namespace breakwater::booking {
 class FreePlaces {
  public:
   bool empty() const { return first_word(filled_) == filled_.size(); }
+  std::size_t size() const {
+    std::size_t count = 0;
+    for (const std::uint64_t word : places_) count += static_cast<std::size_t>(std::popcount(word));
+    return count;
+  }
   // The caller guarantees that the set is not empty.
   std::uint32_t lowest() const {
     const std::size_t at = first_word(filled_);

@@ -1,5 +1,8 @@
 #include "booking/inventory.hpp"
 
+#include <algorithm>
+
+#include "booking/names.hpp"
 #include "replication/assert.hpp"
 
 namespace breakwater::booking {
@@ -16,21 +19,33 @@ std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
 }
 
 bool Voyage::add_class(const std::string& name, const std::vector<std::string>& suites) {
-  const auto position = static_cast<std::uint32_t>(classes_.size());
-  if (!class_at_.emplace(name, position).second) return false;
-  SuiteClass& suite_class = classes_.emplace_back();
-  suite_class.name = name;
-  for (const std::string& suite_name : suites) {
-    const SuiteIndex index = remember_suite(suite_name);
-    Suite& suite = suites_[index];
-    if (suite.suite_class != Suite::kNoClass) return false;
-    suite.suite_class = position;
-    suite.place = static_cast<std::uint32_t>(suite_class.suites.size());
-    if (!suite.booking) suite_class.free.insert(suite.place);
-    suite_class.suites.push_back(index);
+  const std::uint32_t position = remember_class(name);
+  return classes_[position].suites.empty() && add_suites(position, suites);
+}
+
+bool Voyage::add_suites(std::uint32_t position, const std::vector<std::string>& suites) {
+  std::vector<SuiteIndex> added, all;
+  for (const std::string& name : suites) {
+    added.push_back(remember_suite(name));
+    if (std::exchange(suites_[added.back()].suite_class, position) != Suite::kNoClass) return false;
+  }
+  SuiteClass& suite_class = classes_[position];
+  const auto name_of = [this](SuiteIndex index) -> const std::string& { return suites_[index].name; };
+  std::ranges::merge(suite_class.suites, added, std::back_inserter(all), NaturalLess{}, name_of, name_of);
+  suite_class.suites = std::move(all);
+  std::uint32_t place = 0;
+  for (const SuiteIndex index : suite_class.suites) {
+    suites_[index].place = place++;
+    note_whether_free(suites_[index]);
   }
   size_ += suites.size();
   return true;
+}
+
+std::uint32_t Voyage::remember_class(const std::string& name) {
+  const auto [place, is_new] = class_at_.emplace(name, static_cast<std::uint32_t>(classes_.size()));
+  if (is_new) classes_.emplace_back().name = name;
+  return place->second;
 }
 
 SuiteIndex Voyage::remember_suite(const std::string& name) {
@@ -45,13 +60,44 @@ void Voyage::occupy(SuiteIndex index, BookingNumber booking) {
   Suite& suite = suites_[index];
   BW_ASSERT(!suite.booking);
   suite.booking = booking;
-  if (suite.suite_class != Suite::kNoClass) classes_[suite.suite_class].free.erase(suite.place);
+  note_whether_free(suite);
 }
 
 void Voyage::vacate(SuiteIndex index) {
-  Suite& suite = suites_[index];
-  suite.booking.reset();
-  if (suite.suite_class != Suite::kNoClass) classes_[suite.suite_class].free.insert(suite.place);
+  suites_[index].booking.reset();
+  note_whether_free(suites_[index]);
+}
+
+void Voyage::set_closed(SuiteIndex index, bool is_closed) {
+  suites_[index].is_closed = is_closed;
+  note_whether_free(suites_[index]);
+}
+
+void Voyage::note_whether_free(const Suite& suite) {
+  if (suite.suite_class == Suite::kNoClass) return;
+  FreePlaces& free = classes_[suite.suite_class].free;
+  if (suite.booking || suite.is_closed) free.erase(suite.place);
+  else free.insert(suite.place);
+}
+
+void Voyage::line_up(std::uint32_t position, const Waiter& waiter) {
+  std::vector<Waiter>& waitlist = classes_[position].waitlist;
+  waitlist.insert(std::ranges::lower_bound(waitlist, waiter), waiter);
+  ++waiting_;
+}
+
+void Voyage::step_out(std::uint32_t position, const Waiter& waiter) {
+  std::vector<Waiter>& waitlist = classes_[position].waitlist;
+  const auto place = std::ranges::lower_bound(waitlist, waiter);
+  BW_ASSERT(place != waitlist.end() && *place == waiter);
+  waitlist.erase(place);
+  --waiting_;
+}
+
+void Voyage::drop_first_waiters(std::uint32_t position, std::size_t count) {
+  std::vector<Waiter>& waitlist = classes_[position].waitlist;
+  waitlist.erase(waitlist.begin(), waitlist.begin() + static_cast<std::ptrdiff_t>(count));
+  waiting_ -= count;
 }
 
 std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
@@ -66,9 +112,29 @@ const Voyage* Inventory::find_voyage(std::string_view name) const {
 }
 
 VoyageIndex Inventory::find_or_add(const std::string& name) {
-  const auto [place, is_new] = voyage_at_.emplace(name, static_cast<VoyageIndex>(voyages_.size()));
-  if (is_new) voyages_.emplace_back(name);
-  return place->second;
+  if (const std::optional<VoyageIndex> known = find(name)) return *known;
+  if (unused_.empty()) {
+    unused_.push_back(static_cast<VoyageIndex>(voyages_.size()));
+    voyages_.emplace_back("");
+  }
+  const VoyageIndex index = unused_.back();
+  unused_.pop_back();
+  voyages_[index] = Voyage(name);
+  latest_ = name;
+  return voyage_at_[name] = index;
+}
+
+const Voyage* Inventory::latest() const {
+  return voyage_at_.empty() ? nullptr : &voyages_[find(latest_).value_or(voyage_at_.rbegin()->second)];
+}
+
+void Inventory::close(const std::string& name) {
+  closed_.insert(name);
+  const std::optional<VoyageIndex> index = find(name);
+  if (!index) return;
+  voyage_at_.erase(name);
+  voyages_[*index] = Voyage("");
+  unused_.push_back(*index);
 }
 
 }  // namespace breakwater::booking

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,8 +14,7 @@
 
 namespace breakwater::booking {
 
-// Positions in an Inventory and in a Voyage. They stay valid, also in copies, because voyages and suites are never
-// removed.
+// Positions in an Inventory and in a Voyage. They stay valid, also in copies, until the voyage is closed.
 using VoyageIndex = std::uint32_t;
 using SuiteIndex = std::uint32_t;
 
@@ -24,12 +24,20 @@ struct Suite {
   std::uint32_t suite_class = kNoClass;  // position in the voyage; kNoClass if only its booking is loaded so far
   std::uint32_t place = 0;               // among the suites of its class
   std::optional<BookingNumber> booking;
+  bool is_closed = false;
+};
+
+struct Waiter {
+  std::uint64_t ticket;
+  BookingNumber booking;
+  auto operator<=>(const Waiter&) const = default;
 };
 
 struct SuiteClass {
   std::string name;
-  std::vector<SuiteIndex> suites;  // in natural order of their names
-  FreePlaces free;                 // positions in `suites`
+  std::vector<SuiteIndex> suites;  // in natural order of their names; empty if only its waitlist is loaded so far
+  FreePlaces free;                 // positions in `suites` that are neither taken nor closed
+  std::vector<Waiter> waitlist;    // by ticket; empty while a suite is free
 };
 
 // One thread. References and pointers into it are valid until the next change.
@@ -49,20 +57,32 @@ class Voyage {
   // Returns false if the class exists, or if another class uses one of the names. Do not use the voyage after that.
   // The caller guarantees distinct names in natural order.
   bool add_class(const std::string& name, const std::vector<std::string>& suites);
+  // The same for a class that may exist. Also returns false if the class has one of the names.
+  bool add_suites(std::uint32_t position, const std::vector<std::string>& suites);
+  // Returns the position of the class with this name, even if it has no suites yet.
+  std::uint32_t remember_class(const std::string& name);
   // Returns the suite with this name, even if its class has not been added yet.
   SuiteIndex remember_suite(const std::string& name);
 
   // The caller guarantees that the suite is free.
   void occupy(SuiteIndex index, BookingNumber booking);
   void vacate(SuiteIndex index);
+  void set_closed(SuiteIndex index, bool is_closed);
+
+  std::size_t waiting() const { return waiting_; }  // in all classes
+  void line_up(std::uint32_t position, const Waiter& waiter);
+  void step_out(std::uint32_t position, const Waiter& waiter);
+  void drop_first_waiters(std::uint32_t position, std::size_t count);
 
  private:
+  void note_whether_free(const Suite& suite);
+
   std::string name_;
   std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::vector<SuiteClass> classes_;
   LookUpByText<SuiteIndex> suite_at_;
   std::vector<Suite> suites_;
-  std::size_t size_ = 0;
+  std::size_t size_ = 0, waiting_ = 0;
 };
 
 // One thread. References and pointers into it are valid until the next voyage is added.
@@ -75,10 +95,19 @@ class Inventory {
   std::optional<VoyageIndex> find(std::string_view name) const;
   const Voyage* find_voyage(std::string_view name) const;
   VoyageIndex find_or_add(const std::string& name);
+  // The voyage that was added last, or any other if that one is closed. Null if there is none.
+  const Voyage* latest() const;
+
+  // Only the name of a closed voyage is kept.
+  void close(const std::string& name);
+  const std::set<std::string, std::less<>>& closed() const { return closed_; }
 
  private:
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
   std::vector<Voyage> voyages_;
+  std::vector<VoyageIndex> unused_;
+  std::string latest_;
+  std::set<std::string, std::less<>> closed_;
 };
 
 }  // namespace breakwater::booking

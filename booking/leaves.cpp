@@ -1,4 +1,10 @@
-// Converts the booking machine's state to and from leaves.
+// Converts the booking machine's state to and from leaves. The control plane has leaves of its own.
+//
+//   "bc" voyage class    the count and the names of the class's suites, in natural order
+//   "bb" number          voyage, suite, state u8, expiry u64, owner u32. The number is big-endian. A booking that waits
+//                        has its class in place of the suite, and its ticket in place of the expiry.
+//   "bx" voyage suite    the byte 1: this suite is closed
+//   "bv" voyage          the byte 1: this voyage is closed
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
@@ -14,6 +20,18 @@ Bytes booking_key(BookingNumber number) {
 }
 
 }  // namespace
+
+Bytes BookingMachine::class_key(const std::string& voyage, const std::string& suite_class) {
+  return Writer().u8('b').u8('c').text(voyage).text(suite_class).take();
+}
+
+Bytes BookingMachine::closed_suite_key(const std::string& voyage, const std::string& suite) {
+  return Writer().u8('b').u8('x').text(voyage).text(suite).take();
+}
+
+Bytes BookingMachine::closed_voyage_key(const std::string& voyage) {
+  return Writer().u8('b').u8('v').text(voyage).take();
+}
 
 std::uint16_t BookingMachine::bucket_of(BookingNumber number) {
   return static_cast<std::uint16_t>(state_bucket(booking_key(number)));
@@ -37,14 +55,23 @@ std::vector<Bytes> BookingMachine::take_changed() {
   return keys;
 }
 
-// "bc": the count and names of the class's suites in natural order. "bb": voyage, suite, state u8, expiry u64,
-// owner u32.
 std::optional<Bytes> BookingMachine::leaf(ByteView key) const {
   if (ControlPlane::owns(key)) return control_.leaf(key);
   Reader in(key);
   in.u8();
   Writer out;
-  if (in.u8() == 'c') {
+  const std::uint8_t kind = in.u8();
+  if (kind == 'v' || kind == 'x') {
+    const std::string name = in.text(kMaxNameBytes);
+    bool is_closed = inventory_.closed().contains(name);
+    if (kind == 'x') {
+      const Voyage* const voyage = inventory_.find_voyage(name);
+      const auto suite = voyage == nullptr ? std::nullopt : voyage->find_suite(in.text(kMaxNameBytes));
+      is_closed = suite && voyage->suite(*suite).is_closed;
+    }
+    return in.finished() && is_closed ? std::optional(out.u8(1).take()) : std::nullopt;
+  }
+  if (kind == 'c') {
     const Voyage* const voyage = inventory_.find_voyage(in.text(kMaxNameBytes));
     const std::string class_name = in.text(kMaxNameBytes);
     if (!in.finished() || voyage == nullptr) return std::nullopt;
@@ -57,7 +84,9 @@ std::optional<Bytes> BookingMachine::leaf(ByteView key) const {
   const Booking* const booking = bookings_.find(in.ordered_u64());
   if (!in.finished() || booking == nullptr) return std::nullopt;
   const std::string& voyage = inventory_.voyage(booking->voyage).name();
-  const std::string& suite = suite_of(*booking).name;
+  const std::string& suite = booking->state == BookingState::waiting
+                                 ? inventory_.voyage(booking->voyage).suite_class(booking->suite).name
+                                 : suite_of(*booking).name;
   out.reserve(4 + voyage.size() + 4 + suite.size() + 1 + 8 + 4);
   out.text(voyage).text(suite).u8(static_cast<std::uint8_t>(booking->state)).u64(booking->expires_us);
   return out.u32(booking->owner.value).take();
@@ -67,7 +96,23 @@ bool BookingMachine::load_leaf(ByteView key, ByteView value) {
   if (ControlPlane::owns(key)) return control_.load_leaf(key, value);
   if (key.size() < 2 || key[0] != 'b') return false;
   if (key[1] == 'c') return load_class(key.subspan(2), value);
+  if (key[1] == 'v' || key[1] == 'x') return load_closure(key.subspan(1), value);
   return key[1] == 'b' && load_booking(key.subspan(2), value);
+}
+
+bool BookingMachine::load_closure(ByteView key, ByteView value) {
+  Reader at(key);
+  const bool is_of_suite = at.u8() == 'x';
+  const std::string name = at.text(kMaxNameBytes), suite = is_of_suite ? at.text(kMaxNameBytes) : name;
+  if (!at.finished() || !is_name(name) || !is_name(suite) || value.size() != 1 || value[0] != 1) return false;
+  if (is_of_suite) {
+    Voyage& voyage = inventory_.voyage(inventory_.find_or_add(name));
+    voyage.set_closed(voyage.remember_suite(suite), true);
+  } else {
+    if (inventory_.find(name)) return false;  // its bookings would be left without a voyage
+    inventory_.close(name);
+  }
+  return true;
 }
 
 // Leaves arrive in any order: a class may come before or after the bookings that hold its suites. The later leaf fills
@@ -100,12 +145,15 @@ bool BookingMachine::load_booking(ByteView key, ByteView value) {
   booking.state = static_cast<BookingState>(state);
   booking.expires_us = in.u64();
   booking.owner = ClientId(in.u32());
-  if (!at.finished() || !in.finished() || state < 1 || state > 4 || bookings_.contains(number)) return false;
+  if (!at.finished() || !in.finished() || state < 1 || state > 5 || bookings_.contains(number)) return false;
   if (!is_name(voyage_name) || !is_name(suite_name)) return false;
   booking.voyage = inventory_.find_or_add(voyage_name);
   Voyage& voyage = inventory_.voyage(booking.voyage);
-  booking.suite = voyage.remember_suite(suite_name);
-  if (booking.state == BookingState::expired) {
+  const bool waits = booking.state == BookingState::waiting;
+  booking.suite = waits ? voyage.remember_class(suite_name) : voyage.remember_suite(suite_name);
+  if (waits) {
+    voyage.line_up(booking.suite, {booking.expires_us, number});
+  } else if (booking.state == BookingState::expired) {
     expired_.emplace(booking.expires_us, number);
   } else {
     if (voyage.suite(booking.suite).booking) return false;  // two bookings claim it

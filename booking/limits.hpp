@@ -14,6 +14,8 @@ using Epoch = std::uint64_t;  // of the harbor, or of one shard; each begins at 
 inline constexpr std::size_t kMaxNameBytes = 64;
 inline constexpr std::uint32_t kMaxSuitesPerClass = 10000;
 inline constexpr std::uint32_t kMaxSuitesPerVoyage = 20000;
+inline constexpr std::size_t kMaxPartySize = 16;
+inline constexpr std::size_t kMaxWaitingPerVoyage = 10000;
 inline constexpr std::size_t kMaxNamesPerOpen = 48;                  // for `open --names`
 inline constexpr std::uint64_t kMaxTtlSeconds = 366ull * 24 * 3600;  // for leases, and for holds in any group
 // These limits count all jobs and shards ever named. Tokens and epochs must never repeat, so they are kept forever.

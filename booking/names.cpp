@@ -10,11 +10,11 @@ namespace breakwater::booking {
 namespace {
 
 constexpr std::array<std::string_view, kReasonCount> kReasons = {
-    "none",          "not_permitted",  "malformed",        "expired_request", "number_reused",
-    "voyage_exists", "unknown_voyage", "unknown_suite",    "unknown_booking", "booking_exists",
-    "hold_expired",  "suite_taken",    "sold_out",         "lease_held",      "stale_token",
-    "stale_epoch",   "too_many_holds", "too_much_at_once", "crowded_number"};
-constexpr std::array<std::string_view, kSuiteStateCount> kStates = {"free", "held", "reserved", "confirmed"};
+    "none",           "not_permitted", "malformed",       "expired_request", "number_reused",  "voyage_exists",
+    "unknown_voyage", "unknown_suite", "unknown_booking", "booking_exists",  "hold_expired",   "suite_taken",
+    "sold_out",       "lease_held",    "stale_token",     "stale_epoch",     "too_many_holds", "too_much_at_once",
+    "crowded_number", "voyage_closed", "suite_closed",    "still_waiting",   "waitlist_full"};
+constexpr std::array<std::string_view, kSuiteStateCount> kStates = {"free", "held", "reserved", "confirmed", "closed"};
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 

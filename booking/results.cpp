@@ -17,7 +17,10 @@ enum class View : std::uint8_t {
   shard = 4,
   job = 5,
   epoch = 6,
-  classes = 7
+  classes = 7,
+  party = 8,
+  wait = 9,
+  closed = 10
 };
 
 template <class E>
@@ -63,6 +66,17 @@ void put(Writer& out, const ClassesView& view) {
   for (const std::string& name : view.classes) out.text(name);
 }
 
+void put(Writer& out, const PartyView& view) {
+  out.u32(static_cast<std::uint32_t>(view.bookings.size()));
+  for (const BookingView& booking : view.bookings) put(out, booking);
+}
+
+void put(Writer& out, const WaitView& view) {
+  out.u64(view.booking).text(view.voyage).text(view.suite_class).u32(view.place);
+}
+
+void put(Writer& out, const ClosedView& view) { out.text(view.voyage).u32(view.bookings); }
+
 OpenView get_open_view(Reader& in) {
   OpenView view;
   view.voyage = get_name(in);
@@ -78,6 +92,13 @@ BookingView get_booking_view(Reader& in) {
   view.suite = get_name(in);
   if (get_flag(in)) view.state = get_enum<SuiteState>(in, kSuiteStateCount);
   view.hold_expires_us = get_optional_u64(in);
+  return view;
+}
+
+PartyView get_party_view(Reader& in) {
+  PartyView view;
+  view.bookings.resize(in.count(kMaxPartySize, 20));
+  for (BookingView& booking : view.bookings) booking = get_booking_view(in);
   return view;
 }
 
@@ -153,6 +174,9 @@ std::optional<Result> decode_result(ByteView bytes) {
     case View::job: result.view = get_job_view(in); break;
     case View::epoch: result.view = EpochView{in.u64()}; break;
     case View::classes: result.view = get_classes_view(in); break;
+    case View::party: result.view = get_party_view(in); break;
+    case View::wait: result.view = WaitView{in.u64(), get_name(in), get_name(in), in.u32()}; break;
+    case View::closed: result.view = ClosedView{get_name(in), in.u32()}; break;
     default: in.fail();
   }
   if (result.accepted != (result.reason == Reason::none)) in.fail();

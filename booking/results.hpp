@@ -34,20 +34,24 @@ enum class Reason : std::uint8_t {
   too_many_holds,
   too_much_at_once,
   crowded_number,
+  voyage_closed,
+  suite_closed,
+  still_waiting,
+  waitlist_full,
 };
-inline constexpr std::size_t kReasonCount = 19;
+inline constexpr std::size_t kReasonCount = 23;
 std::string_view name_of(Reason reason);
 
-enum class SuiteState : std::uint8_t { free = 0, held = 1, reserved = 2, confirmed = 3 };
-inline constexpr std::size_t kSuiteStateCount = 4;
+enum class SuiteState : std::uint8_t { free = 0, held = 1, reserved = 2, confirmed = 3, closed = 4 };
+inline constexpr std::size_t kSuiteStateCount = 5;
 std::string_view name_of(SuiteState state);
 
-struct OpenView {
+struct OpenView {  // for open and extend: the size of the class
   std::string voyage, suite_class;
   std::uint32_t suites = 0;
   bool operator==(const OpenView&) const = default;
 };
-struct BookingView {  // for reserve, hold, confirm, cancel, show --booking
+struct BookingView {  // for reserve, hold, change, confirm, cancel, show --booking
   BookingNumber booking = 0;
   std::string voyage, suite;
   std::optional<SuiteState> state;               // for show --booking
@@ -60,7 +64,7 @@ struct SuiteView {
   std::optional<BookingNumber> booking;
   bool operator==(const SuiteView&) const = default;
 };
-struct VoyageView {  // for show --voyage
+struct VoyageView {  // for show --voyage, close-suite, reopen-suite
   std::string voyage;
   std::vector<SuiteView> suites;  // by class, then by number, then by name
   bool operator==(const VoyageView&) const = default;
@@ -86,6 +90,21 @@ struct EpochView {  // for bump-epoch, show --epoch
   Epoch epoch = 0;
   bool operator==(const EpochView&) const = default;
 };
+struct PartyView {
+  std::vector<BookingView> bookings;
+  bool operator==(const PartyView&) const = default;
+};
+struct WaitView {  // for wait, cancel and show --booking, if the booking has no suite
+  BookingNumber booking = 0;
+  std::string voyage, suite_class;
+  std::uint32_t place = 0;  // 1 is next
+  bool operator==(const WaitView&) const = default;
+};
+struct ClosedView {  // for close-voyage
+  std::string voyage;
+  std::uint32_t bookings = 0;  // that had a suite; 0 if the voyage was closed before
+  bool operator==(const ClosedView&) const = default;
+};
 
 struct ClassesView {  // for the refusal `unknown_suite`: the classes that the voyage does have
   std::string voyage;
@@ -99,7 +118,9 @@ struct Result {
   bool accepted = false;
   Reason reason = Reason::none;  // none exactly when accepted
   // A refusal has either no view or a ClassesView.
-  std::variant<std::monostate, OpenView, BookingView, VoyageView, ShardView, JobView, EpochView, ClassesView> view;
+  std::variant<std::monostate, OpenView, BookingView, VoyageView, ShardView, JobView, EpochView, ClassesView, PartyView,
+               WaitView, ClosedView>
+      view;
   bool operator==(const Result&) const = default;
 };
 

@@ -159,6 +159,21 @@ std::string view_text(const booking::VoyageView& view) {
   return lines;
 }
 
+std::string view_text(const booking::PartyView& view) {
+  std::string lines = "a party of " + std::to_string(view.bookings.size());
+  for (const booking::BookingView& booking : view.bookings) lines += "\n  " + view_text(booking);
+  return lines;
+}
+
+std::string view_text(const booking::WaitView& view) {
+  return "booking " + std::to_string(view.booking) + ", voyage " + view.voyage + ", place " +
+         std::to_string(view.place) + " on the waitlist of class " + view.suite_class;
+}
+
+std::string view_text(const booking::ClosedView& view) {
+  return "voyage " + view.voyage + " is closed; " + std::to_string(view.bookings) + " bookings went to the archive";
+}
+
 // Only refusals have these.
 std::string view_text(std::monostate) { return ""; }
 std::string view_text(const booking::ClassesView&) { return ""; }
@@ -175,12 +190,14 @@ std::string agreement(const Outcome& outcome) {
 // Describes the limits of a command, because the group only answers "malformed".
 std::string limits_of(const booking::Command& command, const Harbor& harbor) {
   std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
-  if (std::holds_alternative<booking::Open>(command)) {
+  if (booking::describe_kind(command).since_rules > harbor.config.rules)
+    return "this command needs later rules; upgrade the programs, and run 'breakwater group change --rules latest'";
+  if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {
     return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
            std::to_string(booking::kMaxSuitesPerVoyage) + "; --names takes " +
            std::to_string(booking::kMaxNamesPerOpen) + " at a time, each unique in its voyage; " + names;
   }
-  if (std::holds_alternative<booking::Hold>(command)) {
+  if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Party>(command)) {
     return "a hold lasts 1 to " + std::to_string(harbor.config.protocol.service.max_hold_seconds) + " seconds; " +
            names;
   }

@@ -47,7 +47,8 @@ void add_fields(Subcommand command, C& c) {
     std::ranges::replace(flag, '_', '-');
     const Option option = command.add_option(flag, value, help_for(field)).required(field.is_required);
     // Otherwise CLI11 would take the next word as a name too, and read "[a]" as "a".
-    if (std::is_same_v<T, std::vector<std::string>>) option.comma_separated().one_value_each_time();
+    if (booking::OneOf<T, std::vector<std::string>, std::vector<booking::BookingNumber>>)
+      option.comma_separated().one_value_each_time();
   });
 }
 
@@ -56,7 +57,14 @@ template <class C>
 void check_alternatives(const C& c) {
   if constexpr (requires { c.target; }) {
     if (!c.target.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
-  } else if constexpr (std::is_same_v<C, booking::Open>) {
+  } else if constexpr (std::is_same_v<C, booking::ChangeSuite>) {
+    if (!c.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
+  } else if constexpr (std::is_same_v<C, booking::Party>) {
+    if (!c.is_valid()) {
+      throw UserError("give 1 to " + std::to_string(booking::kMaxPartySize) +
+                      " different --bookings, and either --class C or as many different --suites");
+    }
+  } else if constexpr (booking::OneOf<C, booking::Open, booking::Extend>) {
     if ((c.suites == 0) == c.names.empty()) throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
   }
 }

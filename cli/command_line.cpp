@@ -210,5 +210,6 @@ template Option Subcommand::add_option(Text, std::optional<std::uint64_t>&, Text
 template Option Subcommand::add_option(Text, std::optional<double>&, Text) const;
 template Option Subcommand::add_option(Text, std::vector<std::string>&, Text) const;
 template Option Subcommand::add_option(Text, std::vector<std::uint32_t>&, Text) const;
+template Option Subcommand::add_option(Text, std::vector<std::uint64_t>&, Text) const;
 
 }  // namespace breakwater::cli

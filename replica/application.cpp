@@ -123,6 +123,7 @@ bool Application::is_light(const Request& request) const {
 }
 
 bool Application::reads_alike(const Request& request, AgreedTime later) const {
+  if (machine_.is_overdue(std::max(now_, later))) return false;
   return later <= now_ || read(request, now_).results == read(request, later).results;
 }
 

@@ -24,6 +24,7 @@ inline constexpr std::size_t kLeavesAtOnce = 4096;
 struct GroupRules {
   std::uint64_t checkpoint_interval = 1;  // K, slots
   ServiceRules service = {};
+  std::uint32_t version = 1;  // until an era is entered
 };
 
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
@@ -31,7 +32,11 @@ struct GroupRules {
 class Application {
  public:
   Application(StateMachine& machine, const Roster& roster, GroupRules rules)
-      : machine_(machine), group_(roster), rules_(rules.service), unsaved_(StateTree::kBuckets) {}
+      : machine_(machine),
+        group_(roster),
+        rules_(rules.service),
+        rules_version_(rules.version),
+        unsaved_(StateTree::kBuckets) {}
 
   // The outcome of one request in a slot. If the request had executed before, `results` comes from the cache.
   struct Answer {
@@ -100,7 +105,7 @@ class Application {
   StateMachine& machine_;
   GroupState group_;
   ServiceRules rules_;
-  std::uint32_t rules_version_ = 1;
+  std::uint32_t rules_version_;
   SessionTable sessions_;
   StateTree tree_;
   AgreedTime now_;  // leaf "t": max(previous, proposed)

@@ -65,6 +65,8 @@ class StateMachine {
   virtual bool only_reads(ByteView command) const = 0;
   // What apply() would return for a command that only reads. Changes nothing.
   virtual Applied read(ByteView command, const CommandContext& context) const = 0;
+  // True if the passing of time alone has changed the state in a way that read() cannot show. Reads then need a slot.
+  virtual bool is_overdue(AgreedTime) const { return false; }
 
   // The state is a set of leaves, key to bytes. `take_changed` returns the keys whose leaf changed since the last
   // call, sorted, each once; `leaf` is empty for a key that no longer exists.

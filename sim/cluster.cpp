@@ -162,6 +162,7 @@ Cluster::~Cluster() = default;
 void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.id = id;
   node.place = place;
+  node.latest_rules = options_.rules;
   node.disk = std::make_unique<MemoryDisk>();
   node.gate = std::make_unique<NodeDisk>(*this, place);
   if (options_.has_processor) {
@@ -194,7 +195,8 @@ bool Cluster::start(Node& node) {
   node.dying = false;
   node.sends_left.reset();
   node.commits_left.reset();
-  node.machine = std::make_unique<booking::BookingMachine>();
+  const auto make = options_.own_service.make;
+  node.machine = make != nullptr ? make(node.place) : std::make_unique<booking::BookingMachine>();
   node.outlet = std::make_unique<NodeOutlet>(*this, node.place);
   std::expected<Store, StoreError> store = open_checked(node);
   if (!store) {

@@ -62,6 +62,7 @@ class Cluster {
   };
   // Submits under the client's next number. Returns an index that identifies the call.
   std::size_t submit(std::uint32_t client, booking::Command command);
+  std::size_t submit_text(std::uint32_t client, const std::string& text) { return submit(client, {}, to_bytes(text)); }
   std::size_t submit_to_group(std::uint32_t client, const GroupCommand& command);
   const Call& call(std::size_t index) const { return *calls_[index]; }
   std::size_t calls() const { return calls_.size(); }
@@ -169,7 +170,7 @@ class Cluster {
   // These four describe the first configuration. config() is for PBFT groups only.
   const pbft::Config& config(std::uint32_t id) const { return protocol_->pbft_config(ReplicaId(id)); }
   const Quorums& quorums() const { return protocol_->quorums(); }
-  GroupRules group_rules() const { return {options_.checkpoint_interval, options_.service}; }
+  GroupRules group_rules() const { return {options_.checkpoint_interval, options_.service, options_.rules}; }
   const Roster& roster() const { return roster_; }
   std::uint64_t rejected(std::uint32_t id, RejectReason reason) const {
     return nodes_[id].replica->counters().rejected[static_cast<std::size_t>(reason)];
@@ -243,7 +244,7 @@ class Cluster {
     std::unique_ptr<MemoryDisk> disk;
     std::unique_ptr<NodeDisk> gate;
     std::unique_ptr<StandInSigner> signer;
-    std::unique_ptr<booking::BookingMachine> machine;
+    std::unique_ptr<StateMachine> machine;
     std::unique_ptr<NodeOutlet> outlet;
     std::unique_ptr<Outlet> adversary_outlet;
     std::unique_ptr<Store> store;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +13,12 @@
 namespace breakwater::sim {
 
 enum class Engines : std::uint8_t { pbft, raft };
+
+// A service other than the bookings (node/program.hpp). Both are set, or neither.
+struct OwnService {
+  std::unique_ptr<StateMachine> (*make)(std::uint64_t seed) = nullptr;
+  std::string (*sample_command)(std::uint64_t random) = nullptr;
+};
 
 struct ClusterOptions {
   Engines engine = Engines::pbft;
@@ -35,6 +42,8 @@ struct ClusterOptions {
   std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceRules service;
+  std::uint32_t rules = 1;  // the version of the first configuration, and the latest that the programs know
+  OwnService own_service;
   // This replica, which is otherwise correct, and one client search for the costliest attack (sim/costly_liar.hpp).
   std::optional<std::uint32_t> costly_liar;
   // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.

@@ -7,6 +7,7 @@
 
 #include "adversary/strategies.hpp"
 #include "sim/plan_changes.hpp"
+#include "sim/plan_commands.hpp"
 #include "sim/rosters.hpp"
 
 namespace breakwater::sim {
@@ -84,6 +85,8 @@ class Planner {
     const bool changes_too =
         given_.profile == Profile::mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
     if (given_.profile == Profile::changes || changes_too) plan_changes(plan_, kFaultPhaseMs);
+    if (given_.own_service.make != nullptr) plan_own_service(plan_, given_.own_service);
+    else if (is_mixed && !plan_.options.may_change && plan_.options.seed % kSitesEvery == 2) plan_site(plan_);
     in_order(plan_.faults);
     return std::move(plan_);
   }
@@ -283,7 +286,7 @@ class Planner {
   std::uint32_t desk_of(const booking::Command& command) {
     const booking::BookingNumber number = std::visit(
         [](const auto& c) -> booking::BookingNumber {
-          if constexpr (requires { c.guard; }) return c.booking;
+          if constexpr (requires { c.booking + 0; }) return c.booking;
           else return 0;
         },
         command);

@@ -13,6 +13,7 @@ struct PlannedCommand {
   std::uint64_t at_ms;
   std::uint32_t client;
   booking::Command command;
+  std::string text = {};  // sent instead, for a service other than the bookings
 };
 
 // What happens at the first border of a group of four with one liar. A set has a bit for each correct founder.
@@ -55,6 +56,7 @@ struct PlanOptions {
   Profile profile = Profile::mixed;
   // If set, these liars replace those that the seed would pick. The engine must know their strategies.
   std::map<std::uint32_t, std::string> byzantine;
+  OwnService own_service = {};
 };
 
 // A seed gives the same plan on every machine. At most f replicas lie or lose their disk, unless the plan has

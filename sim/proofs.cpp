@@ -76,8 +76,9 @@ audit::Report ProofJudge::examine(Disks& disks) const {
   const bool raft = plan_.options.engine == Engines::raft;
   GroupRules rules = world_.group_rules();
   rules.service = plan_.options.service;
-  const audit::Group group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
-                           raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
+  audit::Group group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
+                     raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
+  group.replay_with(plan_.options.own_service.make);
   return audit::examine(group, exhibits, [](auto, auto) {});
 }
 

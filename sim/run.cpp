@@ -99,7 +99,8 @@ class Run {
       if (is_fault) {
         world_.apply(*fault++);
       } else {
-        world_.submit(command->client, command->command);
+        if (command->text.empty()) world_.submit(command->client, command->command);
+        else world_.submit_text(command->client, command->text);
         ++command;
       }
     }

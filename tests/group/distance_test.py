@@ -46,7 +46,7 @@ class Distance(HarborTest):
     def test_under_rules_1_a_primary_stores_first_and_need_not_resign(self):
         self.run_words("init", "--desks", 4)
         file = self.dir / "cluster.toml"
-        file.write_text(file.read_text().replace("rules = 2\n", ""))
+        file.write_text(file.read_text().replace("rules = 3\n", ""))
         self.run_words("start", "--detach")
         self.run_words("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", 5)
         self.kill(0)
@@ -54,7 +54,7 @@ class Distance(HarborTest):
         self.wait_for_votes(0)
         self.reserve(1)
         self.assertEqual(self.replicas()[0]["view"], 0)
-        self.assertEqual(self.change("--rules", "latest")["rules"], 2)
+        self.assertEqual(self.change("--rules", "latest")["rules"], 3)
         self.assertIn("know no later ones", "".join(self.run_words("group", "change", "--rules", "latest", expect=1)))
         self.reserve(2)
 

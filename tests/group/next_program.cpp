@@ -1,4 +1,4 @@
-// Stands for the next release: this program with one rule more. Under rules 3, nobody may book under the number 13.
+// Stands for the next release: this program with one rule more. Under rules 4, nobody may book under the number 13.
 #include "booking/booking_machine.hpp"
 #include "cli/app.hpp"
 
@@ -13,7 +13,7 @@ class WithOneRuleMore final : public StateMachine {
   Applied apply(ByteView command, const CommandContext& context) override {
     const std::optional<booking::Command> decoded = booking::decode_command(command);
     const auto* const reserve = decoded ? std::get_if<booking::Reserve>(&*decoded) : nullptr;
-    const bool is_refused = context.rules_version >= 3 && reserve != nullptr && reserve->booking == 13;
+    const bool is_refused = context.rules_version >= 4 && reserve != nullptr && reserve->booking == 13;
     return machine_.apply(is_refused ? ByteView() : command, context);
   }
   std::uint64_t extra_work(ByteView command, const CommandContext& context) const override {
@@ -37,4 +37,4 @@ std::unique_ptr<StateMachine> make_service(std::uint64_t seed) { return std::mak
 
 }  // namespace
 
-int main(int argc, char** argv) { return cli::run(argc, argv, {3, make_service}); }
+int main(int argc, char** argv) { return cli::run(argc, argv, {4, make_service}); }

@@ -7,7 +7,10 @@ namespace breakwater::booking {
 
 inline void fill_sample(std::string& name, unsigned n) { name = 'N' + std::to_string(n); }
 void fill_sample(std::integral auto& number, unsigned n) { number = n; }
-inline void fill_sample(std::vector<std::string>& names, unsigned n) { fill_sample(names.emplace_back(), n); }
+template <class T>
+void fill_sample(std::vector<T>& items, unsigned n) {
+  fill_sample(items.emplace_back(), n);
+}
 template <class T>
 void fill_sample(std::optional<T>& value, unsigned n) {
   fill_sample(value.emplace(), n);

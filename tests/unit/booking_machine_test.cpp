@@ -556,7 +556,7 @@ BOOST_AUTO_TEST_CASE(leaves_that_contradict_each_other_are_refused) {
   BookingMachine two_classes;
   BOOST_TEST(two_classes.load_leaf(class_key("C"), suites));
   BOOST_TEST(!two_classes.load_leaf(class_key("D"), suites));
-  for (const int state : {0, 5}) {
+  for (const int state : {0, 6}) {
     const Bytes unknown = Writer().text("V").text("C-1").u8(static_cast<std::uint8_t>(state)).u64(0).u32(1).take();
     BOOST_TEST(!BookingMachine().load_leaf(booking_key(1), unknown));
   }
