@@ -28,6 +28,9 @@ class ClientSession {
   // with Client::drive(). Returns a one-line error if it cannot take request numbers.
   std::expected<void, std::string> drive(Clock::time_point now);
 
+  // It asks the group again before its next request.
+  void forget_spent() { spent_.reset(); }
+
   // Requests without an outcome.
   std::size_t outstanding() const { return outstanding_; }
 

@@ -52,7 +52,7 @@ SecretKeys keys_of_client(const Harbor& harbor, const std::string& name) {
     throw UserError("no client '" + name + "' in " + harbor.cluster_file().string() +
                     "; it has 'operator' and desks such as 'desk-1'");
   }
-  if (client->second.is_revoked) throw UserError("the client " + name + " was revoked; name another one with --as");
+  if (client->second.is_revoked) throw UserError("the client " + name + " was revoked; name another one");
   KeyFiles files(harbor.client_dir(name));
   for (const SecretKeys& spare : files.spares()) {
     if (spare.public_keys() != client->second.keys()) continue;

@@ -58,6 +58,7 @@ class HarborClient {
     session_->submit(std::move(commands), Client::Clock::now(), timeout, std::move(done));
   }
   std::size_t outstanding() const { return session_->outstanding(); }
+  void forget_spent() { session_->forget_spent(); }
   // Sends the requests that are due. Throws UserError if it cannot take a request number.
   // With `may_inquire`, a client that reaches no quorum asks whether it has missed a border.
   void drive(Client::Clock::time_point now, bool may_inquire = true);

@@ -45,7 +45,8 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
 // The log shows every desk's bookings, and learners share what is served to peers. So desks may not follow it.
 ChainService::Taken ChainService::take_from_learner(const FromClient& from,
                                                     const std::function<MessagePtr(ReplicaId as)>& message) {
-  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader))
+  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
+      !parts_.host.has_role(from.client, ClientRole::operator_role))
     return refuse(RejectReason::not_permitted);
   const ReplicaId as = parts_.host.outlet().learner_at(from);
   Replica& replica = parts_.succession.replica();

@@ -126,9 +126,9 @@ std::expected<int, ConfigError> Node::run() {
                        *start == Start::joined);
     parts_.log.info("the store is new: asking the other replicas whether the group has a history");
   }
-  notify_systemd("READY=1");  // not only when the group works: its hosts start one after the other
+  tell_systemd("READY=1");  // not only when the group works: its hosts start one after the other
   const auto code = run_until_stopped();
-  notify_systemd("STOPPING=1");
+  tell_systemd("STOPPING=1");
   chain_service_.save();
   return code;
 }
@@ -137,7 +137,7 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
   next_tick_ = parts_.clocks.steady();
   if (auto done = tick(); !done) return stop_after(done.error());  // an engine needs the time before it can propose
   for (;;) {
-    if (const std::optional<int> signal = parts_.signals.take()) {
+    if (const std::optional<int> signal = parts_.stop_signal()) {
       parts_.log.info("stopping on signal {} at slot {}", *signal, replica_.executed().value);
       return 0;
     }
@@ -296,6 +296,10 @@ std::set<ReplicaId> Node::unheard() const {
   return peers;
 }
 
+void Node::tell_systemd(const std::string& text) const {
+  if (parts_.is_the_service) notify_systemd(text);
+}
+
 void Node::tell_health() {
   const Clock::time_point now = parts_.clocks.steady();
   if (now < next_health_) return;
@@ -313,7 +317,7 @@ void Node::tell_health() {
   if (now < next_notice_ || health.line == told_systemd_) return;
   next_notice_ = now + std::chrono::seconds(1);
   told_systemd_ = health.line;
-  notify_systemd("STATUS=" + health.line);
+  tell_systemd("STATUS=" + health.line);
 }
 
 int Node::stop_after(const StoreError& failure) {

@@ -15,7 +15,6 @@
 #include "node/pace_meter.hpp"
 #include "node/serving_time.hpp"
 #include "node/status_report.hpp"
-#include "node/stop_signals.hpp"
 #include "node/verification_pool.hpp"
 #include "replication/intake.hpp"
 
@@ -30,10 +29,11 @@ struct NodeParts {
   ProcessHost& host;
   Succession& succession;
   Clocks clocks;
-  StopSignals& signals;
+  std::function<std::optional<int>()> stop_signal;  // called once in each round
   spdlog::logger& log;
   Vitals& vitals;
   const StateMachine& machine;
+  bool is_the_service = true;  // false if the process has other work; systemd then hears nothing from this node
 };
 
 // Each round reads a bounded amount from the sockets into the intake. It takes inputs from there, starting with the
@@ -89,6 +89,7 @@ class Node {
 
   std::set<ReplicaId> unheard() const;
   void tell_health();
+  void tell_systemd(const std::string& text) const;
 
   void watch_replica();
   void recall_evidence();

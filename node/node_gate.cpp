@@ -34,8 +34,13 @@ void Node::on_hint(const Payer& payer, const Hint& hint, const ClientRoute& rout
   // The transport admits only the connections of the key that the host knows.
   const auto client = parts_.host.clients().find(ClientId(payer.id));
   if (client != parts_.host.clients().end()) {
-    if (echo != nullptr) parts_.host.outlet().send_frame(route, encode_frame(Echo{echo->sent, true}));
-    else if (replica_.notice(client->first, client->second.version, std::get<Notice>(hint))) return;
+    if (echo != nullptr) {
+      parts_.host.outlet().send_frame(route, encode_frame(Echo{echo->sent, true}));
+    } else {
+      const Notice& notice = std::get<Notice>(hint);
+      parts_.host.routes().asked(client->first, notice.number, route);  // the client may have several processes
+      if (replica_.notice(client->first, client->second.version, notice)) return;
+    }
   }
   transport().wasted(ClientId(payer.id));
 }

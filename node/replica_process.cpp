@@ -13,6 +13,7 @@
 #include "node/pid_file.hpp"
 #include "node/process_table.hpp"
 #include "node/scheduling.hpp"
+#include "node/stop_signals.hpp"
 #include "node/store_guard.hpp"
 #include "node/systemd.hpp"
 #include "node/version.hpp"
@@ -117,7 +118,7 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
   }
   announce(log, in, host, (*succession)->replica());
   return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks,
-               signals, log, vitals, *machine})
+               [&] { return signals.take(); }, log, vitals, *machine})
       .run();
 }
 

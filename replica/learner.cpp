@@ -65,12 +65,27 @@ void Learner::step(Verified<MessagePtr> verified) {
   }
   const SequenceNumber before = taken();
   if (m.slots) take_slots(message.sender(), m);
+  if (taken() > before) forget_lacks();
+  else if (m.slots && m.slots->empty() && m.after == before && m.executed > before) note_lack(source);
   const bool was_asked = m.slots && asked_ == message.sender();
   if (was_asked) asked_.reset();
   if (was_asked && parts_.wants_every_slot) rest_if_busy();
   was_useful_ = taken() > before || (m.slots && needs_witnesses());
   if (was_asked && taken() > before && taken() < m.executed) ask_for_slots();  // otherwise at a later tick
   consider_fetch();
+}
+
+// A checkpoint costs a follower its history. So one that has any waits until n-f members lack the slots.
+void Learner::note_lack(Source& source) {
+  source.lacks = true;
+  const Quorums quorums = parts_.chain.latest().configuration.quorums();
+  const auto lacking = std::ranges::count_if(sources_, [](const auto& other) { return other.second.lacks; });
+  if (!lacked_at_ && (taken().value == 0 || lacking >= quorums.n - quorums.f)) lacked_at_ = ticks_;
+}
+
+void Learner::forget_lacks() {
+  lacked_at_.reset();
+  for (auto& [id, source] : sources_) source.lacks = false;
 }
 
 void Learner::rest_if_busy() {
@@ -215,6 +230,8 @@ void Learner::consider_fetch() {
   if (fetching_ || has_moved_ || sources_.empty() || ticks_ < next_fetch_at_ || executed_ < delivered_) return;
   const std::optional<Snapshot> best = best_checkpoint();
   if (!best) return;
+  if (parts_.far_behind == kNever && best->sequence <= taken()) forget_lacks();
+  if (parts_.far_behind == kNever && !is_astray() && ticks_ < lacked_at_.value_or(ticks_) + 3 * kStuckTicks) return;
   if (best->sequence <= taken()) {
     progress_at_ = std::max(progress_at_, ticks_ - std::min(ticks_, kAnswerTicks));
     kept_pace_at_ = std::max(kept_pace_at_, progress_at_);
@@ -241,6 +258,7 @@ SequenceNumber Learner::first_kept_at(SequenceNumber last) const {
 void Learner::installed(bool ok) {
   const SequenceNumber n = fetching_->sequence;
   fetching_.reset();
+  forget_lacks();
   next_fetch_at_ = ticks_ + kFetchPauseTicks;
   progress_at_ = kept_pace_at_ = ticks_;
   if (!ok) return;
@@ -272,6 +290,16 @@ EngineStatus Learner::status() const {
     status.waiting_for = "decided slot " + std::to_string(executed_.value + 1);
   }
   return status;
+}
+
+Learner::Sources Learner::sources() const {
+  Sources count;
+  for (const auto& [id, source] : sources_) {
+    if (!source.heard || source.has_left) continue;
+    ++count.heard;
+    if (source.executed <= executed_ && executed_ >= parts_.chain.latest().base) ++count.not_ahead;
+  }
+  return count;
 }
 
 std::vector<Held> Learner::held() const {

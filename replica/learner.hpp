@@ -18,6 +18,8 @@ class Learner final : public Engine {
   static constexpr std::uint64_t kPollTicks = 10;    // between two questions to all members
   static constexpr std::uint64_t kAnswerTicks = 20;  // until another member is asked for slots
   static constexpr std::uint64_t kStuckTicks = 100;  // without a slot, until it takes a checkpoint instead
+  // For Parts::far_behind: it takes a checkpoint only when members have answered without the slots that it needs.
+  static constexpr std::uint64_t kNever = UINT64_MAX / 2;
 
   // What it refers to must outlive the learner, and the chain must not grow while the learner gets input.
   struct Parts {
@@ -35,6 +37,10 @@ class Learner final : public Engine {
 
   // Differs from Parts::seat after a checkpoint of a later era was installed. The learner then does nothing more.
   const Seat& seat() const { return parts_.seat; }
+  struct Sources {
+    std::size_t heard = 0, not_ahead = 0;  // those that answer, and those of them that claim no later slot
+  };
+  Sources sources() const;
 
   std::optional<RejectReason> admit(const Message& message) const override;
   std::optional<RejectReason> admit(const RequestHead&) const override { return RejectReason::not_leader; }
@@ -58,6 +64,7 @@ class Learner final : public Engine {
     std::optional<std::uint64_t> heard;   // the tick; absent if it left a question unanswered
     std::uint64_t passed_over_until = 0;  // after that, while the others give slots
     bool leads = false;
+    bool lacks = false;                // it is ahead, and has answered without the next slot
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
@@ -73,6 +80,8 @@ class Learner final : public Engine {
   void ask_for_slots();
   std::optional<ReplicaId> next_source() const;
   void rest_if_busy();
+  void note_lack(Source& source);
+  void forget_lacks();
   void take_slots(ReplicaId from, const Followed& m);
   bool is_witnessed(ReplicaId from, SequenceNumber n, ByteView record);
   void deliver();
@@ -96,7 +105,8 @@ class Learner final : public Engine {
   ReplicaId last_asked_;
   std::uint64_t ticks_ = 0, asked_at_ = 0, progress_at_ = 0, kept_pace_at_ = 0, next_fetch_at_ = 0;
   std::uint64_t answered_at_ = 0, next_question_at_ = 0;
-  std::size_t taken_bytes_ = 0;  // since the last answer
+  std::size_t taken_bytes_ = 0;             // since the last answer
+  std::optional<std::uint64_t> lacked_at_;  // since when enough members lack the next slot
   std::optional<Snapshot> fetching_;
   bool has_moved_ = false, was_useful_ = false;
   bool has_run_ = false;  // its owner has had the chance to replace it

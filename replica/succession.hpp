@@ -74,6 +74,7 @@ class Succession {
   const Replica& replica() const { return *replica_; }
   const Chain& chain() const { return chain_; }
   Duty duty() const { return duty_; }
+  const Learner* learner() const { return learner_; }  // null while it votes
   const Era& era() const { return *chain_.named(seat_.era); }
 
   // From a member of the latest configuration, over its authenticated channel. Returns whether it was useful.

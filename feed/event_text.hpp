@@ -1,0 +1,49 @@
+// Events as JSON. Reads are the gateway's hot path, so this text is joined by hand.
+#pragma once
+
+#include <compare>
+#include <string>
+
+#include "booking/event.hpp"
+
+namespace breakwater::feed {
+
+// Builds one JSON object. Keys need no escaping, and texts must be UTF-8.
+class JsonObject {
+ public:
+  JsonObject& text(std::string_view key, std::string_view value);
+  JsonObject& text_or_null(std::string_view key, std::string_view value) {
+    return value.empty() ? raw(key, "null") : text(key, value);
+  }
+  JsonObject& number(std::string_view key, std::uint64_t value) { return raw(key, std::to_string(value)); }
+  JsonObject& raw(std::string_view key, std::string_view json);
+  std::string close() { return std::move(out_ += '}'); }
+
+ private:
+  std::string out_;
+};
+std::string json_text(std::string_view text);
+// Appends to a JSON array that has begun with '['.
+inline void add_item(std::string& array, std::string_view json) { (array += array.size() > 1 ? "," : "") += json; }
+
+// Agreed time as "2030-01-31T12:00:00.000000Z".
+std::string iso_time(std::uint64_t us);
+
+// The place of an event. Without an index, it stands for the end of the slot.
+struct EventId {
+  static constexpr std::uint64_t kEnd = INT64_MAX;  // SQL has no larger number
+  std::uint64_t slot = 0, index = kEnd;
+
+  // Takes "SLOT" or "SLOT/INDEX".
+  static std::optional<EventId> parse(std::string_view text);
+  std::string text() const { return std::to_string(slot) + "/" + std::to_string(index); }
+  auto operator<=>(const EventId&) const = default;
+};
+std::optional<std::uint64_t> parse_number(std::string_view digits);
+
+// One line, without its end. An event of a checkpoint has no id.
+std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
+// Says that all events up to `end` have been told.
+std::string heartbeat_json(EventId end, bool is_connected);
+
+}  // namespace breakwater::feed

@@ -1,0 +1,47 @@
+// The events that a follower has seen, on its disk.
+#pragma once
+
+#include "feed/database.hpp"
+#include "feed/event_text.hpp"
+
+namespace breakwater::feed {
+
+// One connection; one thread. One may write while others read. Every function throws UserError.
+class Journal {
+ public:
+  explicit Journal(const std::filesystem::path& file);
+
+  struct Line {
+    EventId id;
+    std::string json;
+  };
+  // It has all events after slot `gone_to`, up to slot `last`.
+  struct Span {
+    std::uint64_t gone_to = 0, last = 0;
+    std::uint64_t line = 0;  // the latest one (feed/restores.hpp)
+    bool operator==(const Span&) const = default;
+  };
+  Span span();
+  // Reads the whole file, and throws if it is damaged. read() also checks each event.
+  void check();
+
+  // One transaction. It also drops the events up to `now.gone_to`.
+  void append(const std::vector<Line>& lines, const Span& now);
+  void clear(const Span& now);
+
+  struct Page {
+    bool is_gone = false;  // some events after that place are no longer kept
+    std::vector<Line> lines;
+    EventId end;  // the place to go on from; the end of a slot, unless the page ends within one
+  };
+  // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
+  Page read(EventId after, std::size_t bytes, bool whole_slots = false);
+
+ private:
+  void in_transaction(const std::function<void()>& work);
+  void save(const Span& now);
+
+  std::unique_ptr<Database> database_;
+};
+
+}  // namespace breakwater::feed

@@ -1,0 +1,68 @@
+// A follower's bookings. One thread executes slots, and others read between two slots.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+
+#include "booking/booking_machine.hpp"
+
+namespace breakwater::feed {
+
+// The first change takes a lock, and settle() gives it back. So a reader never sees half of a slot.
+class Ledger final : public StateMachine {
+ public:
+  explicit Ledger(std::uint64_t secret) : machine_(secret) {}
+
+  // For any thread. Returns `look(machine, slot)`.
+  auto look(const auto& look) const {
+    const std::lock_guard lock(mutex_);
+    return look(machine_, slot_.load());
+  }
+  std::uint64_t slot() const { return slot_; }
+
+  // The rest is for the thread that executes.
+  void listen(std::function<void(booking::Event)> on_event) { machine_.on_event = std::move(on_event); }
+  // The state is now that after `slot`.
+  void settle(std::uint64_t slot) {
+    changing();
+    slot_ = slot;
+    writing_.unlock();
+  }
+  AgreedTime now() const { return now_; }
+  std::optional<AgreedTime> next_expiry() const { return machine_.next_expiry(); }
+
+  Applied apply(ByteView command, const CommandContext& context) override {
+    changing();
+    now_ = context.now;
+    return machine_.apply(command, context);
+  }
+  bool load_leaf(ByteView key, ByteView value) override { return changing().load_leaf(key, value); }
+  void clear() override { changing().clear(); }
+  std::vector<Bytes> take_changed() override {
+    const std::unique_lock lock = writing_ ? std::unique_lock<std::mutex>() : std::unique_lock(mutex_);
+    return machine_.take_changed();
+  }
+  std::uint64_t extra_work(ByteView command, const CommandContext& context) const override {
+    return machine_.extra_work(command, context);
+  }
+  bool only_reads(ByteView command) const override { return machine_.only_reads(command); }
+  Applied read(ByteView command, const CommandContext& context) const override {
+    return machine_.read(command, context);
+  }
+  std::optional<Bytes> leaf(ByteView key) const override { return machine_.leaf(key); }
+  std::size_t changes() const override { return machine_.changes(); }
+
+ private:
+  booking::BookingMachine& changing() {
+    if (!writing_) writing_.lock();
+    return machine_;
+  }
+
+  booking::BookingMachine machine_;
+  mutable std::mutex mutex_;
+  std::unique_lock<std::mutex> writing_{mutex_, std::defer_lock};
+  std::atomic<std::uint64_t> slot_ = 0;
+  AgreedTime now_;  // of the last command
+};
+
+}  // namespace breakwater::feed

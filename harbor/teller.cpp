@@ -1,0 +1,193 @@
+#include "harbor/teller.hpp"
+
+#include <condition_variable>
+#include <deque>
+#include <future>
+#include <list>
+#include <mutex>
+#include <thread>
+
+#include "chain/carried_proof.hpp"
+#include "harbor/harbor.hpp"
+
+namespace breakwater {
+
+class Teller::Inner {
+ public:
+  explicit Inner(TellerOptions options) : options_(std::move(options)), thread_([this] { work(); }) {}
+  ~Inner() {
+    {
+      const std::lock_guard lock(mutex_);
+      is_stopping_ = true;
+    }
+    has_news_.notify_one();
+    thread_.join();
+  }
+
+  void send(std::vector<Bytes> commands, Done done) {
+    std::size_t bytes = 0;
+    for (const Bytes& command : commands)
+      bytes += command.size() > kMaxCommandBytes ? kMaxRequestBodyBytes : command.size();
+    if (commands.empty() || commands.size() > kMaxCommandsPerRequest || bytes > kMaxRequestBodyBytes / 2)
+      return done({Fate::not_sent, "malformed"});  // it would spoil its whole bundle
+    std::unique_lock lock(mutex_);
+    if (waiting_.size() >= kMostWaiting) {
+      lock.unlock();
+      return done({Fate::not_sent, "overloaded"});
+    }
+    waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
+    has_news_.notify_one();
+  }
+
+ private:
+  using Clock = Client::Clock;
+  struct Order {
+    std::vector<Bytes> commands;
+    Done done;
+    Clock::time_point since;
+  };
+  using Bundle = std::vector<Order>;
+  static constexpr std::chrono::milliseconds kGathering{20}, kIdlePause{50};
+  static constexpr std::chrono::seconds kReconnect{3};
+  static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
+
+  void work() {
+    while (await_work()) {
+      try {
+        if (!client_) connect();
+        pump({&*client_}, std::chrono::milliseconds(under_way_.empty() && has_quorum() ? 0 : 1));
+        if (has_quorum()) had_quorum_at_ = Clock::now();
+        while (has_quorum() && submit_next()) client_->drive(Clock::now());
+        give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
+        // The client's key may have been replaced.
+        if (under_way_.empty() && Clock::now() > had_quorum_at_ + kReconnect) client_.reset();
+      } catch (const UserError&) {  // the harbor's files cannot be used now; the next order tries again
+        end_all("no_key");
+      }
+    }
+    end_all("stopping");
+  }
+
+  // An idle client still looks at its connections now and then, so that it follows a change of the group.
+  bool await_work() {
+    std::unique_lock lock(mutex_);
+    const auto has_work = [&] { return is_stopping_ || !waiting_.empty() || !under_way_.empty(); };
+    if (client_) has_news_.wait_for(lock, kIdlePause, has_work);
+    else has_news_.wait(lock, has_work);
+    return !is_stopping_;
+  }
+
+  void connect() {
+    client_.emplace(open_harbor(options_.harbor), options_.client, nullptr, 16);
+    if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
+    had_quorum_at_ = Clock::now();
+  }
+
+  // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
+  bool has_quorum() {
+    return client_->transport().open_links() >= client_->chain().latest().configuration.quorums().quorum;
+  }
+
+  // One request is prepared while another is decided. More go out only for orders that have waited, as over distance.
+  Bundle take_bundle() {
+    const std::lock_guard lock(mutex_);
+    const bool bundles = options_.bundles && !options_.wants_receipts;
+    if (waiting_.empty() || under_way_.size() >= (bundles ? kMostRequests : 4)) return {};
+    if (bundles && under_way_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kGathering)
+      return {};
+    Bundle bundle;
+    for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBundleBytes; waiting_.pop_front()) {
+      commands += waiting_.front().commands.size();
+      if (!bundle.empty() && (!bundles || commands > kMaxCommandsPerRequest)) break;
+      for (const Bytes& command : waiting_.front().commands) bytes += command.size();
+      bundle.push_back(std::move(waiting_.front()));
+    }
+    return bundle;
+  }
+
+  bool submit_next() {
+    Bundle bundle = take_bundle();
+    if (bundle.empty()) return false;
+    std::vector<Bytes> commands;
+    for (const Order& order : bundle) commands.insert(commands.end(), order.commands.begin(), order.commands.end());
+    // On another host, the same client may have used many numbers meanwhile.
+    if (under_way_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
+    last_sent_ = Clock::now();
+    const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
+    const auto place = under_way_.insert(under_way_.end(), std::move(bundle));
+    client_->submit(std::move(commands), left, [this, place](const Outcome& outcome) {
+      answer(*place, outcome);
+      under_way_.erase(place);
+    });
+    return true;
+  }
+
+  void answer(const Bundle& bundle, const Outcome& outcome) {
+    std::size_t commands = 0;
+    for (const Order& order : bundle) commands += order.commands.size();
+    if (outcome.status == ReplyStatus::key_refused) return tell_all(bundle, {Fate::not_sent, "no_key"});
+    if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
+      return tell_all(bundle, {outcome.number.value == 0 ? Fate::not_sent : Fate::unknown, "no_quorum"});
+    const Chain& chain = client_->chain();
+    const Bytes receipt =
+        outcome.receipt ? with_borders(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt)) : Bytes();
+    auto next = outcome.results.begin();
+    for (const Order& order : bundle) {
+      const auto first = std::exchange(next, next + std::ssize(order.commands));
+      order.done({Fate::executed, "", outcome.sequence, {first, next}, receipt});
+    }
+  }
+
+  static void tell_all(const Bundle& bundle, const Answer& answer) {
+    for (const Order& order : bundle) order.done(answer);
+  }
+
+  void give_up(Clock::time_point before, const std::string& why) {
+    Bundle late;
+    {
+      const std::lock_guard lock(mutex_);
+      for (; !waiting_.empty() && waiting_.front().since < before; waiting_.pop_front())
+        late.push_back(std::move(waiting_.front()));
+    }
+    tell_all(late, {Fate::not_sent, why});
+  }
+
+  void end_all(const std::string& why) {
+    client_.reset();
+    for (const Bundle& bundle : std::exchange(under_way_, {})) tell_all(bundle, {Fate::unknown, why});
+    give_up(Clock::time_point::max(), why);
+  }
+
+  const TellerOptions options_;
+  std::mutex mutex_;  // for the next two
+  std::deque<Order> waiting_;
+  bool is_stopping_ = false;
+  std::condition_variable has_news_;
+  std::list<Bundle> under_way_;
+  std::optional<HarborClient> client_;
+  Clock::time_point had_quorum_at_, last_sent_;
+  std::thread thread_;
+};
+
+std::optional<booking::Result> Teller::Answer::result(std::size_t command) const {
+  return command < results.size() ? booking::decode_result(results[command]) : std::nullopt;
+}
+
+Teller::Teller(TellerOptions options) {
+  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+  keys_of_client(open_harbor(options.harbor), options.client);
+  inner_ = std::make_unique<Inner>(std::move(options));
+}
+
+Teller::~Teller() = default;
+
+void Teller::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
+
+Teller::Answer Teller::ask(std::vector<Bytes> commands) {
+  const auto answer = std::make_shared<std::promise<Answer>>();
+  std::future<Answer> later = answer->get_future();
+  send(std::move(commands), [answer](Answer given) { answer->set_value(std::move(given)); });
+  return later.get();
+}
+
+}  // namespace breakwater
