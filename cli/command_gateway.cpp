@@ -1,4 +1,6 @@
-// gateway: serves the board, the metrics and the health of a group over HTTP, or plays a recording.
+// gateway: serves bookings, the board, the metrics and the health of a group over HTTP, or plays a recording.
+#include <sys/resource.h>
+
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -8,6 +10,7 @@
 #include "gateway/job.hpp"
 #include "gateway/page.hpp"
 #include "gateway/routes.hpp"
+#include "gateway/shop.hpp"
 #include "gateway/watcher.hpp"
 #include "harbor/group_status.hpp"
 #include "harbor/interrupts.hpp"
@@ -21,30 +24,60 @@ struct GatewayArguments {
   std::string listen = "127.0.0.1:8080";
   std::vector<std::string> names;
   std::string play, page;
+  std::string as, reader, office, token_file;
 };
 
-int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::Site& site) {
+int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::Site& site,
+               gateway::Shop* shop = nullptr, const std::string& token_file = "") {
   const std::string url = "http://" + server.address();
   const bool prints_token = site.stage != nullptr && !site.page_has_token;
   const std::string board = url + "/" + (prints_token ? "#token=" + site.token : "");
   if (options.json) {
-    print_json({{"url", url}, {"board", board}, {"token", site.stage != nullptr ? Json(site.token) : Json(nullptr)}});
+    print_json({{"url", url},
+                {"board", board},
+                {"token", site.stage != nullptr ? Json(site.token) : Json(nullptr)},
+                {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
   } else {
     std::cout << "the board is at " << board << "\n";
     if (!site.lookouts.empty()) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
+    if (shop != nullptr) std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
+    if (!token_file.empty())
+      std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
   }
   std::cout.flush();
   notify_systemd("READY=1");
-  server.run(gateway::make_routes(site), was_interrupted);
+  server.run(gateway::make_routes(site), [shop] {
+    if (shop != nullptr) shop->tick();
+    return was_interrupted();
+  });
   return kDone;
+}
+
+// Callers may take three quarters of the files. The rest must be enough for the gateway's own clients.
+void expect_files_for(const Harbor& harbor) {
+  const rlim_t needed = std::max<rlim_t>(1024, 512 + 64 * harbor.config.replicas.size());
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
+    throw UserError("the gateway needs " + std::to_string(needed) + " open files; raise the limit (ulimit -Hn)");
 }
 
 int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
   const Harbor harbor = open_harbor(options.harbor());
   keys_of_client(harbor, asking_client(harbor));  // report a missing key now, and not to each caller
+  expect_files_for(harbor);
   gateway::HttpServer server(a.listen);
+  const bool is_private = server.is_on_loopback() && a.names.empty();  // a name means a proxy in front of it
+  const std::string token_file =
+      !a.token_file.empty() || is_private ? a.token_file : (harbor.dir / "gateway-token").string();
+  std::optional<gateway::Shop> shop;
+  if (options.program.books()) {
+    const auto token = token_file.empty() ? std::nullopt : std::optional(gateway::token_from(token_file));
+    shop.emplace(server, gateway::Shop::Options{harbor.dir, a.as, a.reader, a.office, token, options.timeout_or(10),
+                                                options.timeout_or(2)});
+  }
   gateway::Lookout metrics([&] { return gateway::measure_metrics(harbor.dir, options.timeout_or(2)); });
-  gateway::Lookout readiness([&] { return gateway::measure_readiness(harbor.dir, options.timeout_or(2)); });
+  gateway::Lookout readiness(
+      [&] { return shop ? shop->readiness() : gateway::measure_readiness(harbor.dir, options.timeout_or(2)); });
   gateway::Chronicle chronicle;
   const gateway::Watcher watcher(harbor.dir, chronicle);
   std::optional<gateway::Stage> stage;
@@ -55,7 +88,9 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
                      stage ? &*stage : nullptr,
                      {a.names.begin(), a.names.end()},
                      to_hex(random_bytes(16)),
-                     server.is_on_loopback() && a.names.empty()});
+                     is_private,
+                     shop ? shop->routes() : std::vector<gateway::Route>()},
+                    shop ? &*shop : nullptr, shop ? token_file : "");
 }
 
 // Returns the words that name the replica, if the path is its directory, its store, or the store's file.
@@ -114,10 +149,17 @@ int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
 
 void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
-      app.add_subcommand("gateway", "serve the board, the metrics and the health of the group over HTTP");
+      app.add_subcommand("gateway", "serve bookings, the change feed, the board and metrics over HTTP");
   const auto a = std::make_shared<GatewayArguments>();
   command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 takes a free one").show_default();
   command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
+  command.add_option("--as", a->as,
+                     "the desk that books; the same for all gateways of a site (default: the first one here)");
+  command.add_option("--reader", a->reader,
+                     "the client that follows the log (default: a reader here, or else an operator)");
+  command.add_option("--operator", a->office, "an operator: callers may then open and close voyages and suites");
+  command.add_option("--token-file", a->token_file, "writers need the token in this file; it is made if it is missing")
+      .not_empty("name a file");
   command.add_option("--play", a->play, "show a recording instead: a file of --trace, or the directory of a replica")
       .not_empty("name a file");
   command.add_option("--export", a->page, "with --play: write one HTML page with everything in it, and end")

@@ -10,6 +10,7 @@
 
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -17,8 +18,8 @@
 #include <charconv>
 #include <list>
 #include <optional>
-#include <sstream>
 
+#include "feed/event_text.hpp"
 #include "harbor/user_error.hpp"
 
 namespace breakwater::gateway {
@@ -28,34 +29,62 @@ namespace http = boost::beast::http;
 using Tcp = asio::ip::tcp;
 using Failure = boost::system::error_code;
 
-HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail) {
-  const std::string title(http::obsolete_reason(static_cast<http::status>(status)));
-  return {status, "application/problem+json",
-          R"({"type":"about:blank","title":")" + title + R"(","status":)" + std::to_string(status) + R"(,"reason":")" +
-              reason + R"(","detail":")" + detail + "\"}\n"};
+namespace {
+
+constexpr int kKernelBufferOfStream = 8 * 1024;
+
+// The rest of the process needs descriptors too, and ZeroMQ aborts when it gets none.
+std::size_t files_allowed() {
+  rlimit files{};
+  return ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(files.rlim_cur, 1 << 20) : 2;
 }
 
-namespace {
-// The rest of the process needs descriptors too, and ZeroMQ aborts when it gets none.
-std::size_t connections_allowed() {
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return 1;
-  return std::min<std::size_t>(HttpServer::kMostConnections, files.rlim_cur / 2);
+std::string_view title_of(unsigned status) {
+  const auto title = http::obsolete_reason(static_cast<http::status>(status));
+  return {title.data(), title.size()};
 }
+
+// A proxy may read a folded line, or one that ends in a bare LF, in another way than we do.
+bool has_plain_lines(std::string_view header) {
+  for (std::size_t end = header.find('\n'); end != std::string_view::npos; end = header.find('\n', end + 1)) {
+    const char next = end + 1 < header.size() ? header[end + 1] : '\0';
+    if (end == 0 || header[end - 1] != '\r' || next == ' ' || next == '\t') return false;
+  }
+  return true;
+}
+
 }  // namespace
+
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail,
+                     const std::string& members) {
+  feed::JsonObject json;
+  json.text("type", "about:blank").text("title", title_of(status)).number("status", status).text("reason", reason);
+  return {status, "application/problem+json", json.raw("detail", feed::json_text(detail) + members).close() + "\n"};
+}
+
+HttpResponse unavailable(const std::string& reason, const std::string& detail) {
+  HttpResponse response = problem(503, reason, detail);
+  response.headers["Retry-After"] = "1";
+  return response;
+}
 
 struct HttpServer::Inner {
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
-  const std::size_t most_connections = connections_allowed();
+  const std::size_t most_connections = std::min(kMostConnections, files_allowed() / 2);
+  const std::size_t most_streams = std::min(kMostStreams, files_allowed() * 3 / 4 - most_connections);
+  std::uint64_t slot = 0;
   std::size_t unsent_bytes = 0;
   std::list<Connection*> open;     // the oldest first
   std::list<Connection*> waiting;  // for their client, the longest first
+  std::list<Connection*> streams;  // the next to be asked first
+  std::size_t streams_to_ask = 0;
   Handler handler;
   asio::io_context io{1};
   Tcp::acceptor acceptor{io};
   asio::steady_timer pause{io};
 
   void accept();
+  void ask_some_streams();
 };
 
 // It lives as long as a read, a write or a response is under way.
@@ -65,6 +94,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     age_ = server_.open.insert(server_.open.end(), this);
     Failure ignored;  // the first read fails as well
     static_cast<void>(socket_.non_blocking(true, ignored));
+    static_cast<void>(socket_.set_option(Tcp::no_delay(true), ignored));
   }
   ~Connection() { let_go(); }
 
@@ -85,6 +115,19 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   std::chrono::steady_clock::time_point until() const { return until_; }
 
+  // Sends what the stream has, unless the caller has not taken the last text yet.
+  void pull() {
+    if (!more_ || !out_.empty()) return;
+    std::optional<std::string> text = more_();
+    if (text && text->empty()) return;
+    if (!text) more_ = nullptr;
+    wait_for_client();
+    if (!text && !is_chunked_) return send_from(0);
+    hold(as_chunk(text.value_or("")));
+    send_from(0);
+    bound_unsent();
+  }
+
  private:
   bool kernel_holds_output() {
     int bytes = 0;
@@ -99,7 +142,9 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void let_go() {
     stop_waiting();
     hold({});
+    more_ = nullptr;
     if (age_) server_.open.erase(*std::exchange(age_, std::nullopt));
+    if (turn_) server_.streams.erase(*std::exchange(turn_, std::nullopt));
   }
   void wait_for_client() {
     stop_waiting();
@@ -130,14 +175,17 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     parser.body_limit(kMostBodyBytes);
     Failure failure;
     const std::size_t parsed = parser.put(asio::buffer(in_.data(), size), failure);
+    const bool is_plain = has_plain_lines({in_.data(), size});
     in_.erase(0, size);
     if (failure == http::error::body_limit) return write(problem(413, "oversized", "the body is too long"));
     const http::request<http::string_body>& in = parser.get();
-    if (failure || parsed != size || in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
+    if (failure || !is_plain || parsed != size || in.count(http::field::content_length) > 1 ||
+        in.count(http::field::host) != 1 || in.count(http::field::origin) > 1)
       return write(problem(400, "malformed", "this is no HTTP request with one Host"));
     if (in.count(http::field::transfer_encoding) > 0) return write(problem(411, "malformed", "send Content-Length"));
     is_head_ = in.method() == http::verb::head;
     keeps_alive_ = in.keep_alive();
+    is_chunked_ = in.version() > 10;
     const std::string target(in.target());
     const std::size_t mark = std::min(target.find('?'), target.size());
     HttpRequest request{.method = is_head_ ? "GET" : std::string(in.method_string()),
@@ -147,8 +195,16 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
                         .origin = std::string(in[http::field::origin]),
                         .authorization = std::string(in[http::field::authorization]),
                         .fetch_site = std::string(in["Sec-Fetch-Site"]),
+                        .accept = std::string(in[http::field::accept]),
+                        .last_event_id = std::string(in["Last-Event-ID"]),
                         .body = {}};
-    read_body(std::move(request), parser.content_length().value_or(0));
+    const std::size_t body_bytes = parser.content_length().value_or(0);
+    if (body_bytes > in_.size() && is_chunked_ && in[http::field::expect] == "100-continue") {
+      constexpr std::string_view kGoOn = "HTTP/1.1 100 Continue\r\n\r\n";
+      if (socket_.write_some(asio::buffer(kGoOn), failure) != kGoOn.size()) return close();
+    }
+    if (body_bytes > 0) read_body(std::move(request), body_bytes);
+    else if (socket_.is_open()) on_request(request);
   }
 
   void read_body(HttpRequest head, std::size_t size) {
@@ -173,20 +229,62 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   void write(const HttpResponse& response) {
     if (!socket_.is_open()) return;
-    http::response<http::empty_body> head;
-    head.result(response.status);
-    head.keep_alive(keeps_alive_);
-    head.set(http::field::content_type, response.type);
-    head.set(http::field::cache_control, "no-store");
-    head.set("X-Content-Type-Options", "nosniff");
-    for (const auto& [name, value] : response.headers) head.set(name, value);
-    head.content_length(response.body.size());
-    std::ostringstream text;
-    text << head.base();
+    if (response.headers.contains("Content-Length")) is_chunked_ = false;  // a stream that knows its length
+    if (response.more && !is_head_) {
+      if (server_.streams.size() >= server_.most_streams)
+        return write(unavailable("overloaded", "too many streams are open; try again, or use another gateway"));
+      begin_stream(response);
+    }
+    std::string text = head_of(response);
+    if (!is_head_ && !response.body.empty()) text += response.more ? as_chunk(response.body) : response.body;
     wait_for_client();
-    hold(is_head_ ? text.str() : text.str() + response.body);
+    hold(std::move(text));
     send_from(0);
     bound_unsent();
+  }
+
+  std::string head_of(const HttpResponse& response) const {
+    constexpr std::size_t kUsualBytes = 256;
+    std::string head;
+    head.reserve(kUsualBytes + response.body.size());
+    const auto add = [&](std::string_view name, std::string_view value) {
+      head.append(name).append(": ").append(value).append("\r\n");
+    };
+    head.append("HTTP/1.1 ")
+        .append(std::to_string(response.status))
+        .append(" ")
+        .append(title_of(response.status))
+        .append("\r\n");
+    add("Content-Type", response.type);
+    add("Cache-Control", "no-store");
+    add("X-Content-Type-Options", "nosniff");
+    add("Breakwater-Slot", std::to_string(response.slot.value_or(server_.slot)));
+    for (const auto& [name, value] : response.headers) add(name, value);
+    if (!keeps_alive_ || !is_chunked_) add("Connection", keeps_alive_ ? "keep-alive" : "close");
+    if (!response.more) add("Content-Length", std::to_string(response.body.size()));
+    else if (is_chunked_) add("Transfer-Encoding", "chunked");
+    return head += "\r\n";
+  }
+
+  std::string as_chunk(const std::string& text) const {
+    if (!is_chunked_) return text;
+    std::array<char, 16> size{};
+    return std::string(size.data(), std::to_chars(size.begin(), size.end(), text.size(), 16).ptr) + "\r\n" + text +
+           "\r\n";
+  }
+
+  // The pending wait keeps the connection alive. A caller that has hung up is noticed at the next text.
+  void begin_stream(const HttpResponse& response) {
+    more_ = response.more;
+    keeps_alive_ = false;
+    in_ = std::string();
+    server_.open.erase(*std::exchange(age_, std::nullopt));
+    turn_ = server_.streams.insert(server_.streams.end(), this);
+    Failure ignored;
+    static_cast<void>(socket_.set_option(Tcp::socket::send_buffer_size(kKernelBufferOfStream), ignored));
+    socket_.async_wait(Tcp::socket::wait_error, [self = shared_from_this()](const Failure&) {
+      if (self->more_) self->close();
+    });
   }
 
   // No pending operation points into `out_`, so close() can free it at once.
@@ -200,6 +298,10 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
       });
     }
     hold({});
+    if (more_) {
+      stop_waiting();
+      return asio::post(server_.io, [self = shared_from_this()] { self->pull(); });
+    }
     if (keeps_alive_) return read();
     static_cast<void>(socket_.shutdown(Tcp::socket::shutdown_send, failure));
     drain();
@@ -209,7 +311,10 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void drain() {
     in_.resize(kMostHeaderBytes);
     socket_.async_read_some(asio::buffer(in_), [self = shared_from_this()](const Failure& failure, std::size_t) {
-      failure ? self->linger() : self->drain();
+      if (!failure) return self->drain();
+      Failure ignored;
+      static_cast<void>(self->socket_.cancel(ignored));  // the wait of a stream
+      self->linger();
     });
   }
 
@@ -219,7 +324,9 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   std::string in_;   // read, and not used yet
   std::string out_;  // a response; not empty only while it waits for its client
   bool is_head_ = false, keeps_alive_ = false;
-  std::optional<std::list<Connection*>::iterator> age_, place_;  // in `open`, and in `waiting`
+  bool is_chunked_ = true;  // the caller speaks HTTP/1.1
+  std::function<std::optional<std::string>()> more_;
+  std::optional<std::list<Connection*>::iterator> age_, place_, turn_;  // in `open`, `waiting` and `streams`
   std::chrono::steady_clock::time_point until_;
 };
 
@@ -233,6 +340,26 @@ void HttpServer::Inner::accept() {
     pause.async_wait([this](const Failure&) { accept(); });
   });
 }
+
+// Other callers get their turn in between.
+void HttpServer::Inner::ask_some_streams() {
+  constexpr int kAtOnce = 16;
+  for (int i = 0; i < kAtOnce && streams_to_ask > 0; ++i, --streams_to_ask) {
+    if (streams.empty()) continue;
+    streams.splice(streams.end(), streams, streams.begin());
+    streams.back()->pull();
+  }
+  if (streams_to_ask > 0) asio::post(io, [this] { ask_some_streams(); });
+}
+
+void HttpServer::wake_streams() {
+  if (std::exchange(inner_->streams_to_ask, inner_->streams.size() + 1) == 0)
+    post([this] { inner_->ask_some_streams(); });
+}
+
+void HttpServer::post(std::function<void()> work) { asio::post(inner_->io, std::move(work)); }
+
+void HttpServer::set_slot(std::uint64_t slot) { inner_->slot = slot; }
 
 HttpServer::HttpServer(const std::string& listen) : inner_(std::make_unique<Inner>()) {
   const std::size_t colon = std::min(listen.rfind(':'), listen.size());
@@ -270,7 +397,8 @@ bool HttpServer::is_on_loopback() const { return inner_->acceptor.local_endpoint
 void HttpServer::run(Handler handler, const std::function<bool()>& should_stop) {
   inner_->handler = std::move(handler);
   inner_->accept();
-  while (!should_stop()) {
+  for (std::uint64_t round = 0; !should_stop(); ++round) {
+    if (round % 10 == 0) wake_streams();
     inner_->io.run_for(std::chrono::milliseconds(100));
     std::list<Connection*>& waiting = inner_->waiting;
     while (!waiting.empty() && waiting.front()->until() < std::chrono::steady_clock::now()) waiting.front()->close();

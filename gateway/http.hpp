@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace breakwater::gateway {
@@ -12,6 +13,7 @@ namespace breakwater::gateway {
 struct HttpRequest {
   std::string method, path, query;
   std::string host, origin, authorization, fetch_site;  // the headers; empty if absent
+  std::string accept, last_event_id;
   std::string body;
 };
 
@@ -19,16 +21,25 @@ struct HttpResponse {
   unsigned status = 200;
   std::string type, body;
   std::map<std::string, std::string> headers = {};
+  std::optional<std::uint64_t> slot = {};  // that it is true for; by default, the server's
+  // Makes it a stream. The server calls it on its own thread, whenever the caller has taken all earlier text. It
+  // returns the next text, which is empty if there is none yet, or nothing at the end.
+  std::function<std::optional<std::string>()> more = {};
 };
 
-// An error in the form of RFC 9457. The caller guarantees texts that JSON need not escape.
-HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);
+// An error in the form of RFC 9457. `members` is more JSON for its object, beginning with a comma.
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail,
+                     const std::string& members = "");
+// 503: nothing was sent to the group.
+HttpResponse unavailable(const std::string& reason, const std::string& detail);
 
 // It serves on the thread that calls run(). A connection has one request at a time.
 class HttpServer {
  public:
   // When there are more connections, the oldest is closed. They also get at most half of the open files.
   static constexpr std::size_t kMostConnections = 1024;
+  // Streams do not count there. Together they get at most three quarters of the open files. One more gets 503.
+  static constexpr std::size_t kMostStreams = 16384;
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMostUnsentBytes = std::size_t{32} << 20;  // of all responses
   static constexpr std::uint32_t kMostHeaderBytes = 8 * 1024, kMostBodyBytes = 16 * 1024;
@@ -44,8 +55,15 @@ class HttpServer {
 
   std::string address() const;  // ADDRESS:PORT
   bool is_on_loopback() const;
-  // Returns soon after `should_stop` does.
+  // Calls `should_stop` ten times a second, and returns when it says so.
   void run(Handler handler, const std::function<bool()>& should_stop);
+  // For any thread: runs `work` on the server's thread.
+  void post(std::function<void()> work);
+
+  // The rest is for the server's thread.
+  void set_slot(std::uint64_t slot);
+  // Asks all streams for more. They are also asked once a second.
+  void wake_streams();
 
  private:
   struct Inner;

@@ -9,16 +9,6 @@
 
 namespace breakwater::gateway {
 
-namespace {
-
-HttpResponse unavailable(const std::string& reason, const std::string& detail) {
-  HttpResponse response = problem(503, reason, detail);
-  response.headers["Retry-After"] = "1";
-  return response;
-}
-
-}  // namespace
-
 HttpResponse measure_metrics(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
   Harbor harbor = open_harbor(dir);
   const GroupStatus group = ask_group(harbor, patience, false);

@@ -1,6 +1,7 @@
 #include "gateway/page.hpp"
 
 #include "crypto/box.hpp"
+#include "feed/event_text.hpp"
 #include "replication/assert.hpp"
 
 namespace breakwater::gateway {
@@ -27,6 +28,17 @@ std::string for_script(std::string_view json) {
   return safe;
 }
 
+std::string filled(std::string_view rest, const std::map<std::string_view, std::string>& parts) {
+  std::string page;
+  for (std::size_t open = 0; (open = rest.find("{{")) != std::string_view::npos;) {
+    const std::size_t close = rest.find("}}", open);
+    BW_ASSERT(close != std::string_view::npos);
+    page.append(rest.substr(0, open)).append(parts.at(rest.substr(open + 2, close - open - 2)));
+    rest.remove_prefix(close + 2);
+  }
+  return page.append(rest);
+}
+
 }  // namespace
 
 std::string board_page(const std::string& settings, const std::string& events) {
@@ -44,15 +56,23 @@ std::string board_page(const std::string& settings, const std::string& events) {
       {"modules", "{\"imports\":{" + modules + "}}"},
       {"settings", for_script(settings)},
       {"events", for_script(events)}};
-  std::string page;
-  std::string_view rest = files.at("index.html");
-  for (std::size_t open = 0; (open = rest.find("{{")) != std::string_view::npos;) {
-    const std::size_t close = rest.find("}}", open);
-    BW_ASSERT(close != std::string_view::npos);
-    page.append(rest.substr(0, open)).append(parts.at(rest.substr(open + 2, close - open - 2)));
-    rest.remove_prefix(close + 2);
+  return filled(files.at("index.html"), parts);
+}
+
+std::string receipt_page(const Chain& trusted) {
+  std::string eras = "[";
+  for (const Era& era : trusted.eras()) {
+    feed::JsonObject keys, json;
+    for (const auto& [id, member] : era.configuration.replicas)
+      keys.text(std::to_string(id.value), to_hex(member.key.view()));
+    json.text("name", to_hex(era.name.view()))
+        .number("number", era.configuration.number)
+        .text("base", std::to_string(era.base.value));
+    feed::add_item(eras, json.text("engine", era.configuration.engine).raw("keys", keys.close()).close());
   }
-  return page.append(rest);
+  const std::string trust =
+      feed::JsonObject().number("settings", all_settings().size()).raw("eras", eras + "]").close();
+  return filled(board_files().at("receipt.html"), {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
 }
 
 }  // namespace breakwater::gateway

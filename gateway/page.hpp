@@ -1,9 +1,11 @@
-// Makes the board's page out of the files in board/. The page needs no other address.
+// Makes the board's page, and the page for receipts. Neither needs any other address.
 #pragma once
 
 #include <map>
 #include <string>
 #include <string_view>
+
+#include "chain/chain.hpp"
 
 namespace breakwater::gateway {
 
@@ -12,5 +14,8 @@ std::map<std::string_view, std::string_view> board_files();
 
 // `settings` is a JSON object for board/main.js. An exported page has its `events` inside, as lines.
 std::string board_page(const std::string& settings, const std::string& events = "");
+
+// gateway/receipt.html, with the public keys of `trusted` inside.
+std::string receipt_page(const Chain& trusted);
 
 }  // namespace breakwater::gateway

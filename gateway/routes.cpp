@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "crypto/digest.hpp"
 #include "gateway/page.hpp"
 #include "net/tcp_connection.hpp"
 
@@ -20,12 +19,12 @@ bool is_our_host(const std::string& header, const std::set<std::string>& names) 
   const std::string host =
       header.starts_with('[') ? header.substr(1, header.find(']') - 1) : header.substr(0, header.find(':'));
   const auto is_it = [&](const std::string& name) { return in_small_letters(name) == in_small_letters(host); };
-  return !address_of(host).empty() || is_it("localhost") || std::ranges::any_of(names, is_it);
+  return (!host.contains('%') && !address_of(host).empty()) || is_it("localhost") || std::ranges::any_of(names, is_it);
 }
 
-// A foreign page that loads an image sends no Origin. It may only link to the board.
+// A foreign page that loads an image sends no Origin. It may only link to the two pages.
 bool is_foreign(const HttpRequest& request) {
-  if (request.path != "/" && request.fetch_site.ends_with("-site")) return true;
+  if (request.path != "/" && request.path != "/receipt" && request.fetch_site.ends_with("-site")) return true;
   return !request.origin.empty() && request.origin != "http://" + request.host &&
          request.origin != "https://" + request.host;
 }
@@ -60,37 +59,40 @@ HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
           {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", chronicle.run()}}};
 }
 
-// Digests are compared, so that the time of the comparison tells nothing about the token.
-HttpResponse play(const HttpRequest& request, const Site& site) {
-  if (hash("token", as_bytes(request.authorization)) != hash("token", as_bytes("Bearer " + site.token))) {
-    HttpResponse refusal =
-        problem(401, "no_token", "each start of the gateway makes a new token; load the address that it printed");
-    refusal.headers["WWW-Authenticate"] = "Bearer";
-    return refusal;
-  }
-  auto wish = read_wish(request.body);
-  if (!wish) return problem(400, "malformed", wish.error());
-  if (!site.stage->ask(std::move(*wish))) return problem(429, "overloaded", "earlier wishes still wait; try again");
-  return {202, "text/plain", "the events will say what happened\n"};
+void play(const Call& call, const Site& site) {
+  if (!has_token(call, site.token, "each start of the gateway makes a new token; load the address that it printed"))
+    return;
+  auto wish = read_wish(call.request.body);
+  if (!wish) call.respond(problem(400, "malformed", wish.error()));
+  else if (!site.stage->ask(std::move(*wish)))
+    call.respond(problem(429, "overloaded", "earlier wishes still wait; try again"));
+  else call.respond({202, "text/plain", "the events will say what happened\n"});
 }
 
-struct Route {
-  std::string method;
-  HttpServer::Handler handler;
-};
-
-std::map<std::string, Route> routes_of(const Site& site) {
-  using Respond = const HttpServer::Respond&;
-  std::map<std::string, Route> routes;
-  routes["/"] = {"GET", [page = page_of(site)](const HttpRequest&, Respond respond) { respond(page); }};
-  routes["/healthz"] = {"GET", [](const HttpRequest&, Respond respond) { respond({200, "text/plain", "alive\n"}); }};
-  routes["/board/events"] = {"GET",
-                             [site](const HttpRequest& r, Respond respond) { respond(events_for(r, site.chronicle)); }};
-  if (site.stage != nullptr)
-    routes["/board/play"] = {"POST", [site](const HttpRequest& r, Respond respond) { respond(play(r, site)); }};
+std::vector<Route> routes_of(const Site& site) {
+  std::vector<Route> routes = site.more_routes;
+  routes.push_back({"GET", "/", [page = page_of(site)](const Call& call) { call.respond(page); }});
+  routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
+  routes.push_back(
+      {"GET", "/board/events", [site](const Call& call) { call.respond(events_for(call.request, site.chronicle)); }});
+  if (site.stage != nullptr) routes.push_back({"POST", "/board/play", [site](const Call& call) { play(call, site); }});
   for (const auto& [path, lookout] : site.lookouts)
-    routes[path] = {"GET", [asked = lookout](const HttpRequest&, Respond respond) { asked->ask(respond); }};
+    routes.push_back({"GET", path, [asked = lookout](const Call& call) { asked->ask(call.respond); }});
   return routes;
+}
+
+void route(const std::vector<Route>& routes, const HttpRequest& request, const HttpServer::Respond& respond) {
+  std::string allowed;
+  for (const Route& route : routes) {
+    auto words = match(route.pattern, request.path);
+    if (!words) continue;
+    if (route.method == request.method) return route.handler({request, std::move(*words), respond});
+    allowed += (allowed.empty() ? "" : ", ") + (route.method == "GET" ? "GET, HEAD" : route.method);
+  }
+  if (allowed.empty()) return respond(problem(404, "unknown_path", "this gateway has no such path; the board is at /"));
+  HttpResponse refusal = problem(405, "unknown_method", "use " + allowed);
+  refusal.headers["Allow"] = allowed;
+  respond(refusal);
 }
 
 }  // namespace
@@ -102,14 +104,7 @@ HttpServer::Handler make_routes(const Site& site) {
           return respond(problem(403, "foreign_host", "the gateway does not know this name; start it with --name"));
         if (is_foreign(request))
           return respond(problem(403, "foreign_origin", "pages of other origins may not call the gateway"));
-        const auto route = routes.find(request.path);
-        if (route == routes.end())
-          return respond(problem(404, "unknown_path", "this gateway has no such path; the board is at /"));
-        const std::string& method = route->second.method;
-        if (request.method == method) return route->second.handler(request, respond);
-        HttpResponse refusal = problem(405, "unknown_method", "use " + method);
-        refusal.headers["Allow"] = method == "GET" ? "GET, HEAD" : method;
-        respond(refusal);
+        route(routes, request, respond);
       };
 }
 

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "gateway/call.hpp"
 #include "gateway/lookout.hpp"
 #include "gateway/stage.hpp"
 
@@ -18,6 +19,7 @@ struct Site {
   std::set<std::string> names;
   std::string token;    // for the stage
   bool page_has_token;  // only where nobody but this machine's users can get the page
+  std::vector<Route> more_routes = {};
 };
 HttpServer::Handler make_routes(const Site& site);
 

@@ -1,0 +1,146 @@
+// The change feed over HTTP. A stream holds only its place, and gets the next page when it has taken the last one.
+#include <iostream>
+
+#include "gateway/reads.hpp"
+#include "harbor/user_error.hpp"
+#include "replication/printable.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
+constexpr std::chrono::seconds kBetweenHeartbeats{5};
+
+struct Feed {
+  Mirror& mirror;
+  feed::Journal journal{mirror.follower().journal_file()};
+  // All callers share one checkpoint, because it may be large. It is made again only when it is old.
+  std::shared_ptr<const feed::Follower::Checkpoint> checkpoint = {};
+  std::chrono::steady_clock::time_point checkpoint_until = {};
+  std::uint64_t checkpoint_line = 0;
+};
+
+class EventStream {
+ public:
+  EventStream(std::shared_ptr<Feed> feed, feed::EventId after, bool is_sse, bool follows)
+      : feed_(std::move(feed)), at_(after), is_sse_(is_sse), follows_(follows), line_(progress().span.line) {}
+
+  // When it ends early, the caller asks again with its last id, and learns why.
+  std::optional<std::string> operator()() {
+    if (is_over_ || progress().span.line != line_) return std::nullopt;
+    if (at_ >= feed::EventId{progress().last_event_slot}) return heartbeat();
+    try {
+      return next_page();
+    } catch (const UserError& trouble) {
+      std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
+      return std::nullopt;
+    }
+  }
+
+ private:
+  const feed::Follower::Progress& progress() const { return feed_->mirror.progress(); }
+  std::string framed(const std::string& json) const { return is_sse_ ? "data: " + json + "\n\n" : json + "\n"; }
+
+  std::optional<std::string> next_page() {
+    const feed::Journal::Page page = feed_->journal.read(at_, kFeedPageBytes);
+    if (page.is_gone) return std::nullopt;
+    at_ = page.end;
+    std::string text;
+    for (const feed::Journal::Line& line : page.lines)
+      text += (is_sse_ ? "id: " + line.id.text() + "\n" : "") + framed(line.json);
+    return text.empty() && at_ >= feed::EventId{progress().last_event_slot} ? heartbeat() : text;
+  }
+
+  std::optional<std::string> heartbeat() {
+    if (at_ < feed::EventId{progress().span.gone_to} && progress().span.gone_to > 0) return std::nullopt;
+    at_ = std::max(at_, feed::EventId{progress().span.last});
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_heartbeat_) return "";
+    next_heartbeat_ = now + kBetweenHeartbeats;
+    is_over_ = !follows_;
+    return framed(feed::heartbeat_json(progress().restores.end_of(progress().span.last), progress().is_connected));
+  }
+
+  std::shared_ptr<Feed> feed_;
+  feed::EventId at_;
+  bool is_sse_, follows_, is_over_ = false;
+  std::uint64_t line_;
+  std::chrono::steady_clock::time_point next_heartbeat_;
+};
+
+const feed::Follower::Checkpoint& recent_checkpoint(Feed& feed) {
+  constexpr std::chrono::seconds kLasts{60};
+  const auto now = std::chrono::steady_clock::now();
+  const feed::Journal::Span& span = feed.mirror.progress().span;
+  const auto is_usable = [&](std::uint64_t slot) {
+    return feed.checkpoint_line == span.line && slot >= span.gone_to &&
+           (slot == span.last || now < feed.checkpoint_until);
+  };
+  if (feed.checkpoint && is_usable(feed.checkpoint->end.slot)) return *feed.checkpoint;
+  feed::Follower::Checkpoint made = feed.mirror.follower().checkpoint();
+  made.lines += feed::heartbeat_json(made.end, feed.mirror.progress().is_connected) + "\n";
+  feed.checkpoint = std::make_shared<const feed::Follower::Checkpoint>(std::move(made));
+  feed.checkpoint_until = now + kLasts;
+  feed.checkpoint_line = span.line;
+  return *feed.checkpoint;
+}
+
+HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
+  const std::uint64_t slot = recent_checkpoint(feed).end.slot;
+  return problem(410, reason, why + "; read /v1/checkpoint, and go on from its last line",
+                 ",\"checkpoint\":" + feed::JsonObject().text("url", "/v1/checkpoint").number("slot", slot).close());
+}
+
+// A browser sends Last-Event-ID when it connects again, with the address that it first used.
+void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
+  const std::string& resumed = call.request.last_event_id;
+  const auto after = feed::EventId::parse(resumed.empty() ? call.parameter("after").value_or("0") : resumed);
+  const std::string follow = call.parameter("follow").value_or("true");
+  if (!after || (follow != "true" && follow != "false"))
+    return call.respond(
+        problem(400, "malformed", "ask with ?after=SLOT or ?after=SLOT/INDEX, and perhaps &follow=false"));
+  const bool is_sse = call.request.accept.contains("text/event-stream");
+  feed->mirror.await(0, [=, respond = call.respond](bool is_ready) {
+    if (!is_ready) return respond(Mirror::too_old());
+    const feed::Journal::Span& span = feed->mirror.progress().span;
+    const std::optional<feed::EventId> place = feed->mirror.progress().restores.place_of(*after);
+    if (!place) return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
+    if (span.gone_to > 0 && *place < feed::EventId{span.gone_to})
+      return respond(
+          gone(*feed, "history_gone", "the events up to slot " + std::to_string(span.gone_to) + " are no longer kept"));
+    respond({200,
+             is_sse ? "text/event-stream" : "application/jsonl",
+             "",
+             {{"X-Accel-Buffering", "no"}},
+             {},
+             EventStream(feed, *place, is_sse, follow == "true")});
+  });
+}
+
+// Its last line is a heartbeat. A caller that reads so slowly that the checkpoint is replaced does not get that line.
+HttpResponse checkpoint_of(Feed& feed) {
+  const std::uint64_t slot = recent_checkpoint(feed).end.slot;
+  const auto more = [shared = std::weak_ptr(feed.checkpoint),
+                     sent = std::size_t{0}]() mutable -> std::optional<std::string> {
+    const auto checkpoint = shared.lock();
+    if (checkpoint == nullptr || sent >= checkpoint->lines.size()) return std::nullopt;
+    return checkpoint->lines.substr(std::exchange(sent, sent + kFeedPageBytes), kFeedPageBytes);
+  };
+  return {200, "application/jsonl", "", {}, slot, more};
+}
+
+}  // namespace
+
+std::vector<Route> feed_routes(Mirror& mirror) {
+  const auto feed = std::make_shared<Feed>(Feed{mirror});
+  const auto get_checkpoint = [feed](const Call& call) {
+    feed->mirror.await(0, [feed, respond = call.respond](bool is_ready) {
+      respond(is_ready ? checkpoint_of(*feed) : Mirror::too_old());
+    });
+  };
+  return {{"GET", "/v1/changes", [feed](const Call& call) { get_changes(feed, call); }},
+          {"GET", "/v1/checkpoint", get_checkpoint}};
+}
+
+}  // namespace breakwater::gateway
