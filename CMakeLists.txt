@@ -32,6 +32,8 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
+pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
+pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 find_package(FlatBuffers REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
@@ -47,10 +49,10 @@ function(breakwater_library folder)
   string(REPLACE "/" "_" name ${folder})
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   add_library(bw_${name} STATIC ${sources})
-  target_include_directories(bw_${name} PUBLIC ${CMAKE_SOURCE_DIR})
   file(GLOB headers CONFIGURE_DEPENDS ${folder}/*.hpp)
   target_sources(bw_${name} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR} FILES ${headers})
   set(libraries ${libraries} bw_${name} PARENT_SCOPE)
+  target_include_directories(bw_${name} PUBLIC $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>)
   if(ARGN)
     target_link_libraries(bw_${name} PUBLIC ${ARGN})
   endif()
@@ -75,7 +77,8 @@ breakwater_library(sim bw_replica bw_adversary bw_audit bw_booking bw_pbft bw_ra
 breakwater_library(bench bw_sim)
 breakwater_library(harbor bw_audit bw_client bw_node)
 breakwater_library(bench/live bw_bench bw_harbor)
-breakwater_library(gateway bw_harbor Boost::headers)
+breakwater_library(feed bw_harbor PkgConfig::SQLITE PkgConfig::PQ)
+breakwater_library(gateway bw_feed Boost::headers)
 breakwater_library(cli bw_bench_live bw_gateway CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 # Smaller groups for the engines, so that a change there is quick to try.
@@ -87,6 +90,8 @@ set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # Code that only parses, prints or tests is optimized less, because that compiles much faster.
 target_compile_options(bw_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_compile_options(bw_gateway PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+target_compile_options(bw_feed PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+set_source_files_properties(gateway/http.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O2>)  # it serves the reads
 set_source_files_properties(cli/command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)
 # The linker keeps the first copy of an inline function. So the optimized libraries must come before all other code.
 function(breakwater_link_all program)
@@ -111,7 +116,7 @@ target_include_directories(bw_net SYSTEM PRIVATE ${generated_dir})
 
 # The board's files become part of the program.
 find_path(DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs REQUIRED)
-file(GLOB board CONFIGURE_DEPENDS board/*)
+file(GLOB board CONFIGURE_DEPENDS board/* gateway/*.html gateway/*.json)
 list(APPEND board ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
 add_custom_command(OUTPUT ${generated_dir}/board_files.cpp
                    COMMAND ${CMAKE_COMMAND} "-DFILES=${board}" -DOUT=${generated_dir}/board_files.cpp
@@ -141,4 +146,5 @@ target_link_libraries(bench_smoke PRIVATE bw_bench)
 
 enable_testing()
 add_subdirectory(tests)
+include(packaging/library.cmake)
 include(packaging/package.cmake)

@@ -82,15 +82,22 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_gateway_command(app, options);
   add_group_commands(app, options);
   add_client_command(app, options);
-  add_book_command(app, options);
-  add_replay_command(app, options);
+  if (options.program.books()) {
+    add_book_command(app, options);
+    add_changes_command(app, options);
+    add_replay_command(app, options);
+  } else {
+    add_send_command(app, options);
+  }
   add_log_command(app, options);
   add_audit_command(app, options);
   add_evidence_command(app, options);
   add_receipt_command(app, options);
   add_links_command(app, options);
-  add_contrast_command(app, options);
-  add_bench_command(app, options);
+  if (options.program.books()) {
+    add_contrast_command(app, options);
+    add_bench_command(app, options);
+  }
   add_store_command(app, options);
   add_sim_command(app, options);
   add_help_commands(app, options);
@@ -113,7 +120,8 @@ int run(int argc, char** argv, const Program& program) {
   std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
   allow_many_connections();
   if (argc == 1) {
-    std::cout << kQuickStart;
+    std::cout << (program.books() ? kQuickStart
+                                  : "Try: start --detach, send COMMAND, audit, stop. --help lists all commands.\n");
     return kDone;
   }
   GlobalOptions options;

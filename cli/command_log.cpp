@@ -25,7 +25,7 @@ struct LogArguments {
 
 using Answers = std::optional<std::vector<Application::Answer>>;
 
-Json commands_json(const audit::DecidedSlot& slot) {
+Json commands_json(const audit::DecidedSlot& slot, const Program& program) {
   Json commands = Json::array();
   if (slot.batch == nullptr) return commands;
   for (const RequestPtr& request : slot.batch->requests) {
@@ -33,7 +33,7 @@ Json commands_json(const audit::DecidedSlot& slot) {
     for (std::size_t i = 0; decoded && i < decoded->size(); ++i) {
       commands.push_back({{"client", request->client.value},
                           {"request", request->number.value},
-                          {"command", command_json((*decoded)[i])}});
+                          {"command", command_json((*decoded)[i], program)}});
     }
   }
   return commands;
@@ -44,7 +44,7 @@ Json result_line(const booking::Result& result) {
 }
 
 // Returns one result per command, or null if the slots needed to compute the results are no longer kept.
-Json results_json(const Answers& answers) {
+Json results_json(const Answers& answers, const Program& program) {
   if (!answers) return nullptr;
   Json results = Json::array();
   for (const Application::Answer& answer : *answers) {
@@ -57,7 +57,7 @@ Json results_json(const Answers& answers) {
       } else if (answer.verdict == SessionVerdict::key_refused) {
         results.push_back({{"outcome", "refused"}, {"reason", "key_refused"}, {"result", nullptr}});
       } else if (i < answer.results.size()) {
-        results.push_back(outcome_json(answer.results[i]));
+        results.push_back(outcome_json(answer.results[i], program));
       } else {  // a long answer is not copied for a repeated request
         results.push_back({{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}});
       }
@@ -68,11 +68,11 @@ Json results_json(const Answers& answers) {
 }
 
 // Lists the slot's signers only if their signatures were checked and form a quorum.
-Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config) {
+Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, const Program& program) {
   const bool is_signed = history.period.signatures.has_value();
   const audit::DecidedSlot& slot = history.slot;
   const bool is_proven = is_signed && history.standing != audit::Standing::unproven;
-  Json commands = commands_json(slot);
+  Json commands = commands_json(slot, program);
   for (Json& command : commands) {
     const auto client = config.clients.find(ClientId(command["client"].get<std::uint32_t>()));
     command["client"] = client != config.clients.end() ? client->second.name : "client " + command["client"].dump();
@@ -86,7 +86,7 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config) {
           {"view", slot.view.value},
           {"digest", to_hex(slot.digest.view())},
           {"commands", std::move(commands)},
-          {"results", results_json(history.answers)},
+          {"results", results_json(history.answers, program)},
           {"signers", std::move(signers)},
           {"forged", history.standing == audit::Standing::forged},
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
@@ -120,7 +120,7 @@ void print_slot(const Json& slot) {
       if (result["result"].is_object() && result["result"].contains("suite")) {
         std::cout << " " << as_word(result["result"]["suite"]);
       }
-      for (const char* granted : {"token", "epoch"}) {
+      for (const char* granted : {"token", "epoch", "text"}) {
         if (result["result"].is_object() && result["result"].contains(granted)) {
           std::cout << " " << granted << " " << result["result"][granted];
         }
@@ -182,7 +182,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
     last = n;
     if (n.value < arguments.from) return true;
-    const Json json = slot_json(history, harbor.config);
+    const Json json = slot_json(history, harbor.config, options.program);
     if (options.json) {
       std::cout << (first ? "" : ",") << json.dump(-1, ' ', false, Json::error_handler_t::replace);
     } else {

@@ -33,13 +33,13 @@ struct Line {
 };
 
 // Returns nothing if this program cannot decode one of the results.
-std::optional<std::vector<Line>> lines_of(const Receipt& receipt) {
+std::optional<std::vector<Line>> lines_of(const Receipt& receipt, const Program& program) {
   std::vector<Line> lines;
   const auto commands = decode_commands(receipt.body);
   for (std::size_t i = 0; commands && i < commands->size(); ++i) {
-    const Json outcome = outcome_json(receipt.results[i]);
+    const Json outcome = outcome_json(receipt.results[i], program);
     if (outcome.is_null()) return std::nullopt;
-    lines.push_back({command_json((*commands)[i]), outcome["result"], outcome["reason"], outcome["outcome"]});
+    lines.push_back({command_json((*commands)[i], program), outcome["result"], outcome["reason"], outcome["outcome"]});
   }
   return lines;
 }
@@ -118,7 +118,7 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   if (receipt) {
     const auto judged = audit::judge(*receipt, chain);
     if (!judged) why_not = judged.error();
-    else if (lines = lines_of(receipt->proof); !lines)
+    else if (lines = lines_of(receipt->proof, options.program); !lines)
       why_not = "its outcome is in a form that this program does not know";
     if (const std::string warning = config->bench.warning(); !warning.empty()) {
       why_not = "the roster's group is " + warning;

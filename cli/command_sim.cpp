@@ -73,7 +73,7 @@ void add_liar(sim::PlanOptions& options, const std::string& item) {
   options.byzantine[static_cast<std::uint32_t>(id[0] - '0')] = strategy->text;
 }
 
-sim::PlanOptions plan_options(const SimArguments& a) {
+sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   const bool raft = a.engine == "raft";
   if (!raft && a.engine != "pbft") throw UserError("--engine " + a.engine + ": choose pbft or raft");
   const auto profile = sim::profile_named(a.profile);
@@ -83,6 +83,7 @@ sim::PlanOptions plan_options(const SimArguments& a) {
   sim::PlanOptions options;
   options.profile = *profile;
   options.commands = a.commands;
+  if (!program.books()) options.own_service = {program.make_service, program.sample_command};
   options.engine = raft ? sim::Engines::raft : sim::Engines::pbft;
   options.replicas = 0;
   for (const std::uint32_t n : raft ? std::array{3u, 4u, 5u, 7u} : std::array{4u, 5u, 7u, 10u}) {
@@ -124,7 +125,7 @@ void show_faults(const sim::FaultCounts& faults) {
 // Runs one seed. Shrinks its schedule if it fails, and writes its trace if the user asked for one.
 int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
   const auto started = std::chrono::steady_clock::now();
-  sim::Plan plan = sim::make_plan(seed, plan_options(a));
+  sim::Plan plan = sim::make_plan(seed, plan_options(a, options.program));
   sim::Outcome outcome = sim::run(plan);
   if (outcome.violation) {
     constexpr std::size_t kAttempts = 400;
@@ -173,9 +174,9 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
-  const auto ran = sim::run_seeds(first, last, plan_options(a), jobs, a.first, [&](const sim::Totals& now) {
-    progress->show(now.seeds, std::to_string(now.failures.size()) + " violations");
-  });
+  const auto ran = sim::run_seeds(
+      first, last, plan_options(a, options.program), jobs, a.first,
+      [&](const sim::Totals& now) { progress->show(now.seeds, std::to_string(now.failures.size()) + " violations"); });
   progress.reset();
   if (!ran) throw UserError(ran.error());
   const sim::Totals& totals = *ran;

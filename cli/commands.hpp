@@ -24,6 +24,8 @@ void add_group_commands(Subcommand app, const GlobalOptions& options);
 int show_group(const GlobalOptions& options, bool only_clients);
 void add_client_command(Subcommand app, const GlobalOptions& options);
 void add_book_command(Subcommand app, const GlobalOptions& options);
+void add_send_command(Subcommand app, const GlobalOptions& options);
+void add_changes_command(Subcommand app, const GlobalOptions& options);
 void add_replay_command(Subcommand app, const GlobalOptions& options);
 void add_log_command(Subcommand app, const GlobalOptions& options);
 void add_audit_command(Subcommand app, const GlobalOptions& options);

@@ -25,6 +25,13 @@ void put_guard(Json& json, const booking::Guard& guard) {
   if (guard.epoch) json["epoch"] = *guard.epoch;
 }
 
+Json booking_json(const booking::BookingView& view) {
+  Json json = {{"booking", view.booking}, {"voyage", view.voyage}, {"suite", view.suite}};
+  if (view.state) json["state"] = name_of(*view.state);
+  if (view.hold_expires_us) json["hold_expires_us"] = *view.hold_expires_us;
+  return json;
+}
+
 Json suite_json(const booking::SuiteView& suite) {
   return {{"suite", suite.suite},
           {"class", suite.suite_class},
@@ -77,13 +84,15 @@ void print_json(const Json& json) {
   std::cout << json.dump(-1, ' ', false, Json::error_handler_t::replace) << std::endl;
 }
 
-Json command_json(ByteView encoded) {
+Json command_json(ByteView encoded, const Program& program) {
   if (const auto command = decode_group_command(encoded)) return group_command_json(*command);
+  if (!program.books()) return {{"kind", "send"}, {"text", as_text(encoded)}};
   return command_json(booking::decode_command(encoded));
 }
 
-Json outcome_json(ByteView encoded) {
+Json outcome_json(ByteView encoded, const Program& program) {
   if (const auto result = decode_group_result(encoded)) return group_outcome_json(*result);
+  if (!program.books()) return {{"outcome", "executed"}, {"reason", nullptr}, {"result", {{"text", as_text(encoded)}}}};
   const auto result = booking::decode_result(encoded);
   if (!result) return nullptr;
   return {{"outcome", outcome_name(*result)}, {"reason", reason_json(*result)}, {"result", result_json(*result)}};
@@ -108,12 +117,20 @@ Json result_json(const booking::Result& result) {
           [](const booking::OpenView& v) {
             return Json{{"voyage", v.voyage}, {"class", v.suite_class}, {"suites", v.suites}};
           },
-          [](const booking::BookingView& v) {
-            Json json = {{"booking", v.booking}, {"voyage", v.voyage}, {"suite", v.suite}};
-            if (v.state) json["state"] = name_of(*v.state);
-            if (v.hold_expires_us) json["hold_expires_us"] = *v.hold_expires_us;
-            return json;
+          [](const booking::BookingView& v) { return booking_json(v); },
+          [](const booking::PartyView& v) {
+            Json bookings = Json::array();
+            for (const booking::BookingView& booking : v.bookings) bookings.push_back(booking_json(booking));
+            return Json{{"bookings", std::move(bookings)}};
           },
+          [](const booking::WaitView& v) {
+            return Json{{"booking", v.booking},
+                        {"voyage", v.voyage},
+                        {"class", v.suite_class},
+                        {"state", "waiting"},
+                        {"place", v.place}};
+          },
+          [](const booking::ClosedView& v) { return Json{{"voyage", v.voyage}, {"bookings", v.bookings}}; },
           [](const booking::VoyageView& v) {
             Json suites = Json::array();
             for (const booking::SuiteView& suite : v.suites) suites.push_back(suite_json(suite));

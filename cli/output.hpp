@@ -6,6 +6,7 @@
 
 #include "audit/occupancy.hpp"
 #include "booking/commands.hpp"
+#include "node/program.hpp"
 
 namespace breakwater::cli {
 
@@ -24,9 +25,9 @@ Json rounded(const std::optional<double>& value);
 // Returns {"kind":"reserve", its arguments}, or {"kind":"malformed"} for a command that did not decode.
 Json command_json(const std::optional<booking::Command>& command);
 // The same for an encoded command, which may also be a command about the group.
-Json command_json(ByteView encoded);
+Json command_json(ByteView encoded, const Program& program);
 // Returns {"outcome","reason","result"} for an encoded result, otherwise null.
-Json outcome_json(ByteView encoded);
+Json outcome_json(ByteView encoded, const Program& program);
 // Returns the `result` field of the JSON output: an object, or null.
 Json result_json(const booking::Result& result);
 // [{"voyage","suite","bookings","sequence"}]
