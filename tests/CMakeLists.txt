@@ -102,6 +102,12 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
     set_tests_properties(watch_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
+  foreach(part api feed libraries)
+    add_test(NAME doors_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/doors)
+    set_tests_properties(doors_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
+      "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BUILD=${CMAKE_BINARY_DIR}")
+  endforeach()
   add_test(NAME torture COMMAND ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.2 --seed 1)
   set_tests_properties(torture PROPERTIES TIMEOUT 600)
 endif()

@@ -2,7 +2,7 @@
 import pathlib
 import re
 
-TOP = (r"(?:adversary|audit|bench|board|booking|cli|client|crypto|docs|events|gateway|harbor|net|node|packaging|pbft|raft|replica|replication|scripts|"
+TOP = (r"(?:adversary|audit|bench|board|booking|cli|client|crypto|docs|events|examples|feed|gateway|harbor|net|node|packaging|pbft|raft|replica|replication|scripts|"
        r"sim|store|tests)")
 PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|json))(?![\w/])")
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
@@ -36,7 +36,8 @@ def missing(root):
     known = subcommands(root)
     sources = [file for folder in re.findall(r"[a-z]+", TOP[3:-1])
                for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
-    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/group/*.py"), *root.glob("tests/watch/*.py")]
+    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/group/*.py"), *root.glob("tests/watch/*.py"),
+                  *root.glob("tests/doors/*.py")]
     words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):
         text = document.read_text(encoding="utf-8")

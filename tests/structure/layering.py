@@ -22,15 +22,16 @@ ALLOWED = {
     "harbor": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
 }
 ALLOWED["bench/live"] = set(ALLOWED)
-ALLOWED["gateway"] = {"replication", "crypto", "booking", "adversary", "events", "net", "node", "harbor"}
+ALLOWED["feed"] = {"replication", "crypto", "booking", "node", "harbor"}
+ALLOWED["gateway"] = {"replication", "crypto", "chain", "booking", "adversary", "events", "net", "node", "harbor", "feed"}
 ALLOWED["cli"] = set(ALLOWED)
 # Narrower than the folder: net knows pbft's messages, not its engine.
 ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("net", "raft"): {"raft/messages.hpp", "raft/entry.hpp"}}
 # Third-party headers that one folder alone may use.
 ONLY_USER = {"sodium.h": "crypto", "sodium/": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net",
-             "boost/": "gateway"}
-JSON_USERS = {"events", "gateway", "cli"}
+             "boost/": "gateway", "sqlite3.h": "feed", "libpq-fe.h": "feed"}
+JSON_USERS = {"events", "feed", "gateway", "cli"}
 CLI11_USER = "cli/command_line.cpp"
 # node/ gets its clocks from outside.
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
