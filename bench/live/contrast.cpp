@@ -423,7 +423,7 @@ std::string slots_text(const ContrastResult& result) {
   return "slots " + std::to_string(result.slots->from.value) + " to " + std::to_string(result.slots->to.value);
 }
 
-ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& row) {
+ContrastRow try_raft_to_pbft(const std::filesystem::path& place, const std::string& row) {
   const ReplicaId liar(0);
   Trial trial(place / row, "raft", {{liar, "equivocate"}});
   ContrastResult raft = trial.result, pbft = trial.result;
@@ -469,6 +469,20 @@ ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& 
                 " sold twice. The change does not undo the earlier sales, and the audit still reports them." +
                 (lost == 0 ? "" : " " + std::to_string(lost) + " acknowledged bookings are in NO log.");
   return {raft, pbft};
+}
+
+// A newcomer to a Raft group believes any member. Now and then it learns from the follower that was lied to. Then two
+// replicas have each state, and the change is rightly refused. That shows nothing about PBFT, so the row begins again.
+ContrastRow raft_to_pbft(const std::filesystem::path& place, const std::string& row) {
+  constexpr int kAttempts = 3;
+  for (int attempt = 1;; ++attempt) {
+    try {
+      return try_raft_to_pbft(place, row);
+    } catch (const ExperimentFailed& failure) {
+      if (attempt == kAttempts || !std::string_view(failure.what()).contains("replica 3 (its state differs")) throw;
+      std::filesystem::remove_all(place / row);
+    }
+  }
 }
 
 // --- over budget
