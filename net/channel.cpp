@@ -38,8 +38,9 @@ std::string_view message_prefix(bool of_server) { return of_server ? "CurveZMQME
 
 }  // namespace
 
-Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes) {
+Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes, bool knocks) {
   Channel channel(own, false, most_bytes);
+  channel.knocks_ = knocks;
   channel.peer_ = server;
   return channel;
 }

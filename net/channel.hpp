@@ -2,6 +2,7 @@
 #pragma once
 
 #include "crypto/box.hpp"
+#include "net/knock.hpp"
 
 namespace breakwater {
 
@@ -24,8 +25,10 @@ namespace breakwater {
 // the channel permanently. The channel learns a message's size before it buffers the message. No clock; one thread.
 class Channel {
  public:
-  // `own` and `guest` must outlive the channel. `most_bytes` limits the size of one incoming message.
-  static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes);
+  // `own` and `guest` must outlive the channel. `most_bytes` limits the size of one incoming message. With `knocks`,
+  // the HELLO carries a knock (net/knock.hpp).
+  static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes,
+                           bool knocks = false);
   // With `guest`, the server also answers a HELLO for that key, but then only to a client that has the same key.
   static Channel of_server(const CurveKeyPair& own, std::size_t most_bytes, const CurveKeyPair* guest = nullptr);
 
@@ -35,6 +38,8 @@ class Channel {
 
   // True when the peer's next handshake command has arrived. This check is cheap.
   bool has_step();
+  // The knock in the HELLO that has arrived. Nothing has checked it yet. The caller guarantees has_step().
+  std::optional<Knock> knock();
   // Processes that command, which costs up to three key exchanges. Returns the bytes to send; there are none after the
   // last command, or if the channel broke. A server sends its last answer only if it admits peer().
   Bytes step();
@@ -97,6 +102,7 @@ class Channel {
   const CurveKeyPair* own_;
   const CurveKeyPair* guest_ = nullptr;
   bool is_server_;
+  bool knocks_ = false;
   std::size_t most_bytes_;
   State state_ = State::greeting;
   CurvePublicKey peer_;

@@ -35,11 +35,13 @@ class HandshakeQueue {
   }
 
   // While steps have to wait, a crowded lane loses its oldest connection. Its turn would hardly come, and its client
-  // should try again soon.
-  std::optional<Connections::Id> hopeless(const Lane& lane, Clock::time_point now) const {
-    constexpr std::size_t kCrowd = 128;
+  // should try again soon. A crowd must not fill the port's `room` for strangers: then a newcomer that is slow to say
+  // HELLO would be displaced before it can knock.
+  std::optional<Connections::Id> hopeless(const Lane& lane, Clock::time_point now, std::size_t room) const {
+    constexpr std::size_t kLargestCrowd = 128;
+    const std::size_t crowd = std::min(kLargestCrowd, room / 2);
     const auto found = lanes_.find(lane);
-    if (now >= due_ || lane.second || found == lanes_.end() || found->second.ids.size() <= kCrowd) return std::nullopt;
+    if (now >= due_ || lane.second || found == lanes_.end() || found->second.ids.size() <= crowd) return std::nullopt;
     return *found->second.ids.begin();
   }
 

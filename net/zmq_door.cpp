@@ -9,6 +9,7 @@ namespace breakwater {
 namespace {
 constexpr std::size_t kMostSpared = 32;                        // addresses; the kernel limits the size of a filter
 constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
+constexpr int kPriceOfFailedStep = 4;                          // honest peers seldom fail
 constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the door moves
 constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
 // ZeroMQ numbers connections in 32 bits. It aborts the process if the counter wraps to a number that is still in use.
@@ -35,6 +36,7 @@ Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLim
 
 void Door::admit(Admitted admitted, bool has_new_keys) {
   rules_.admitted = std::move(admitted);
+  knocks_ = {};
   std::vector<Id> unfinished;
   for (auto& [id, connection] : by_id_) {
     Channel& channel = connection.channel;
@@ -175,12 +177,30 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
     backlog_.piece_of_owner();
     reading_ = id;
   } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
-    handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
-    displace(handshakes_.hopeless(connection.lane(), Clock::now()));
+    const bool knocks = takes_knock(id, connection);
+    queue_step(id, connection);
+    // From now on, it competes for room only with the other connections of its owner.
+    displace(knocks ? connections_.came(id, connection.source(), true)
+                    : handshakes_.hopeless(connection.lane(), Clock::now(), rules_.room.strangers));
   } else if (connection.handshake_reads > kMostReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);
   }
+}
+
+// Everybody has the guests' key, so their knocks mean nothing.
+bool Door::takes_knock(Id id, Connection& connection) {
+  const std::optional<Knock> knock = connection.knocker ? std::nullopt : connection.channel.knock();
+  const auto admitted = knock ? rules_.admitted.find(knock->client) : rules_.admitted.end();
+  if (admitted == rules_.admitted.end() || admitted->second == Connections::kGuests) return false;
+  if (!knocks_.is_genuine(*knock, keys_.secret_key)) return false;
+  handshakes_.remove(connection.lane(), id);
+  connection.knocker = admitted->second;
+  return true;
+}
+
+void Door::queue_step(Id id, Connection& connection) {
+  queue_of(connection).add(connection.lane(), id, familiar_.contains(connection.address));
 }
 
 // A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
@@ -188,7 +208,7 @@ void Door::look_for_renewal(Id id, Connection& connection, ByteView bytes) {
   connection.bytes_since_offer += std::max(bytes.size(), kLeastReadBytes);
   if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.most_bytes) return;
   connection.channel.arrived(bytes);
-  if (connection.channel.has_step()) handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
+  if (connection.channel.has_step()) queue_step(id, connection);
 }
 
 // --- admitting connections
@@ -259,25 +279,29 @@ void Door::let_guest_in(Connection& connection) {
 // --- slowing and closing connections
 
 Door::Clock::time_point Door::due() const {
-  return reading_ || socket_.may_have_input() ? Clock::time_point() : std::min(next_look_, handshakes_.due());
+  return reading_ || socket_.may_have_input() ? Clock::time_point()
+                                              : std::min({next_look_, handshakes_.due(), knocked_.due()});
 }
 
-void Door::tend(Clock::time_point now) {
+void Door::take_steps(HandshakeQueue& queue, Clock::time_point now) {
   for (int i = 0; i < kStepsAtOnce; ++i) {
-    const std::optional<Id> id = handshakes_.take(now);
+    const std::optional<Id> id = queue.take(now);
     if (!id) break;
-    const Clock::time_point begun = Clock::now();
     const Clock::duration used = processor_time();
     shake_hands(*id);
     const auto left = by_id_.find(*id);
     if (left != by_id_.end() && left->second.is_in_use() && !left->second.is_guest()) {
-      handshakes_.forgive(std::exchange(left->second.handshake_delay, {}));
+      queue.forgive(std::exchange(left->second.handshake_delay, {}));
       continue;
     }
-    // On an overloaded host, most of a step's time is a wait for the processor. Only a failed step pays for that too.
-    if (left == by_id_.end()) handshakes_.took(Clock::now() - begun);
-    else left->second.handshake_delay += handshakes_.took(processor_time() - used);
+    if (left == by_id_.end()) queue.took(kPriceOfFailedStep * (processor_time() - used));
+    else left->second.handshake_delay += queue.took(processor_time() - used);
   }
+}
+
+void Door::tend(Clock::time_point now) {
+  take_steps(knocked_, now);
+  take_steps(handshakes_, now);
   shut_down_ended(now);
   pace_newcomers();
   if (now < next_look_) return;
@@ -361,7 +385,9 @@ void Door::end(Id id) {
   // The bytes of an unfinished or forged message reach no caller. The clients' door has counted them already.
   if (connection.is_in_use() && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
   to_shut_down_.emplace(connection.route, connection.tcp);
-  for (const bool has_answered_hello : {false, true}) handshakes_.remove({connection.address, has_answered_hello}, id);
+  for (const bool has_answered_hello : {false, true}) {
+    queue_of(connection).remove({connection.source(), has_answered_hello}, id);
+  }
   if (reading_ == id) reading_.reset();
   connections_.left(id);
   ids_.erase(connection.route);

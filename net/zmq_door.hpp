@@ -79,9 +79,13 @@ class Door {
     int early_messages = 0;
     Clock::duration handshake_delay = {};  // that its steps have caused
 
+    std::optional<std::uint32_t> knocker = {};  // the owner whose knock it brought
+
     bool is_guest() const { return owner == Connections::kGuests; }
     bool is_in_use() const { return owner && !is_retired; }
-    HandshakeQueue::Lane lane() const { return {address, channel.has_answered_hello()}; }
+    HandshakeQueue::Lane lane() const { return {source(), channel.has_answered_hello()}; }
+    // An address has at most 16 bytes, so the two kinds never meet.
+    std::string source() const { return knocker ? "the knocks of owner " + std::to_string(*knocker) : address; }
   };
   // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
@@ -90,6 +94,10 @@ class Door {
   void look_for_renewal(Id id, Connection& connection, ByteView bytes);
   void accept(StreamSocket::Route route);
   void limit_stranger(Id id, const TcpConnection& tcp);
+  bool takes_knock(Id id, Connection& connection);
+  void queue_step(Id id, Connection& connection);
+  HandshakeQueue& queue_of(const Connection& connection) { return connection.knocker ? knocked_ : handshakes_; }
+  void take_steps(HandshakeQueue& queue, Clock::time_point now);
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
   void remember_address(std::uint32_t owner, const std::string& address);
@@ -125,7 +133,9 @@ class Door {
   std::optional<Id> reading_;            // its channel may hold whole messages
   Bytes room_;                           // the buffer for the current message
   Connections connections_;
-  HandshakeQueue handshakes_;
+  HandshakeQueue handshakes_;  // by address
+  HandshakeQueue knocked_;     // by owner; strangers cannot use up its time
+  KnockChecker knocks_;
   ReadPace pace_;
   std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner
   Clock::time_point next_look_;

@@ -107,6 +107,8 @@ bool Link::talks_back() {
 
 void Link::hang_up() {
   if (connect_at_) return;
+  knocks_ = !has_opened_;
+  has_opened_ = false;
   channel_.reset();
   has_ended_ = false;
   while (zmq_disconnect(socket_.handle().handle(), address_.c_str()) != 0 && zmq_errno() == EINTR) {
@@ -137,7 +139,7 @@ std::size_t Link::read_piece() {
     tcp_ = TcpConnection(socket_.descriptor_of_last_piece());
     if (peer_.most_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
     handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
-    channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes);
+    channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes, knocks_);
     if (!socket_.send(route_, channel_->opening())) hang_up();
     return cost;
   }
@@ -145,6 +147,7 @@ std::size_t Link::read_piece() {
   channel_->arrived(piece->bytes);
   has_unread_ = true;
   shake_hands();
+  has_opened_ |= is_open();
   const bool drips = !is_open() && ++handshake_reads_ > kMostReadsOfHandshake;
   if (piece->bytes.empty() || channel_->is_broken() || drips) hang_up();
   return cost;

@@ -185,6 +185,25 @@ BOOST_FIXTURE_TEST_CASE(a_recorded_handshake_opens_nothing, Pair) {
   BOOST_TEST(second.is_broken());
 }
 
+BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_knock_with_it, Pair) {
+  server.arrived(hello);
+  BOOST_REQUIRE(server.has_step());
+  BOOST_TEST((server.knock().value().client == CurvePublicKey{}));  // a first attempt names nobody
+
+  client = Channel::of_client(client_keys, server_keys.public_key, kMost, true);
+  server = Channel::of_server(server_keys, kMost);
+  server.arrived(client.opening());
+  BOOST_REQUIRE(server.has_step());
+  const Knock knock = server.knock().value();
+  const CurveKeyPair other = new_curve_key_pair();
+  KnockChecker checker;
+  BOOST_TEST(checker.is_genuine(knock, server_keys.secret_key));
+  BOOST_TEST(!checker.is_genuine({other.public_key, knock.transient, knock.box}, server_keys.secret_key));
+  BOOST_TEST(!checker.is_genuine({knock.client, other.public_key, knock.box}, server_keys.secret_key));
+  BOOST_TEST(!KnockChecker().is_genuine(knock, other.secret_key));
+  BOOST_TEST(!server.step().empty());
+}
+
 BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
   HandshakeQueue queue;
   const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};

@@ -1,5 +1,6 @@
 // How connections begin and end, whatever their other end does.
 #include <boost/test/unit_test.hpp>
+#include <deque>
 #include <filesystem>
 #include <utility>
 #include <zmq.hpp>
@@ -90,6 +91,28 @@ BOOST_AUTO_TEST_CASE(a_handshake_that_drips_is_ended) {
     for (const auto until = Clock::now() + 20ms; Clock::now() < until;) group.nodes[0].poll(5ms);
   };
   BOOST_TEST(group.until([&] { return stranger.has_ended(); }, drip));
+}
+
+// Before each turn of the replica, more strangers arrive than it has steps for. The newest go first.
+BOOST_AUTO_TEST_CASE(a_client_gets_in_while_its_own_address_floods_the_port) {
+  Group group;
+  Node& zero = group.nodes[0];
+  const Bytes noise = Channel::of_client(new_curve_key_pair(), new_curve_key_pair().public_key, 0).opening();
+  std::deque<TcpSocket> strangers;
+  const auto flood = [&] {
+    for (int i = 0; i < 40; ++i) {
+      if (strangers.emplace_back().try_to_connect(zero.client_port)) strangers.back().flood(noise);
+    }
+    while (strangers.size() > 400) strangers.pop_front();
+  };
+  BOOST_REQUIRE(group.until([&] { return zero.transport->counters().displaced_connections > 0; }, flood));
+  const auto honest = group.client(group.client_keys[0], zero.client_port);
+  const auto call = [&] {
+    honest->send(ReplicaId(0), as_bytes("let me in"));
+    let_go(*honest);
+    flood();
+  };
+  BOOST_TEST(group.until([&] { return zero.heard_client("let me in"); }, call));
 }
 
 BOOST_AUTO_TEST_CASE(a_name_that_gets_no_answer_holds_up_no_other) {
