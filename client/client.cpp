@@ -159,7 +159,8 @@ Client::Clock::duration Client::first_pause() const {
   if (usual_latency_ == Clock::duration::zero()) return kFirstPause + way_;
   const auto pause =
       std::clamp<Clock::duration>(kUsualLatencies * usual_latency_, kShortestPause + way_, kFirstPause + way_);
-  return std::max(pause, std::min<Clock::duration>(2 * usual_latency_, kBusyPause + way_));
+  // Only the time in queues varies, so the distance does not count twice.
+  return std::max(pause, std::min<Clock::duration>(2 * usual_latency_ - way_, kBusyPause + way_));
 }
 
 void Client::receive(Clock::time_point now) {
