@@ -9,6 +9,9 @@
 
 namespace breakwater::pbft {
 
+// The shortest timeout over distance. A request needs up to three round trips, and so does a view change.
+inline constexpr int kRoundTripsOfTimeout = 8;
+
 // The timeout doubles with each view that fails. It halves with each round in which every waiting client is served.
 // So it never shrinks while one client starves. The argument is in docs/protocol.md, "Why no client starves".
 // Time is in ticks of the request clock. One thread.
@@ -20,8 +23,7 @@ class BackOff {
         ticks_to_ask_again_(kAskAgainUs / config.tick_us),
         timeout_(shortest_) {}
 
-  // A request needs up to three round trips, and so does a view change.
-  void follow(std::uint64_t round_trip) { for_distance_ = std::min(8 * round_trip, longest_); }
+  void follow(std::uint64_t round_trip) { for_distance_ = std::min(kRoundTripsOfTimeout * round_trip, longest_); }
   std::uint64_t timeout() const { return std::max(timeout_, for_distance_); }
   // After a failure, the next view gets one whole timeout before its primary's turn starts to run out.
   bool shields_view(std::uint64_t now) const { return timeout_ > shortest_ && needs_more_time(now); }

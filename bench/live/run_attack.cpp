@@ -10,6 +10,7 @@
 #include "harbor/interrupts.hpp"
 #include "harbor/live_group.hpp"
 #include "harbor/temporary_directory.hpp"
+#include "pbft/back_off.hpp"
 
 namespace breakwater {
 
@@ -56,17 +57,20 @@ class Course {
   std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
 
   void run_for(milliseconds time) { load_.run_until(Clock::now() + time, watch_); }
-  // Runs until a request of slot `n` or later is answered. Returns the time of that answer.
-  Clock::time_point run_until_slot(SequenceNumber n) {
-    awaited_ = n;
-    if (reached_ >= n) return Clock::now();
+  // From now on, notes when a request of slot `n` or later is first answered.
+  void expect_slot(SequenceNumber n) { awaited_ = n; }
+  // Runs until that answer has come, and returns its time.
+  Clock::time_point run_until_expected_slot() {
     const Clock::time_point deadline = Clock::now() + kSlotPatience;
     while (!awaited_at_) {
-      if (Clock::now() >= deadline) throw ExperimentFailed("slot " + std::to_string(n.value) + " did not come in time");
+      if (Clock::now() >= deadline) throw ExperimentFailed("the attack's first slot did not come in time");
       run_for(bench::Timeline::kBucket / 4);
     }
     return *awaited_at_;
   }
+  // Asks for reports without waiting for them. A slow link may lose some.
+  void ask_in_passing() { watch_.ask(); }
+  const BenchWatch::Reports& latest_reports() const { return watch_.latest(); }
   // Runs the load until all replicas have reported, or until the timeout. Returns the reports that arrived.
   BenchWatch::Reports ask() {
     const std::size_t question = watch_.ask();
@@ -139,20 +143,27 @@ std::string strategy_text(const bench::Attack& attack, SequenceNumber from, cons
 Clock::time_point await_attack(Course& course, AttackerProcess* attacker, const bench::Attack& attack,
                                SequenceNumber from, const BenchTiming& timing, const ProtocolSettings& protocol) {
   constexpr int kRoundTripsToPrepare = 64 * 5;  // `far-behind` first sends 64 requests, one after the other
+  const SequenceNumber last_honest(from.value > protocol.pipeline ? from.value - protocol.pipeline : 1);
+  course.expect_slot(last_honest);
   const Clock::time_point deadline = Clock::now() + kAttackerPatience + kRoundTripsToPrepare * course.round_trip();
   while (attacker != nullptr && !attacker->is_ready()) {
     if (Clock::now() >= deadline) throw ExperimentFailed("the attacker was not ready in time");
     course.run_for(bench::Timeline::kBucket / 4);
   }
   course.run_for(timing.warm_up);
-  if (latest_view(course.ask()) > 0) throw ExperimentFailed("the primary was replaced before its attack began");
+  course.ask_in_passing();
   Clock::time_point begun;
   if (attack.is_told_strategy()) {
-    const std::uint64_t last_honest = from.value > protocol.pipeline ? from.value - protocol.pipeline : 1;
-    begun = course.run_until_slot(SequenceNumber(last_honest));
+    begun = course.run_until_expected_slot();
   } else {
     course.run_for(kLeadWindows * timing.window);
     begun = Clock::now();
+  }
+  for (const auto& [id, report] : course.latest_reports()) {
+    // The load may have reached the first lie sooner than planned.
+    const bool may_have_lied = attack.is_told_strategy() && report.executed >= last_honest;
+    if (report.view.value > 0 && !may_have_lied)
+      throw ExperimentFailed("the primary was replaced before its attack began");
   }
   if (attacker != nullptr) attacker->attack();
   return begun;
@@ -189,7 +200,9 @@ void attack_under_load(bench::AttackResult& result, Course& course, const Harbor
   const Clock::time_point attacked = await_attack(course, attacker ? &*attacker : nullptr, result.attack,
                                                   first_lie(timing, result.fault_free), timing, protocol);
   const Consumption consumption(course.group(), attacker ? attacker->pid() : course.group().processes().at(*liar));
-  const milliseconds time = timing.window * timing.windows + 2 * milliseconds(protocol.view_change_timeout_ms);
+  const milliseconds timeout =
+      std::max(milliseconds(protocol.view_change_timeout_ms), pbft::kRoundTripsOfTimeout * course.round_trip());
+  const milliseconds time = timing.window * timing.windows + 2 * timeout;
   course.run_for(result.attack.needs_newcomers ? time / 2 : time);
   if (result.attack.needs_newcomers) let_newcomers_in(result, course, harbor, time / 2);
   const Clock::time_point end = Clock::now();
