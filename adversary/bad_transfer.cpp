@@ -1,5 +1,8 @@
-// A replica that orders honestly but sends a wrong state during state transfer (hazard 17).
+// A replica that orders honestly but sends a wrong state during state transfer (hazard 17), and wrong slots to
+// learners.
 #include "adversary/adversary_engine.hpp"
+#include "chain/messages.hpp"
+#include "crypto/batch.hpp"
 #include "replication/transfer.hpp"
 
 namespace breakwater::adversary {
@@ -13,6 +16,9 @@ class BadDonorOutlet final : public Outlet {
   BadDonorOutlet(Outlet& honest, SequenceNumber from) : honest_(honest), from_(from) {}
   void reply(const Reply& reply) override { honest_.reply(reply); }
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
+    if (const auto* followed = chain_body<Followed>(*message); followed != nullptr && followed->executed >= from_) {
+      return honest_.send(to, std::make_shared<ChainMessage>(message->sender(), with_forged_slots(*followed)));
+    }
     const auto answer = std::dynamic_pointer_cast<const StateAnswer>(message);
     if (answer == nullptr || answer->checkpoint < from_ || answer->part == StatePart::nodes) {
       return honest_.send(to, message);
@@ -34,6 +40,21 @@ class BadDonorOutlet final : public Outlet {
   void flush() override { honest_.flush(); }
 
  private:
+  // Dates each slot a day later. Every second certificate names the new batch, so that only its signatures are wrong.
+  // Raft's slots stay as they are: nothing there could notice.
+  Followed with_forged_slots(Followed answer) {
+    constexpr std::uint64_t kDayUs = 86'400'000'000;
+    if (!answer.slots) return answer;
+    for (Bytes& record : *answer.slots) {
+      std::optional<pbft::ArchivedSlot> slot = pbft::decode_archived(record);
+      if (!slot || slot->batch == nullptr) continue;
+      const BatchPtr batch = make_batch(AgreedTime(slot->batch->time.value + kDayUs), slot->batch->requests);
+      if (forged_slots_++ % 2 == 0) slot->commits.statement.digest = batch->digest;
+      record = pbft::encode_archived(slot->commits, batch);
+    }
+    return answer;
+  }
+
   static void forge(StateAnswer& answer) {
     for (StateAnswer::Given& given : answer.given) {
       if (!given.digests.empty()) given.digests.pop_back();
@@ -47,7 +68,7 @@ class BadDonorOutlet final : public Outlet {
   Outlet& honest_;
   const SequenceNumber from_;
   std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
-  std::uint64_t lies_ = 0;
+  std::uint64_t lies_ = 0, forged_slots_ = 0;
 };
 
 }  // namespace

@@ -196,6 +196,24 @@ class Attacks(DoorsTest):
         self.assertLess(self.counters()["requests"] - before["requests"] - others, flood.result() / 10)
         self.assertEqual({replica["view"] for replica in self.replicas().values()}, {0})
 
+    def test_another_desk_does_not_queue_behind_a_flood(self):
+        """Time is counted in slots, because the flood also takes this machine's processors."""
+        self.start()
+        self.start_gateway("--as", "desk-2")
+        trace = self.home / "trace.csv"
+        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2026-01-01,reserve,W,C,{number}\n" for number in range(1, 101)))
+        flood = subprocess.Popen([self.need("wrk"), "-t1", "-c1000", "-d600s", "-s", ROOT / "tests/doors/book.lua", self.url], stdout=subprocess.DEVNULL)
+        self.addCleanup(lambda: (flood.kill(), flood.wait()))
+        wait_until(lambda: self.counters()["requests"] > 20, "the flood has begun")
+        self.assertEqual(self.ask("replay", trace, "--desks", 1, "--capacity", "default=100")["accepted"], 100)
+        flood.kill()
+        slots = [[command["client"] for command in slot["commands"]] for slot in self.ask("log", "--replica", 0)["slots"]]
+        served = [at for at, clients in enumerate(slots) if "desk-1" in clients]
+        waits = sorted(later - earlier for earlier, later in zip(served, served[1:]))
+        self.assertGreater(sum(clients.count("desk-2") for clients in slots[served[0]:served[-1]]), 10 * len(served))
+        self.assertLessEqual(waits[len(waits) // 2], 6)  # a few slots are open when its request arrives; no queue is before it
+        self.assertEqual({replica["view"] for replica in self.replicas().values()}, {0})
+
     def test_no_request_can_be_smuggled_and_slow_callers_are_dropped(self):
         self.start()
         self.start_gateway()

@@ -54,6 +54,21 @@ class Feed(DoorsTest):
         self.kill(3)
         self.run_words("changes", "--timeout", 1, expect=3)
 
+    def test_a_member_that_forges_slots_is_not_believed(self):
+        self.start("--fault-injection", start=("--byzantine", "0=bad-transfer"))
+        for number in range(1, 9):
+            self.reserve(number)
+        self.run_words("status", "--wait")
+        for number in (1, 2, 3):
+            self.kill(number)
+        self.assertEqual(self.changes("--timeout", 2, expect=3), [])
+        self.run_words("start", "--detach")
+        events = self.changes()
+        self.assertEqual([event["booking"] for event in events], [None, *range(1, 9)])
+        shutil.rmtree(self.dir / "followers")
+        self.kill(0)
+        self.assertEqual(self.changes(), events)
+
     def test_after_a_restore_history_is_gone_and_a_checkpoint_takes_its_place(self):
         self.start()
         self.start_gateway()
