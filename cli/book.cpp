@@ -17,12 +17,8 @@ namespace {
 constexpr auto kFirstLook = std::chrono::milliseconds(300);  // without an answer by then, check the processes
 
 // The state of a request.
-struct Answer {
-  RequestNumber sent;                     // 0 if nothing was sent
-  std::optional<Outcome> outcome;         // empty if the wait was cut short
+struct Answer : Awaited {
   std::optional<booking::Result> result;  // what the group decided, if that is known
-
-  bool is_sent() const { return sent.value != 0; }
 };
 
 std::optional<booking::Result> result_of(const Outcome& outcome) {
@@ -30,25 +26,10 @@ std::optional<booking::Result> result_of(const Outcome& outcome) {
   return booking::decode_result(outcome.results[0]);
 }
 
-// Waits until there is an outcome, the user interrupts, or no replica is left to answer.
 Answer ask(const Harbor& harbor, HarborClient& client, const booking::Command& command,
            Client::Clock::duration timeout) {
-  Answer answer;
-  client.submit({booking::encode(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
-  const Client::Clock::time_point look = Client::Clock::now() + kFirstLook;
-  bool has_looked = false;
-  while (!answer.outcome && !was_interrupted()) {
-    pump({&client});
-    answer.sent = std::max(answer.sent, client.client().first_outstanding());
-    if (has_looked || Client::Clock::now() < look) continue;
-    has_looked = true;
-    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(harbor)) break;
-  }
-  if (answer.outcome) {
-    answer.sent = std::max(answer.sent, answer.outcome->number);
-    answer.result = result_of(*answer.outcome);
-  }
-  return answer;
+  const Awaited awaited = send_and_wait(harbor, client, booking::encode(command), timeout);
+  return {awaited, awaited.outcome ? result_of(*awaited.outcome) : std::nullopt};
 }
 
 // The flags of `book show` that tell whether a command happened. Empty if the command is itself a question.
@@ -219,6 +200,22 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
 }
 
 }  // namespace
+
+Awaited send_and_wait(const Harbor& harbor, HarborClient& client, Bytes command, Client::Clock::duration timeout) {
+  Awaited answer;
+  client.submit({std::move(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
+  const Client::Clock::time_point look = Client::Clock::now() + kFirstLook;
+  bool has_looked = false;
+  while (!answer.outcome && !was_interrupted()) {
+    pump({&client});
+    answer.sent = std::max(answer.sent, client.client().first_outstanding());
+    if (has_looked || Client::Clock::now() < look) continue;
+    has_looked = true;
+    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(harbor)) break;
+  }
+  if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
+  return answer;
+}
 
 int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
          const booking::Command& command) {

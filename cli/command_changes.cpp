@@ -83,7 +83,7 @@ class ChangeReader {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::chrono::milliseconds kPause{10}, kBetweenHeartbeats{5000};
+  static constexpr std::chrono::milliseconds kPause{10};
   static constexpr std::size_t kPageBytes = std::size_t{256} * 1024;
 
   static int fail(int code, const std::string& line) {
@@ -146,7 +146,7 @@ class ChangeReader {
 
   void beat(feed::EventId end, bool is_connected) {
     if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
-    next_heartbeat_ = Clock::now() + kBetweenHeartbeats;
+    next_heartbeat_ = Clock::now() + feed::kBetweenHeartbeats;
     std::cout << feed::heartbeat_json(end, is_connected) << std::endl;
   }
 

@@ -3,9 +3,11 @@
 #include <memory>
 
 #include "chain/commands.hpp"
+#include "cli/book.hpp"
 #include "cli/commands.hpp"
 #include "cli/output.hpp"
 #include "cli/receipt_keeper.hpp"
+#include "harbor/interrupts.hpp"
 #include "replication/printable.hpp"
 
 namespace breakwater::cli {
@@ -20,15 +22,15 @@ int send_text(const GlobalOptions& options, const SendArguments& a) {
   if (a.text.empty() || a.text.size() > kMaxCommandBytes || is_group_command(as_bytes(a.text)))
     throw UserError("a command is text of 1 to " + std::to_string(kMaxCommandBytes) + " bytes");
   const Harbor harbor = open_harbor(options.harbor());
+  catch_interrupts();
   std::optional<ReceiptKeeper> receipt;
   if (!a.receipt.empty()) receipt.emplace(harbor, a.receipt);
   HarborClient client(harbor, a.as, nullptr, HarborClient::kOne);
   if (receipt) receipt->ask(client);
-  std::optional<Outcome> outcome;
-  client.submit({to_bytes(a.text)}, options.timeout_or(30), [&](const Outcome& given) { outcome = given; });
-  while (!outcome) pump({&client});
-  const bool is_sent = outcome->number.value != 0;
-  if (outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
+  const Awaited awaited = send_and_wait(harbor, client, to_bytes(a.text), options.timeout_or(30));
+  const std::optional<Outcome>& outcome = awaited.outcome;
+  const bool is_sent = awaited.is_sent();
+  if (!outcome || outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
     if (options.json)
       print_json({{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", is_sent}});
     else if (is_sent) std::cout << "unknown: it may have happened, or may still happen\n";

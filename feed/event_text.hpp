@@ -1,6 +1,7 @@
 // Events as JSON. Reads are the gateway's hot path, so this text is joined by hand.
 #pragma once
 
+#include <chrono>
 #include <compare>
 #include <string>
 
@@ -45,5 +46,6 @@ std::optional<std::uint64_t> parse_number(std::string_view digits);
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
 // Says that all events up to `end` have been told.
 std::string heartbeat_json(EventId end, bool is_connected);
+inline constexpr std::chrono::seconds kBetweenHeartbeats{5};
 
 }  // namespace breakwater::feed

@@ -22,11 +22,6 @@ constexpr ReplicaId kSelf(kUnnamedLearner);
 constexpr auto kTimeToAnswer = std::chrono::milliseconds(700), kTimeAlone = std::chrono::milliseconds(2000);
 constexpr auto kBetweenTries = std::chrono::seconds(1);
 
-AgreedTime wall_time() {
-  return AgreedTime(
-      std::chrono::duration_cast<std::chrono::microseconds>(kSystemClocks.wall().time_since_epoch()).count());
-}
-
 std::string following_client(const Harbor& harbor, const std::string& given) {
   for (const ClientRole role : {ClientRole::reader, ClientRole::operator_role}) {
     const auto name = given.empty() ? client_here(harbor.dir, harbor.config.clients, role) : given;
@@ -80,7 +75,7 @@ class Follower::Inner {
   Checkpoint checkpoint() const {
     return ledger_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
       const std::lock_guard lock(mutex_);
-      const AgreedTime now = wall_time();
+      const AgreedTime now = kSystemClocks.wall_time();
       Checkpoint state{progress_.restores.end_of(slot), ""};
       machine.tell_state(
           [&](const booking::Event& event) { state.lines += event_json(event, {slot}, now, owner_of(event)) + "\n"; });
@@ -254,7 +249,7 @@ class Follower::Inner {
     publish();
     if (now < next_try_ || is_stopping_) return !is_stopping_;
     const std::optional<AgreedTime> expiry = ledger_.next_expiry();
-    if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < wall_time()) {
+    if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
       next_try_ = now + kBetweenTries;
       alarm_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Teller::Answer&) {});
     }

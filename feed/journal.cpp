@@ -96,7 +96,7 @@ Journal::Page Journal::read(EventId after, std::size_t bytes, bool whole_slots) 
   Page page{.lines = {}, .end = after};
   in_transaction([&] {
     const Span kept = span();
-    page.is_gone = after < EventId{kept.gone_to} && kept.gone_to > 0;
+    page.is_gone = kept.has_lost(after);
     if (page.is_gone) return;
     page.end = std::max(after, EventId{kept.last});
     std::size_t taken = 0;

@@ -19,6 +19,8 @@ class Journal {
   struct Span {
     std::uint64_t gone_to = 0, last = 0;
     std::uint64_t line = 0;  // the latest one (feed/restores.hpp)
+    // True if some events after that place are no longer kept.
+    bool has_lost(EventId after) const { return gone_to > 0 && after < EventId{gone_to}; }
     bool operator==(const Span&) const = default;
   };
   Span span();

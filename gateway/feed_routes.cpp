@@ -10,7 +10,6 @@ namespace breakwater::gateway {
 namespace {
 
 constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
-constexpr std::chrono::seconds kBetweenHeartbeats{5};
 
 struct Feed {
   Mirror& mirror;
@@ -53,11 +52,11 @@ class EventStream {
   }
 
   std::optional<std::string> heartbeat() {
-    if (at_ < feed::EventId{progress().span.gone_to} && progress().span.gone_to > 0) return std::nullopt;
+    if (progress().span.has_lost(at_)) return std::nullopt;
     at_ = std::max(at_, feed::EventId{progress().span.last});
     const auto now = std::chrono::steady_clock::now();
     if (now < next_heartbeat_) return "";
-    next_heartbeat_ = now + kBetweenHeartbeats;
+    next_heartbeat_ = now + feed::kBetweenHeartbeats;
     is_over_ = !follows_;
     return framed(feed::heartbeat_json(progress().restores.end_of(progress().span.last), progress().is_connected));
   }
@@ -106,7 +105,7 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
     const feed::Journal::Span& span = feed->mirror.progress().span;
     const std::optional<feed::EventId> place = feed->mirror.progress().restores.place_of(*after);
     if (!place) return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
-    if (span.gone_to > 0 && *place < feed::EventId{span.gone_to})
+    if (span.has_lost(*place))
       return respond(
           gone(*feed, "history_gone", "the events up to slot " + std::to_string(span.gone_to) + " are no longer kept"));
     respond({200,

@@ -3,12 +3,18 @@
 
 #include <chrono>
 
+#include "replication/ids.hpp"
+
 namespace breakwater {
 
 // Any thread may call these.
 struct Clocks {
   std::chrono::steady_clock::time_point (*steady)();
   std::chrono::system_clock::time_point (*wall)();
+
+  AgreedTime wall_time() const {
+    return AgreedTime(std::chrono::duration_cast<std::chrono::microseconds>(wall().time_since_epoch()).count());
+  }
 };
 
 inline constexpr Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },

@@ -31,12 +31,6 @@ std::string mend_of_a_lost_store(const NodeParts& parts) {
   return "run: " + rejoin_command(parts.store.where(), parts.self);
 }
 
-AgreedTime wall_clock(const Clocks& clocks) {
-  const auto since_epoch = clocks.wall().time_since_epoch();
-  return AgreedTime(
-      static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count()));
-}
-
 }  // namespace
 
 Node::Node(NodeParts parts)
@@ -276,7 +270,7 @@ std::expected<void, StoreError> Node::tick() {
   if (const auto echo = pace_meter_.tick(parts_.clocks.steady()); echo && votes())
     parts_.host.outlet().send_frame(echo->first, encode_frame(echo->second));
   replica_.check_late(parts_.host.kit().authenticator());
-  parts_.succession.tick(wall_clock(parts_.clocks));
+  parts_.succession.tick(parts_.clocks.wall_time());
   auto done = perform();
   if (!done) return done;
   const EngineStatus status = replica_.status();
