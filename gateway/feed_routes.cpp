@@ -1,6 +1,7 @@
 // The change feed over HTTP. A stream holds only its place, and gets the next page when it has taken the last one.
 #include <iostream>
 
+#include "gateway/long_texts.hpp"
 #include "gateway/reads.hpp"
 #include "harbor/user_error.hpp"
 #include "replication/printable.hpp"
@@ -15,9 +16,13 @@ struct Feed {
   Mirror& mirror;
   feed::Journal journal{mirror.follower().journal_file()};
   // All callers share one checkpoint, because it may be large. It is made again only when it is old.
-  std::shared_ptr<const feed::Follower::Checkpoint> checkpoint = {};
-  std::chrono::steady_clock::time_point checkpoint_until = {};
-  std::uint64_t checkpoint_line = 0;
+  struct Checkpoint {
+    std::shared_ptr<LongTexts::Text> text;  // its last line is a heartbeat
+    std::uint64_t slot, line;
+    std::chrono::steady_clock::time_point until;
+  };
+  std::optional<Checkpoint> checkpoint = {};
+  LongTexts texts = {};  // also earlier checkpoints, while callers read them
 };
 
 class EventStream {
@@ -68,25 +73,21 @@ class EventStream {
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 
-const feed::Follower::Checkpoint& recent_checkpoint(Feed& feed) {
+const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
   constexpr std::chrono::seconds kLasts{60};
   const auto now = std::chrono::steady_clock::now();
   const feed::Journal::Span& span = feed.mirror.progress().span;
-  const auto is_usable = [&](std::uint64_t slot) {
-    return feed.checkpoint_line == span.line && slot >= span.gone_to &&
-           (slot == span.last || now < feed.checkpoint_until);
-  };
-  if (feed.checkpoint && is_usable(feed.checkpoint->end.slot)) return *feed.checkpoint;
+  std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
+  if (kept && kept->line == span.line && kept->slot >= span.gone_to && (kept->slot == span.last || now < kept->until))
+    return *kept;
+  kept.reset();
   feed::Follower::Checkpoint made = feed.mirror.follower().checkpoint();
   made.lines += feed::heartbeat_json(made.end, feed.mirror.progress().is_connected) + "\n";
-  feed.checkpoint = std::make_shared<const feed::Follower::Checkpoint>(std::move(made));
-  feed.checkpoint_until = now + kLasts;
-  feed.checkpoint_line = span.line;
-  return *feed.checkpoint;
+  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, now + kLasts});
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
-  const std::uint64_t slot = recent_checkpoint(feed).end.slot;
+  const std::uint64_t slot = recent_checkpoint(feed).slot;
   return problem(410, reason, why + "; read /v1/checkpoint, and go on from its last line",
                  ",\"checkpoint\":" + feed::JsonObject().text("url", "/v1/checkpoint").number("slot", slot).close());
 }
@@ -117,16 +118,9 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
   });
 }
 
-// Its last line is a heartbeat. A caller that reads so slowly that the checkpoint is replaced does not get that line.
 HttpResponse checkpoint_of(Feed& feed) {
-  const std::uint64_t slot = recent_checkpoint(feed).end.slot;
-  const auto more = [shared = std::weak_ptr(feed.checkpoint),
-                     sent = std::size_t{0}]() mutable -> std::optional<std::string> {
-    const auto checkpoint = shared.lock();
-    if (checkpoint == nullptr || sent >= checkpoint->lines.size()) return std::nullopt;
-    return checkpoint->lines.substr(std::exchange(sent, sent + kFeedPageBytes), kFeedPageBytes);
-  };
-  return {200, "application/jsonl", "", {}, slot, more};
+  const Feed::Checkpoint& checkpoint = recent_checkpoint(feed);
+  return LongTexts::response("application/jsonl", checkpoint.text, checkpoint.slot);
 }
 
 }  // namespace

@@ -1,8 +1,7 @@
 #include "gateway/reads.hpp"
 
-#include <ranges>
-
 #include "gateway/answers.hpp"
+#include "gateway/long_texts.hpp"
 
 namespace breakwater::gateway {
 
@@ -26,44 +25,22 @@ void look_when_new(Mirror& mirror, const Call& call, Look look) {
   });
 }
 
-// A list takes long to make, so it is made once for each slot. All callers share a long one, and take it in pages.
+// A list takes long to make, so it is made once for each slot.
 class Lists {
  public:
   // An empty name stands for the list of all voyages. `line` is the follower's (feed/restores.hpp).
   HttpResponse of(const std::string& name, const booking::BookingMachine& machine, std::uint64_t slot,
                   std::uint64_t line) {
     if (std::exchange(made_for_, {slot, line}) != std::pair(slot, line)) made_.clear();
-    std::shared_ptr<std::string> text = made_.contains(name) ? made_.at(name) : nullptr;
-    if (text == nullptr || text->empty()) {
-      HttpResponse response = name.empty() ? all(machine, slot) : one(name, machine, slot);
-      if (response.status != 200) return response;
-      text = made_[name] = std::make_shared<std::string>(std::move(response.body));
-      if (is_long(*text)) make_room_for(text);
-    }
-    if (!is_long(*text)) return {200, "application/json", *text, {}, slot};
-    const auto more = [text, sent = std::size_t{0}]() mutable -> std::optional<std::string> {
-      if (sent >= text->size()) return std::nullopt;
-      return text->substr(std::exchange(sent, sent + kPageBytes), kPageBytes);
-    };
-    return {200, "application/json", "", {{"Content-Length", std::to_string(text->size())}}, slot, more};
+    const auto made = made_.find(name);
+    if (made != made_.end() && !made->second->bytes.empty()) return LongTexts::response(kType, made->second, slot);
+    HttpResponse response = name.empty() ? all(machine, slot) : one(name, machine, slot);
+    if (response.status != 200) return response;
+    return LongTexts::response(kType, made_[name] = texts_.add(std::move(response.body)), slot);
   }
 
  private:
-  static constexpr std::size_t kMostBytes = std::size_t{64} << 20, kPageBytes = std::size_t{16} * 1024;
-  static bool is_long(const std::string& text) { return text.size() > 2 * kPageBytes; }
-
-  // Empties the oldest lists. Their callers get fewer bytes than Content-Length has promised.
-  void make_room_for(const std::shared_ptr<std::string>& text) {
-    std::size_t bytes = text->size();
-    for (const std::weak_ptr<std::string>& held : long_ones_ | std::views::reverse) {
-      const std::shared_ptr<std::string> older = held.lock();
-      if (older == nullptr) continue;
-      bytes += older->size();
-      if (bytes > kMostBytes) std::string().swap(*older);
-    }
-    std::erase_if(long_ones_, [](const auto& held) { return held.expired() || held.lock()->empty(); });
-    long_ones_.push_back(text);
-  }
+  static constexpr const char* kType = "application/json";
 
   static HttpResponse all(const booking::BookingMachine& machine, std::uint64_t slot) {
     std::string voyages = "[";
@@ -79,9 +56,8 @@ class Lists {
   }
 
   std::pair<std::uint64_t, std::uint64_t> made_for_;
-  std::map<std::string, std::shared_ptr<std::string>> made_;
-  std::vector<std::weak_ptr<std::string>>
-      long_ones_;  // also of earlier slots, while callers read them; the oldest first
+  std::map<std::string, std::shared_ptr<LongTexts::Text>> made_;
+  LongTexts texts_;  // also of earlier slots, while callers read them
 };
 
 void get_booking(Mirror& mirror, const Call& call) {

@@ -79,7 +79,6 @@ void Shop::open_tellers(HttpServer& server, const Options& options) {
   desk_.emplace(TellerOptions{options.harbor, desk, options.patience});
   if (harbor.config.client_named(desk)->second.role == ClientRole::reader)
     throw UserError("--as " + desk + ": a reader cannot book; name a desk");
-  probe_.emplace(TellerOptions{options.harbor, desk, options.probe_patience});
   notary_.emplace(TellerOptions{options.harbor, desk, options.patience, false, true});
   if (!options.office.empty()) {
     office_.emplace(TellerOptions{options.harbor, options.office, options.patience, false});
@@ -91,9 +90,9 @@ void Shop::open_tellers(HttpServer& server, const Options& options) {
 }
 
 HttpResponse Shop::readiness() {
-  if (!probe_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
+  if (!desk_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
   const auto until = std::chrono::steady_clock::now() + probe_patience_;
-  const Teller::Answer answer = probe_->ask(booking::CheckFence{"breakwater-trial", 0});
+  const Teller::Answer answer = desk_->ask(booking::CheckFence{"breakwater-trial", 0}, probe_patience_);
   if (answer.fate != Teller::Fate::executed)
     return unavailable(answer.why, "a command of the gateway's desk was not answered; run 'breakwater doctor'");
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {

@@ -32,7 +32,7 @@ class Shop {
 
   std::chrono::milliseconds probe_patience_;
   std::optional<Mirror> mirror_;
-  std::optional<Teller> desk_, probe_, notary_, office_;
+  std::optional<Teller> desk_, notary_, office_;
   std::vector<Route> routes_;
 };
 

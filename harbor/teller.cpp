@@ -59,8 +59,7 @@ class Teller::Inner {
         if (has_quorum()) had_quorum_at_ = Clock::now();
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
         give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
-        // The client's key may have been replaced.
-        if (under_way_.empty() && Clock::now() > had_quorum_at_ + kReconnect) client_.reset();
+        if (Clock::now() > had_quorum_at_ + kReconnect) look_for_new_key();
       } catch (const UserError&) {  // the harbor's files cannot be used now; the next order tries again
         end_all("no_key");
       }
@@ -78,9 +77,18 @@ class Teller::Inner {
   }
 
   void connect() {
-    client_.emplace(open_harbor(options_.harbor), options_.client, nullptr, 16);
+    const Harbor harbor = open_harbor(options_.harbor);
+    keys_ = keys_of_client(harbor, options_.client);
+    client_.emplace(harbor, options_.client, nullptr, 16);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
     had_quorum_at_ = Clock::now();
+  }
+
+  // With a key that was replaced, the requests under way would never get an answer.
+  void look_for_new_key() {
+    had_quorum_at_ = Clock::now();
+    if (under_way_.empty() || keys_of_client(open_harbor(options_.harbor), options_.client) != keys_)
+      hang_up("no_quorum");
   }
 
   // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
@@ -152,9 +160,13 @@ class Teller::Inner {
     tell_all(late, {Fate::not_sent, why});
   }
 
-  void end_all(const std::string& why) {
+  void hang_up(const std::string& why) {
     client_.reset();
     for (const Bundle& bundle : std::exchange(under_way_, {})) tell_all(bundle, {Fate::unknown, why});
+  }
+
+  void end_all(const std::string& why) {
+    hang_up(why);
     give_up(Clock::time_point::max(), why);
   }
 
@@ -165,6 +177,7 @@ class Teller::Inner {
   std::condition_variable has_news_;
   std::list<Bundle> under_way_;
   std::optional<HarborClient> client_;
+  SecretKeys keys_;  // that `client_` uses
   Clock::time_point had_quorum_at_, last_sent_;
   std::thread thread_;
 };
@@ -183,11 +196,20 @@ Teller::~Teller() = default;
 
 void Teller::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
 
-Teller::Answer Teller::ask(std::vector<Bytes> commands) {
-  const auto answer = std::make_shared<std::promise<Answer>>();
-  std::future<Answer> later = answer->get_future();
-  send(std::move(commands), [answer](Answer given) { answer->set_value(std::move(given)); });
-  return later.get();
+namespace {
+std::future<Teller::Answer> answer_of(Teller& teller, std::vector<Bytes> commands) {
+  const auto answer = std::make_shared<std::promise<Teller::Answer>>();
+  std::future<Teller::Answer> later = answer->get_future();
+  teller.send(std::move(commands), [answer](Teller::Answer given) { answer->set_value(std::move(given)); });
+  return later;
+}
+}  // namespace
+
+Teller::Answer Teller::ask(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
+
+Teller::Answer Teller::ask(const booking::Command& command, std::chrono::milliseconds patience) {
+  std::future<Answer> later = answer_of(*this, {booking::encode(command)});
+  return later.wait_for(patience) == std::future_status::ready ? later.get() : Answer{Fate::unknown, "no_quorum"};
 }
 
 }  // namespace breakwater

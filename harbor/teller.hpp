@@ -52,6 +52,8 @@ class Teller {
   void send(std::vector<Bytes> commands, Done done);
   // These wait for the answer.
   Answer ask(std::vector<Bytes> commands);
+  // It waits at most for `patience`. The fate is then unknown.
+  Answer ask(const booking::Command& command, std::chrono::milliseconds patience);
   Answer ask(const booking::Command& command) { return ask(std::vector<Bytes>{booking::encode(command)}); }
 
  private:

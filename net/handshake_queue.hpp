@@ -10,27 +10,27 @@
 namespace breakwater {
 
 // A step costs one or two key exchanges, and anybody can trigger one. So steps are rate-limited. Lanes take turns in
-// the order of their arrival, and familiar ones get every second step. Within a lane the newest connection goes first,
+// the order of their arrival, and favoured ones get every second step. Within a lane the newest connection goes first,
 // because in a flood the oldest is displaced before its second step. No sockets; one thread.
 class HandshakeQueue {
  public:
   using Clock = std::chrono::steady_clock;
   using Lane = std::pair<std::string, bool>;  // the address, and whether the first step is done
 
-  void add(const Lane& lane, Connections::Id id, bool is_familiar = false) {
+  void add(const Lane& lane, Connections::Id id, bool is_favoured = false) {
     const auto [found, is_new] = lanes_.try_emplace(lane);
     Waiting& waiting = found->second;
-    if (is_new) waiting = {{}, is_familiar, turns_[is_familiar].insert(turns_[is_familiar].end(), lane)};
-    if (waiting.is_familiar != is_familiar) {
-      turns_[is_familiar].splice(turns_[is_familiar].end(), turns_[waiting.is_familiar], waiting.turn);
-      waiting.is_familiar = is_familiar;
+    if (is_new) waiting = {{}, is_favoured, turns_[is_favoured].insert(turns_[is_favoured].end(), lane)};
+    if (waiting.is_favoured != is_favoured) {
+      turns_[is_favoured].splice(turns_[is_favoured].end(), turns_[waiting.is_favoured], waiting.turn);
+      waiting.is_favoured = is_favoured;
     }
     waiting.ids.insert(id);
   }
   void remove(const Lane& lane, Connections::Id id) {
     const auto found = lanes_.find(lane);
     if (found == lanes_.end() || found->second.ids.erase(id) == 0 || !found->second.ids.empty()) return;
-    turns_[found->second.is_familiar].erase(found->second.turn);
+    turns_[found->second.is_favoured].erase(found->second.turn);
     lanes_.erase(found);
   }
 
@@ -50,8 +50,8 @@ class HandshakeQueue {
   std::optional<Connections::Id> take(Clock::time_point now) {
     if (now < due()) return std::nullopt;
     due_ = std::max(due_, now - kSecond) + kBetweenSteps;
-    if (!turns_[!was_familiar_].empty()) was_familiar_ = !was_familiar_;
-    std::list<Lane>& turns = turns_[was_familiar_];
+    if (!turns_[!was_favoured_].empty()) was_favoured_ = !was_favoured_;
+    std::list<Lane>& turns = turns_[was_favoured_];
     const Lane lane = turns.front();
     turns.splice(turns.end(), turns, turns.begin());
     const Connections::Id id = *lanes_.at(lane).ids.rbegin();
@@ -74,12 +74,12 @@ class HandshakeQueue {
   static constexpr Clock::duration kSecond = std::chrono::seconds(1), kBetweenSteps = kSecond / kHandshakeStepsPerS;
   struct Waiting {
     std::set<Connections::Id> ids;
-    bool is_familiar;
+    bool is_favoured;
     std::list<Lane>::iterator turn;
   };
   std::map<Lane, Waiting> lanes_;
-  std::list<Lane> turns_[2];  // of the other lanes, and of the familiar ones
-  bool was_familiar_ = false;
+  std::list<Lane> turns_[2];  // of the other lanes, and of the favoured ones
+  bool was_favoured_ = false;
   Clock::time_point due_;
 };
 

@@ -31,12 +31,19 @@ Knock read_knock(ByteView bytes, const CurvePublicKey& transient) {
   return {client, transient, Bytes(box.begin(), box.end())};
 }
 
-bool KnockChecker::is_genuine(const Knock& knock, const CurveSecretKey& server) {
-  const auto [entry, is_new] = shared_.try_emplace(knock.client);
-  std::optional<BoxKey>& shared = entry->second;
+bool KnockChecker::takes(const Knock& knock, const CurveSecretKey& server, Clock::time_point now) {
+  const auto [entry, is_new] = knockers_.try_emplace(knock.client);
+  auto& [shared, next_knock] = entry->second;
   if (is_new) shared = BoxKey::between(knock.client, server);
-  const std::optional<Bytes> text = shared ? shared->open(nonce_for(knock.transient), knock.box) : std::nullopt;
-  return text && std::ranges::equal(*text, text_for(knock.transient));
+  if (!shared || now < next_knock) return false;
+  const std::optional<Bytes> text = shared->open(nonce_for(knock.transient), knock.box);
+  if (!text || !std::ranges::equal(*text, text_for(knock.transient))) return false;
+  next_knock = now + std::chrono::seconds(1);
+  return true;
+}
+
+void KnockChecker::has_come_in(const CurvePublicKey& client) {
+  if (const auto found = knockers_.find(client); found != knockers_.end()) found->second.next_knock = {};
 }
 
 }  // namespace breakwater

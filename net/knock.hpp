@@ -1,6 +1,7 @@
 // Lets a port recognise an admitted key in a flood of handshakes, without a key exchange. Internal to net/.
 #pragma once
 
+#include <chrono>
 #include <map>
 
 #include "crypto/box.hpp"
@@ -22,11 +23,20 @@ Knock read_knock(ByteView bytes, const CurvePublicKey& transient);
 // Checks the knocks at one server key. Each client key costs one key exchange, the first time. One thread.
 class KnockChecker {
  public:
+  using Clock = std::chrono::steady_clock;
+
+  // Whether the knock is genuine and counts. Its owner may waste the turn, and an eavesdropper may repeat it. So after
+  // one that counts, the key's knocks mean nothing for a second, or until that connection has come in.
   // The caller guarantees that `knock.client` is admitted; that bounds the memory and the work.
-  bool is_genuine(const Knock& knock, const CurveSecretKey& server);
+  bool takes(const Knock& knock, const CurveSecretKey& server, Clock::time_point now);
+  void has_come_in(const CurvePublicKey& client);
 
  private:
-  std::map<CurvePublicKey, std::optional<BoxKey>> shared_;
+  struct Knocker {
+    std::optional<BoxKey> shared;
+    Clock::time_point next_knock;
+  };
+  std::map<CurvePublicKey, Knocker> knockers_;
 };
 
 }  // namespace breakwater

@@ -193,14 +193,16 @@ bool Door::takes_knock(Id id, Connection& connection) {
   const std::optional<Knock> knock = connection.knocker ? std::nullopt : connection.channel.knock();
   const auto admitted = knock ? rules_.admitted.find(knock->client) : rules_.admitted.end();
   if (admitted == rules_.admitted.end() || admitted->second == Connections::kGuests) return false;
-  if (!knocks_.is_genuine(*knock, keys_.secret_key)) return false;
+  if (!knocks_.takes(*knock, keys_.secret_key, Clock::now())) return false;
   handshakes_.remove(connection.lane(), id);
   connection.knocker = admitted->second;
   return true;
 }
 
+// When hundreds knock at once, those that have begun must be able to finish.
 void Door::queue_step(Id id, Connection& connection) {
-  queue_of(connection).add(connection.lane(), id, familiar_.contains(connection.address));
+  if (connection.knocker) knocked_.add(connection.lane(), id, connection.channel.has_answered_hello());
+  else handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
 }
 
 // A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
@@ -252,6 +254,7 @@ void Door::shake_hands(Id id) {
 void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
   connection.is_retired = false;
+  if (connection.knocker == owner) knocks_.has_come_in(connection.channel.peer());
   if (buffers_grow()) connection.tcp.let_buffer_grow();
   keep_pace(connection);
   if (connection.is_guest()) {

@@ -107,7 +107,7 @@ bool Link::talks_back() {
 
 void Link::hang_up() {
   if (connect_at_) return;
-  knocks_ = !has_opened_;
+  knocks_ = !has_opened_ && !knocks_;  // by turns, because each of the two queues may be the full one
   has_opened_ = false;
   channel_.reset();
   has_ended_ = false;

@@ -71,7 +71,7 @@ class Link {
   StreamSocket::Route route_ = 0;
   TcpConnection tcp_;
   bool has_opened_ = false;  // this attempt has finished its handshake
-  bool knocks_ = false;      // the last attempt has not
+  bool knocks_ = false;      // every second attempt after one that has not
   bool has_unread_ = false;  // the channel may hold unread messages
   bool has_ended_ = false;   // it hangs up once they are read, or at the next look
   Clock::time_point started_, handshake_until_, next_look_, hurried_until_;

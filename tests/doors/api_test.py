@@ -116,6 +116,27 @@ class Bookings(DoorsTest):
         self.ask("client", "revoke", "desk-2")
         self.call(503, "GET", "/readyz")
 
+    def test_writes_go_on_when_the_key_of_the_desk_is_replaced(self):
+        """The gateway would wait longer than its callers do."""
+        self.start()
+        self.start_gateway("--as", "desk-2", "--timeout", 600)
+        self.put(201, 1)
+        with concurrent.futures.ThreadPoolExecutor(5) as pool:
+            rotated = pool.submit(self.ask, "client", "rotate", "desk-2")
+
+            def repeat(_):
+                statuses, connection = set(), self.connection()
+                while not rotated.done():
+                    connection.request("PUT", "/v1/bookings/1", '{"voyage": "V", "class": "C"}')
+                    with connection.getresponse() as response:
+                        statuses.add(response.status)
+                        response.read()
+                return statuses
+            self.assertLessEqual(set().union(*pool.map(repeat, range(4))), {200, 503, 504})
+            rotated.result()
+        wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "it is ready")
+        self.put(201, 2)
+
     def test_the_description_is_valid_and_names_the_routes(self):
         self.run_words("init", "--desks", 1)
         self.start_gateway("--timeout", 0.05)

@@ -185,7 +185,7 @@ BOOST_FIXTURE_TEST_CASE(a_recorded_handshake_opens_nothing, Pair) {
   BOOST_TEST(second.is_broken());
 }
 
-BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_knock_with_it, Pair) {
+BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_knock_and_gets_one_turn, Pair) {
   server.arrived(hello);
   BOOST_REQUIRE(server.has_step());
   BOOST_TEST((server.knock().value().client == CurvePublicKey{}));  // a first attempt names nobody
@@ -197,10 +197,16 @@ BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_knock_with_it, Pair) {
   const Knock knock = server.knock().value();
   const CurveKeyPair other = new_curve_key_pair();
   KnockChecker checker;
-  BOOST_TEST(checker.is_genuine(knock, server_keys.secret_key));
-  BOOST_TEST(!checker.is_genuine({other.public_key, knock.transient, knock.box}, server_keys.secret_key));
-  BOOST_TEST(!checker.is_genuine({knock.client, other.public_key, knock.box}, server_keys.secret_key));
-  BOOST_TEST(!KnockChecker().is_genuine(knock, other.secret_key));
+  const KnockChecker::Clock::time_point now{std::chrono::hours(1)};
+  BOOST_TEST(!checker.takes({other.public_key, knock.transient, knock.box}, server_keys.secret_key, now));
+  BOOST_TEST(!checker.takes({knock.client, other.public_key, knock.box}, server_keys.secret_key, now));
+  BOOST_TEST(!KnockChecker().takes(knock, other.secret_key, now));
+  BOOST_TEST(checker.takes(knock, server_keys.secret_key, now));  // the forged ones have not used up its turn
+
+  BOOST_TEST(!checker.takes(knock, server_keys.secret_key, now + std::chrono::milliseconds(999)));
+  BOOST_TEST(checker.takes(knock, server_keys.secret_key, now + std::chrono::seconds(1)));
+  checker.has_come_in(knock.client);
+  BOOST_TEST(checker.takes(knock, server_keys.secret_key, now + std::chrono::seconds(1)));
   BOOST_TEST(!server.step().empty());
 }
 

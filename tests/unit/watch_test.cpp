@@ -1,6 +1,7 @@
 // What replicas measure, and what the doctor and the metrics make of reports that may be lies.
 #include <boost/test/unit_test.hpp>
 
+#include "gateway/long_texts.hpp"
 #include "gateway/metrics.hpp"
 #include "harbor/console.hpp"
 #include "harbor/diagnosis.hpp"
@@ -158,6 +159,26 @@ BOOST_FIXTURE_TEST_CASE(a_report_carries_the_version_and_the_open_slot, Examined
   report(0).open = OpenSlot{SequenceNumber(7), "commit", {ReplicaId(2)}};
   const auto read = std::get<StatusReport>(decode_answer_frame(encode_frame(report(0))).value());
   BOOST_TEST((read.version == "1.2.3" && read.open == report(0).open));
+}
+
+BOOST_AUTO_TEST_CASE(a_long_text_that_is_being_read_is_the_last_to_make_room) {
+  using gateway::LongTexts;
+  const std::string bytes(8 * LongTexts::kPageBytes, 'x');
+  LongTexts texts;
+  const auto add = [&] { return texts.add(bytes, 3 * bytes.size()); };
+  const auto oldest = add(), stalled = add(), finished = add();
+  const auto busy = LongTexts::response("", oldest, 0), idle = LongTexts::response("", stalled, 0);
+  BOOST_TEST(busy.headers.at("Content-Length") == std::to_string(bytes.size()));
+  busy.more();
+  LongTexts::response("", finished, 0).more();
+
+  const auto fourth = LongTexts::response("", add(), 0);
+  BOOST_TEST((finished->bytes.empty() && !stalled->bytes.empty()));
+  fourth.more();
+  add();
+  BOOST_TEST(!idle.more().has_value());
+  texts.add(bytes + bytes + bytes + bytes, 3 * bytes.size());  // too long by itself
+  BOOST_TEST(busy.more().has_value() != fourth.more().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
