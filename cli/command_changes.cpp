@@ -52,6 +52,7 @@ class ChangeReader {
 
   int run() {
     follower_.start([] {});
+    const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
     if (!catch_up() && !was_interrupted())
       return fail(kUnknown, "too few replicas answer, or those that do lack the next slot; see 'breakwater status'");
     if (was_interrupted()) return a_.follow ? kDone : kUnknown;
@@ -59,6 +60,11 @@ class ChangeReader {
     if (a_.checkpoint) take_checkpoint();
     while (!was_interrupted() && std::cout.good()) {
       const feed::Follower::Progress now = follower_.progress();
+      if (now.restores.is_news(at_))
+        return fail(kUnknown,
+                    "that place comes from a restore that this harbor lacks; copy the group's cluster.toml here");
+      // A bare slot would not show that a later restore has undone it.
+      if (at_.index == feed::EventId::kEnd && at_.slot <= now.span.last) at_ = now.restores.end_of(at_.slot);
       const std::optional<feed::EventId> place = now.restores.place_of(at_);
       if (!place) {
         return fail(kRefused,
@@ -92,6 +98,19 @@ class ChangeReader {
   }
   std::string and_empty() const { return model_ ? " and an empty database" : ""; }
 
+  std::uint64_t last_whole_slot() const {
+    const bool is_within = at_.index != feed::EventId::kEnd && (at_.index + 1) % feed::Restores::kIndexes != 0;
+    return is_within && at_.slot > 0 ? at_.slot - 1 : at_.slot;
+  }
+
+  // A full pipe or a locked database can hold the main thread for ever. To end at any moment loses nothing.
+  static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
+    constexpr int kPauses = 300;
+    for (int pauses = 0; !stop.stop_requested(); std::this_thread::sleep_for(kPause)) {
+      if (was_interrupted() && ++pauses > kPauses) std::_Exit(code);
+    }
+  }
+
   // The timeout counts only while no slot comes.
   bool catch_up() {
     std::optional<ProgressLine> line;
@@ -101,8 +120,8 @@ class ChangeReader {
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
-      if (a_.follow && now.is_alone)
-        beat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
+      // A heartbeat would look like the end of an empty checkpoint.
+      if (a_.follow && now.is_alone && !a_.checkpoint) beat(now.restores.end_of(last_whole_slot()), false);
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
       if (line) line->show(reached, "");
     }

@@ -152,7 +152,7 @@ class Follower::Inner {
     for (const Border& border : chain.borders()) {
       if (border.is_break) next_.restores.lines[border.slot.value] = border.next.number;
     }
-    // The journal may lack the last slots before the store's checkpoint, after a loss of power.
+    // A journal that was made anew lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
     if (!store_ || has_gap || next_.restores.latest() != next_.span.line) begin_afresh();
@@ -200,7 +200,10 @@ class Follower::Inner {
       learn_names(replica);
       ledger_.settle(slot.sequence.value);
       of_node(slot, answers);
-      if (slot.checkpoint_due) write_journal(replica);  // before the store saves that checkpoint
+      if (!slot.checkpoint_due) return;
+      // Once the store has saved this checkpoint, it cannot tell the earlier events again.
+      write_journal(replica);
+      journal_->sync();
     };
     replica.on_install = [this, &replica](SequenceNumber slot) {
       learn_names(replica);

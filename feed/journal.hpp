@@ -30,6 +30,8 @@ class Journal {
   // One transaction. It also drops the events up to `now.gone_to`.
   void append(const std::vector<Line>& lines, const Span& now);
   void clear(const Span& now);
+  // Without this, a loss of power may undo the last transactions.
+  void sync() { database_->run("PRAGMA wal_checkpoint(FULL)"); }
 
   struct Page {
     bool is_gone = false;  // some events after that place are no longer kept

@@ -3,7 +3,6 @@
 
 #include "gateway/long_texts.hpp"
 #include "gateway/reads.hpp"
-#include "harbor/user_error.hpp"
 #include "replication/printable.hpp"
 
 namespace breakwater::gateway {
@@ -19,6 +18,7 @@ struct Feed {
   struct Checkpoint {
     std::shared_ptr<LongTexts::Text> text;  // its last line is a heartbeat
     std::uint64_t slot, line;
+    bool is_connected;  // as its heartbeat says
     std::chrono::steady_clock::time_point until;
   };
   std::optional<Checkpoint> checkpoint = {};
@@ -36,7 +36,7 @@ class EventStream {
     if (at_ >= feed::EventId{progress().last_event_slot}) return heartbeat();
     try {
       return next_page();
-    } catch (const UserError& trouble) {
+    } catch (const std::runtime_error& trouble) {
       std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
       return std::nullopt;
     }
@@ -78,12 +78,14 @@ const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
   const auto now = std::chrono::steady_clock::now();
   const feed::Journal::Span& span = feed.mirror.progress().span;
   std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
-  if (kept && kept->line == span.line && kept->slot >= span.gone_to && (kept->slot == span.last || now < kept->until))
+  const bool is_connected = feed.mirror.progress().is_connected;
+  if (kept && kept->line == span.line && kept->is_connected == is_connected && kept->slot >= span.gone_to &&
+      (kept->slot == span.last || now < kept->until))
     return *kept;
   kept.reset();
   feed::Follower::Checkpoint made = feed.mirror.follower().checkpoint();
-  made.lines += feed::heartbeat_json(made.end, feed.mirror.progress().is_connected) + "\n";
-  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, now + kLasts});
+  made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
+  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, is_connected, now + kLasts});
 }
 
 HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
@@ -104,6 +106,8 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
   feed->mirror.await(0, [=, respond = call.respond](bool is_ready) {
     if (!is_ready) return respond(Mirror::too_old());
     const feed::Journal::Span& span = feed->mirror.progress().span;
+    if (feed->mirror.progress().restores.is_news(*after))
+      return respond(unavailable("behind", "that id comes from a restore that this gateway has not heard of"));
     const std::optional<feed::EventId> place = feed->mirror.progress().restores.place_of(*after);
     if (!place) return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
     if (span.has_lost(*place))

@@ -31,6 +31,7 @@ std::shared_ptr<LongTexts::Text> LongTexts::add(std::string bytes, std::size_t m
 
 HttpResponse LongTexts::response(const std::string& type, const std::shared_ptr<Text>& text, std::uint64_t slot) {
   if (!is_long(*text)) return {200, type, text->bytes, {}, slot};
+  text->last_page = std::chrono::steady_clock::now();
   const auto more = [text, reading = text->reading, sent = std::size_t{0}]() mutable -> std::optional<std::string> {
     if (sent >= text->bytes.size()) return std::nullopt;
     text->last_page = std::chrono::steady_clock::now();

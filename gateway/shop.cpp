@@ -31,7 +31,7 @@ HttpResponse receipt_response(const std::filesystem::path& dir) {
             "text/html; charset=utf-8",
             receipt_page(open_harbor(dir).config.chain()),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
-  } catch (const UserError&) {
+  } catch (const std::runtime_error&) {  // UserError, or a file
     return unavailable("harbor", "the gateway cannot read its harbor");
   }
 }

@@ -60,7 +60,7 @@ class Teller::Inner {
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
         give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
         if (Clock::now() > had_quorum_at_ + kReconnect) look_for_new_key();
-      } catch (const UserError&) {  // the harbor's files cannot be used now; the next order tries again
+      } catch (const std::runtime_error&) {  // the harbor's files cannot be used now; the next order tries again
         end_all("no_key");
       }
     }

@@ -75,12 +75,12 @@ void Learner::step(Verified<MessagePtr> verified) {
   consider_fetch();
 }
 
-// A checkpoint costs a follower its history. So one that has any waits until n-f members lack the slots.
+// A checkpoint costs a follower its history for good. So it waits until n-f members lack the slots.
 void Learner::note_lack(Source& source) {
-  source.lacks = true;
+  source.lacks = !source.has_left;
   const Quorums quorums = parts_.chain.latest().configuration.quorums();
   const auto lacking = std::ranges::count_if(sources_, [](const auto& other) { return other.second.lacks; });
-  if (!lacked_at_ && (taken().value == 0 || lacking >= quorums.n - quorums.f)) lacked_at_ = ticks_;
+  if (!lacked_at_ && lacking >= quorums.n - quorums.f) lacked_at_ = ticks_;
 }
 
 void Learner::forget_lacks() {

@@ -115,8 +115,9 @@ class Client:
     def changes(self, after: int | str = 0, *, follow: bool = True) -> Iterator[Json]:
         """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without `follow`, it
         ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin from a checkpoint."""
+        written = self._written  # other threads may go on writing
         if not follow:
-            self._call("GET", f"/v1/voyages?after={self._written}")  # waits until the gateway has what we wrote
+            self._call("GET", f"/v1/voyages?after={written}")  # waits until the gateway has what we wrote
         deadline = time.monotonic() + self._timeout_s
         while follow or time.monotonic() < deadline:
             response, _ = self._exchange("GET", f"/v1/changes?after={after}", is_stream=True)
@@ -129,7 +130,7 @@ class Client:
                         deadline = time.monotonic() + self._timeout_s
                     elif not event["connected"]:
                         break  # another gateway may still reach the group
-                    elif not follow and event["slot"] >= self._written:
+                    elif not follow and event["slot"] >= written:
                         return
                     elif event["slot"] >= int(str(after).split("/")[0]):
                         after = event["after"]
@@ -150,6 +151,7 @@ class Client:
 
     def _exchange(self, method: str, path: str, body: Json | None = None, is_stream: bool = False) -> tuple[http.client.HTTPResponse, bytes]:
         deadline, pause_s, may_have_happened = time.monotonic() + self._timeout_s, 0.05, False
+        others = len(self._gateways) - 1  # that may still have the history
         while True:
             turn = self._turn
             gateway = self._gateways[turn % len(self._gateways)]
@@ -177,7 +179,9 @@ class Client:
                 # Only the group's refusals say what became of an earlier attempt.
                 if may_have_happened and method != "GET" and b'"voyage_closed"' in data:
                     raise Unknown("the voyage has closed since the first attempt; the change feed says what happened")
-                if slot and response.status < 500 and (method == "GET" or not may_have_happened or response.status in (404, 409)):
+                if slot and response.status == 410 and b'"history_gone"' in data and others > 0:
+                    others -= 1
+                elif slot and response.status < 500 and (method == "GET" or not may_have_happened or response.status in (404, 409)):
                     raise Refused(json.loads(data))
                 trouble, may_have_happened = f"status {response.status}", may_have_happened or not slot or response.status != 503
             self._turn = turn + 1

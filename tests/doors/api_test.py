@@ -116,6 +116,18 @@ class Bookings(DoorsTest):
         self.ask("client", "revoke", "desk-2")
         self.call(503, "GET", "/readyz")
 
+    def test_it_outlives_a_harbor_that_cannot_be_read(self):
+        self.start()
+        self.start_gateway()
+        wait_until(lambda: self.exchange("GET", "/v1/voyages")[0] == 200, "it follows")
+        file = self.dir / "cluster.toml"
+        file.rename(self.home / "saved")
+        file.symlink_to(file)  # even root cannot follow this
+        for path in ("/readyz", "/receipt", "/metrics"):
+            self.call(503, "GET", path)
+        (self.home / "saved").replace(file)
+        self.put(201, 1)
+
     def test_writes_go_on_when_the_key_of_the_desk_is_replaced(self):
         """The gateway would wait longer than its callers do."""
         self.start()

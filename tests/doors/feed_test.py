@@ -69,6 +69,51 @@ class Feed(DoorsTest):
         self.kill(0)
         self.assertEqual(self.changes(), events)
 
+    def test_one_member_that_lacks_the_history_does_not_make_it_gone(self):
+        self.run_words("init", "--desks", 1)
+        self.edit_cluster_file("checkpoint_interval = 128", "checkpoint_interval = 8")
+        self.edit_cluster_file("log_window = 512", "log_window = 16")
+        self.run_words("start", "--detach")
+        self.kill(3)
+        self.open("V", "C", 200)
+        for number in range(1, 121):
+            self.reserve(number)
+            if number == 100:
+                self.run_words("start", "--detach")
+        self.run_words("status", "--wait")
+        self.change("--rotate", 1)
+        self.wait_for_votes(0, 1, 2, 3)
+        self.reserve(121)
+        self.run_words("status", "--wait")
+        self.assertGreater(self.ask("log", "--replica", 3)["slots"][0]["sequence"], 1)
+        for number in (0, 1, 2):
+            self.kill(number)
+        self.run_words("changes", "--timeout", 10, expect=3)
+        self.run_words("start", "--detach")
+        self.assertEqual([event["booking"] for event in self.changes()], [None, *range(1, 122)])
+
+    def test_the_journal_is_on_the_disk_before_the_checkpoint_that_follows_it(self):
+        """A loss of power takes SQLite's log. The store's checkpoint must then not be later than the journal."""
+        self.start()
+        self.start_gateway()
+        for number in range(130):
+            self.put(201, number)
+        self.read(200, "/v1/voyages/V")
+        self.gateway.kill()
+        self.gateway.wait()
+        shutil.copy(self.dir / "followers/gateway-1/events.sqlite", self.home / "synced")
+        with contextlib.closing(sqlite3.connect(self.home / "synced")) as journal:
+            self.assertGreaterEqual(journal.execute("SELECT last FROM span").fetchone()[0], 128)
+
+    def test_python_ends_at_the_present_although_it_goes_on_writing(self):
+        self.start()
+        self.start_gateway()
+        site = breakwater.Client(self.url)
+        site.reserve(1, "V", suite_class="C")
+        for number, _ in enumerate(site.changes(follow=False), 2):
+            site.reserve(number, "V", suite_class="C")
+        self.assertEqual(number, 3)
+
     def test_after_a_restore_history_is_gone_and_a_checkpoint_takes_its_place(self):
         self.start()
         self.start_gateway()
@@ -77,6 +122,9 @@ class Feed(DoorsTest):
         self.wait_for_votes(0)
         self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
         self.put(201, 2)
+        self.assertEqual(self.call(503, "GET", "/v1/changes?after=1/399999999"), "behind")
+        idle = self.begin("changes", "--json", "--follow", "--after", self.changes()[-1]["slot"])
+        self.assertTrue(json.loads(idle.stdout.readline())["connected"])
         for number in (3, 4):  # the same backup twice
             self.read(200, "/v1/voyages/V")
             model = ("changes", "--to", f"sqlite:{self.home}/{number}")
@@ -93,6 +141,7 @@ class Feed(DoorsTest):
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={void}"), "restored")
             self.assertEqual(Books(self.events("/v1/checkpoint")).suites, {("V", "C-1"): 1, ("V", "C-2"): number})
             self.assertIn("was restored", self.run_words(*model, expect=1)[1])
+        self.assertIn("was restored", idle.communicate(timeout=120)[1])
         self.assertIn("history is gone", self.run_words("changes", "--to", f"sqlite:{self.home}/new", expect=1)[1])
 
 

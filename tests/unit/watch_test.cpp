@@ -174,7 +174,6 @@ BOOST_AUTO_TEST_CASE(a_long_text_that_is_being_read_is_the_last_to_make_room) {
 
   const auto fourth = LongTexts::response("", add(), 0);
   BOOST_TEST((finished->bytes.empty() && !stalled->bytes.empty()));
-  fourth.more();
   add();
   BOOST_TEST(!idle.more().has_value());
   texts.add(bytes + bytes + bytes + bytes, 3 * bytes.size());  // too long by itself
