@@ -179,9 +179,9 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
     const bool knocks = takes_knock(id, connection);
     queue_step(id, connection);
-    // From now on, it competes for room only with the other connections of its owner.
-    displace(knocks ? connections_.came(id, connection.source(), true)
-                    : handshakes_.hopeless(connection.lane(), Clock::now(), rules_.room.strangers));
+    const std::optional<Id> ousted =
+        knocks ? connections_.came(id, connection.source(), familiar_.contains(connection.address)) : std::nullopt;
+    displace(ousted ? ousted : queue_of(connection).hopeless(connection.lane(), Clock::now(), rules_.room.strangers));
   } else if (connection.handshake_reads > kMostReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);

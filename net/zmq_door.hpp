@@ -84,8 +84,9 @@ class Door {
     bool is_guest() const { return owner == Connections::kGuests; }
     bool is_in_use() const { return owner && !is_retired; }
     HandshakeQueue::Lane lane() const { return {source(), channel.has_answered_hello()}; }
+    // The knocks of an address count as one more address, however many keys they name: they may all be repeated ones.
     // An address has at most 16 bytes, so the two kinds never meet.
-    std::string source() const { return knocker ? "the knocks of owner " + std::to_string(*knocker) : address; }
+    std::string source() const { return knocker ? "the knocks that came from " + address : address; }
   };
   // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
@@ -133,8 +134,8 @@ class Door {
   std::optional<Id> reading_;            // its channel may hold whole messages
   Bytes room_;                           // the buffer for the current message
   Connections connections_;
-  HandshakeQueue handshakes_;  // by address
-  HandshakeQueue knocked_;     // by owner; strangers cannot use up its time
+  HandshakeQueue handshakes_;
+  HandshakeQueue knocked_;  // strangers cannot use up its time
   KnockChecker knocks_;
   ReadPace pace_;
   std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner
