@@ -50,7 +50,9 @@ class ChangeReader {
     if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::Restores::kIndexes - 1};
   }
 
+  // Until now a signal ends the process at once, because opening a locked database may take for ever.
   int run() {
+    catch_interrupts();
     follower_.start([] {});
     const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
     if (!catch_up() && !was_interrupted())
@@ -98,11 +100,6 @@ class ChangeReader {
   }
   std::string and_empty() const { return model_ ? " and an empty database" : ""; }
 
-  std::uint64_t last_whole_slot() const {
-    const bool is_within = at_.index != feed::EventId::kEnd && (at_.index + 1) % feed::Restores::kIndexes != 0;
-    return is_within && at_.slot > 0 ? at_.slot - 1 : at_.slot;
-  }
-
   // A full pipe or a locked database can hold the main thread for ever. To end at any moment loses nothing.
   static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
     constexpr int kPauses = 300;
@@ -120,8 +117,10 @@ class ChangeReader {
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
+      if (now.is_alone && !now.restores.place_of(at_)) return true;  // no member is needed to say that
       // A heartbeat would look like the end of an empty checkpoint.
-      if (a_.follow && now.is_alone && !a_.checkpoint) beat(now.restores.end_of(last_whole_slot()), false);
+      if (a_.follow && now.is_alone && !a_.checkpoint)
+        beat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
       if (line) line->show(reached, "");
     }
@@ -166,7 +165,7 @@ class ChangeReader {
   void beat(feed::EventId end, bool is_connected) {
     if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
     next_heartbeat_ = Clock::now() + feed::kBetweenHeartbeats;
-    std::cout << feed::heartbeat_json(end, is_connected) << std::endl;
+    std::cout << feed::heartbeat_json(end, is_connected, (end.index + 1) % feed::Restores::kIndexes != 0) << std::endl;
   }
 
   const GlobalOptions& options_;
@@ -196,7 +195,6 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
     const auto place = feed::EventId::parse(a->after);
     if (!place) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
-    catch_interrupts();
     return ChangeReader(options, *a, *place).run();
   });
 }

@@ -53,9 +53,11 @@ int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const 
   return kDone;
 }
 
-// Callers may take three quarters of the files. The rest must be enough for the gateway's own clients.
+// The gateway has eight clients. They need most files while they try to reach members that are down.
+std::size_t own_files(const Harbor& harbor) { return 256 + 64 * harbor.config.replicas.size(); }
+
 void expect_files_for(const Harbor& harbor) {
-  const rlim_t needed = std::max<rlim_t>(1024, 512 + 64 * harbor.config.replicas.size());
+  const rlim_t needed = std::max<rlim_t>(1024, own_files(harbor) + 256);
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
     throw UserError("the gateway needs " + std::to_string(needed) + " open files; raise the limit (ulimit -Hn)");
@@ -65,7 +67,7 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
   const Harbor harbor = open_harbor(options.harbor());
   keys_of_client(harbor, asking_client(harbor));  // report a missing key now, and not to each caller
   expect_files_for(harbor);
-  gateway::HttpServer server(a.listen);
+  gateway::HttpServer server(a.listen, own_files(harbor));
   const bool is_private = server.is_on_loopback() && a.names.empty();  // a name means a proxy in front of it
   const std::string token_file =
       !a.token_file.empty() || is_private ? a.token_file : (harbor.dir / "gateway-token").string();

@@ -70,10 +70,10 @@ std::string event_json(const booking::Event& event, EventId id, AgreedTime time,
   return json.close();
 }
 
-std::string heartbeat_json(EventId end, bool is_connected) {
+std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot) {
   return JsonObject()
       .text("type", "heartbeat")
-      .number("slot", end.slot)
+      .number("slot", is_within_slot && end.slot > 0 ? end.slot - 1 : end.slot)
       .text("after", end.text())
       .raw("connected", is_connected ? "true" : "false")
       .close();

@@ -44,8 +44,8 @@ std::optional<std::uint64_t> parse_number(std::string_view digits);
 
 // One line, without its end. An event of a checkpoint has no id.
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client);
-// Says that all events up to `end` have been told.
-std::string heartbeat_json(EventId end, bool is_connected);
+// Says that all events up to `end` have been told. If that is within a slot, it names the slot before.
+std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot = false);
 inline constexpr std::chrono::seconds kBetweenHeartbeats{5};
 
 }  // namespace breakwater::feed

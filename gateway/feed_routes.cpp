@@ -22,54 +22,69 @@ struct Feed {
     std::chrono::steady_clock::time_point until;
   };
   std::optional<Checkpoint> checkpoint = {};
-  LongTexts texts = {};  // also earlier checkpoints, while callers read them
+  LongTexts texts = {};   // also earlier checkpoints, while callers read them
+  std::string told = {};  // the last trouble
 };
+
+// Returns nothing if the journal cannot be read.
+std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId place) {
+  try {
+    return feed.journal.read(place, kFeedPageBytes);
+  } catch (const std::runtime_error& trouble) {
+    if (std::exchange(feed.told, trouble.what()) != trouble.what())
+      std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
+    return std::nullopt;
+  }
+}
 
 class EventStream {
  public:
   EventStream(std::shared_ptr<Feed> feed, feed::EventId after, bool is_sse, bool follows)
-      : feed_(std::move(feed)), at_(after), is_sse_(is_sse), follows_(follows), line_(progress().span.line) {}
+      : feed_(std::move(feed)),
+        at_(after),
+        is_sse_(is_sse),
+        follows_(follows),
+        line_(progress().span.line),
+        end_(follows ? UINT64_MAX : progress().span.last) {}
 
-  // When it ends early, the caller asks again with its last id, and learns why.
+  // When it is cut off, the caller asks again with its last id, and learns why.
   std::optional<std::string> operator()() {
-    if (is_over_ || progress().span.line != line_) return std::nullopt;
-    if (at_ >= feed::EventId{progress().last_event_slot}) return heartbeat();
-    try {
-      return next_page();
-    } catch (const std::runtime_error& trouble) {
-      std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
-      return std::nullopt;
-    }
+    if (is_over_) return std::nullopt;
+    if (progress().span.line != line_) throw CutOff();
+    return has_told_all() ? heartbeat() : next_page();
   }
 
  private:
   const feed::Follower::Progress& progress() const { return feed_->mirror.progress(); }
+  bool has_told_all() const { return at_ >= feed::EventId{std::min(end_, progress().last_event_slot)}; }
   std::string framed(const std::string& json) const { return is_sse_ ? "data: " + json + "\n\n" : json + "\n"; }
 
-  std::optional<std::string> next_page() {
-    const feed::Journal::Page page = feed_->journal.read(at_, kFeedPageBytes);
-    if (page.is_gone) return std::nullopt;
-    at_ = page.end;
+  std::string next_page() {
+    const std::optional<feed::Journal::Page> page = page_after(*feed_, at_);
+    if (!page || page->is_gone) throw CutOff();
+    at_ = page->end;
     std::string text;
-    for (const feed::Journal::Line& line : page.lines)
-      text += (is_sse_ ? "id: " + line.id.text() + "\n" : "") + framed(line.json);
-    return text.empty() && at_ >= feed::EventId{progress().last_event_slot} ? heartbeat() : text;
+    for (const feed::Journal::Line& line : page->lines) {
+      if (line.id.slot <= end_) text += (is_sse_ ? "id: " + line.id.text() + "\n" : "") + framed(line.json);
+    }
+    return text.empty() && has_told_all() ? heartbeat() : text;
   }
 
-  std::optional<std::string> heartbeat() {
-    if (progress().span.has_lost(at_)) return std::nullopt;
-    at_ = std::max(at_, feed::EventId{progress().span.last});
+  std::string heartbeat() {
+    if (progress().span.has_lost(at_)) throw CutOff();
+    const std::uint64_t slot = std::min(end_, progress().span.last);
+    at_ = std::max(at_, feed::EventId{slot});
     const auto now = std::chrono::steady_clock::now();
     if (now < next_heartbeat_) return "";
     next_heartbeat_ = now + feed::kBetweenHeartbeats;
     is_over_ = !follows_;
-    return framed(feed::heartbeat_json(progress().restores.end_of(progress().span.last), progress().is_connected));
+    return framed(feed::heartbeat_json(progress().restores.end_of(slot), progress().is_connected));
   }
 
   std::shared_ptr<Feed> feed_;
   feed::EventId at_;
   bool is_sse_, follows_, is_over_ = false;
-  std::uint64_t line_;
+  std::uint64_t line_, end_;  // it tells no slot after `end_`
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 
@@ -113,6 +128,8 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
     if (span.has_lost(*place))
       return respond(
           gone(*feed, "history_gone", "the events up to slot " + std::to_string(span.gone_to) + " are no longer kept"));
+    if (*place < feed::EventId{feed->mirror.progress().last_event_slot} && !page_after(*feed, *place))
+      return respond(unavailable("journal", "this gateway cannot read its events; its log says why"));
     respond({200,
              is_sse ? "text/event-stream" : "application/jsonl",
              "",

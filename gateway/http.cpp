@@ -34,9 +34,10 @@ namespace {
 constexpr int kKernelBufferOfStream = 8 * 1024;
 
 // The rest of the process needs descriptors too, and ZeroMQ aborts when it gets none.
-std::size_t files_allowed() {
+std::size_t files_of_callers(std::size_t own_files) {
   rlimit files{};
-  return ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(files.rlim_cur, 1 << 20) : 2;
+  const std::size_t all = ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(files.rlim_cur, 1 << 20) : 4;
+  return all - std::min(all, std::max(own_files, all / 4));
 }
 
 std::string_view title_of(unsigned status) {
@@ -69,9 +70,12 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail) {
 }
 
 struct HttpServer::Inner {
+  explicit Inner(std::size_t files)
+      : most_connections(std::min(kMostConnections, files * 2 / 3)),
+        most_streams(std::min(kMostStreams, files - most_connections)) {}
+
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
-  const std::size_t most_connections = std::min(kMostConnections, files_allowed() / 2);
-  const std::size_t most_streams = std::min(kMostStreams, files_allowed() * 3 / 4 - most_connections);
+  const std::size_t most_connections, most_streams;
   std::uint64_t slot = 0;
   std::size_t unsent_bytes = 0;
   std::list<Connection*> open;     // the oldest first
@@ -118,7 +122,12 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   // Sends what the stream has, unless the caller has not taken the last text yet.
   void pull() {
     if (!more_ || !out_.empty()) return;
-    std::optional<std::string> text = more_();
+    std::optional<std::string> text;
+    try {
+      text = more_();
+    } catch (const CutOff&) {
+      is_chunked_ = false;  // so the last chunk is missing
+    }
     if (text && text->empty()) return;
     if (!text) more_ = nullptr;
     wait_for_client();
@@ -361,7 +370,8 @@ void HttpServer::post(std::function<void()> work) { asio::post(inner_->io, std::
 
 void HttpServer::set_slot(std::uint64_t slot) { inner_->slot = slot; }
 
-HttpServer::HttpServer(const std::string& listen) : inner_(std::make_unique<Inner>()) {
+HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
+    : inner_(std::make_unique<Inner>(files_of_callers(own_files))) {
   const std::size_t colon = std::min(listen.rfind(':'), listen.size());
   std::string host = listen.substr(0, colon);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });

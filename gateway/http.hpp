@@ -24,8 +24,10 @@ struct HttpResponse {
   std::optional<std::uint64_t> slot = {};  // that it is true for; by default, the server's
   // Makes it a stream. The server calls it on its own thread, whenever the caller has taken all earlier text. It
   // returns the next text, which is empty if there is none yet, or nothing at the end.
+  // It throws CutOff if it cannot reach its end, and the caller then sees a broken answer.
   std::function<std::optional<std::string>()> more = {};
 };
+struct CutOff : std::exception {};
 
 // An error in the form of RFC 9457. `members` is more JSON for its object, beginning with a comma.
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail,
@@ -36,9 +38,9 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail);
 // It serves on the thread that calls run(). A connection has one request at a time.
 class HttpServer {
  public:
-  // When there are more connections, the oldest is closed. They also get at most half of the open files.
+  // When there are more connections, the oldest is closed. They get at most two thirds of the callers' files.
   static constexpr std::size_t kMostConnections = 1024;
-  // Streams do not count there. Together they get at most three quarters of the open files. One more gets 503.
+  // Streams do not count there. They get the rest of those files. One more gets 503.
   static constexpr std::size_t kMostStreams = 16384;
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMostUnsentBytes = std::size_t{32} << 20;  // of all responses
@@ -49,8 +51,9 @@ class HttpServer {
   using Respond = std::function<void(HttpResponse)>;
   using Handler = std::function<void(const HttpRequest&, Respond)>;
 
-  // `listen` is ADDRESS:PORT; port 0 takes a free one. Throws UserError.
-  explicit HttpServer(const std::string& listen);
+  // `listen` is ADDRESS:PORT; port 0 takes a free one. The callers leave `own_files` to the rest of the process,
+  // and at least a quarter of all. Throws UserError.
+  explicit HttpServer(const std::string& listen, std::size_t own_files = 0);
   ~HttpServer();
 
   std::string address() const;  // ADDRESS:PORT

@@ -76,12 +76,13 @@ Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options
 void Shop::open_tellers(HttpServer& server, const Options& options) {
   const Harbor harbor = open_harbor(options.harbor);
   const std::string desk = options.desk.empty() ? desk_of(harbor) : options.desk;
-  desk_.emplace(TellerOptions{options.harbor, desk, options.patience});
+  const auto tell = [](const std::string& trouble) { std::cerr << "breakwater: " + printable(trouble) + "\n"; };
+  desk_.emplace(TellerOptions{options.harbor, desk, options.patience, true, false, tell});
   if (harbor.config.client_named(desk)->second.role == ClientRole::reader)
     throw UserError("--as " + desk + ": a reader cannot book; name a desk");
-  notary_.emplace(TellerOptions{options.harbor, desk, options.patience, false, true});
+  notary_.emplace(TellerOptions{options.harbor, desk, options.patience, false, true, tell});
   if (!options.office.empty()) {
-    office_.emplace(TellerOptions{options.harbor, options.office, options.patience, false});
+    office_.emplace(TellerOptions{options.harbor, options.office, options.patience, false, false, tell});
     if (harbor.config.client_named(options.office)->second.role != ClientRole::operator_role)
       throw UserError("--operator " + options.office + ": that client is no operator; see 'breakwater client list'");
   }
@@ -97,7 +98,8 @@ HttpResponse Shop::readiness() {
     return unavailable(answer.why, "a command of the gateway's desk was not answered; run 'breakwater doctor'");
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
     const feed::Follower::Progress now = mirror_->follower().progress();
-    if (now.has_caught_up && now.span.last >= answer.slot.value) return HttpResponse{200, "text/plain", "ready\n"};
+    if (now.has_caught_up && now.span.last >= answer.slot.value)
+      return HttpResponse{200, "text/plain", "ready\n", {}, answer.slot.value};
     if (std::chrono::steady_clock::now() > until) return Mirror::too_old();
   }
 }

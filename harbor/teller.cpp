@@ -60,7 +60,9 @@ class Teller::Inner {
         while (has_quorum() && submit_next()) client_->drive(Clock::now());
         give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
         if (Clock::now() > had_quorum_at_ + kReconnect) look_for_new_key();
-      } catch (const std::runtime_error&) {  // the harbor's files cannot be used now; the next order tries again
+      } catch (
+          const std::runtime_error& trouble) {  // the harbor's files cannot be used now; the next order tries again
+        if (std::exchange(told_, trouble.what()) != trouble.what() && options_.on_trouble) options_.on_trouble(told_);
         end_all("no_key");
       }
     }
@@ -177,7 +179,8 @@ class Teller::Inner {
   std::condition_variable has_news_;
   std::list<Bundle> under_way_;
   std::optional<HarborClient> client_;
-  SecretKeys keys_;  // that `client_` uses
+  std::string told_;  // the last trouble
+  SecretKeys keys_;   // that `client_` uses
   Clock::time_point had_quorum_at_, last_sent_;
   std::thread thread_;
 };

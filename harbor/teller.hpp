@@ -18,6 +18,8 @@ struct TellerOptions {
   std::chrono::milliseconds timeout{30'000};  // for each order
   bool bundles = true;                        // false: each order is a request of its own
   bool wants_receipts = false;                // a receipt shows a whole request, so this turns bundling off
+  // Says why orders get `no_key`. It is called on the teller's thread, once for each new reason.
+  std::function<void(const std::string&)> on_trouble = {};
 };
 
 // An order is a few commands that execute together, in one slot, at most once. Orders that wait together go out under

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <system_error>
 
 #include "net/answer_pace.hpp"
 #include "net/frame_pack.hpp"
@@ -17,7 +18,7 @@ namespace breakwater {
 class ClientIo {
  public:
   ClientIo() : epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)) {
-    BW_ASSERT(epoll_fd_ >= 0);
+    if (epoll_fd_ < 0) throw std::system_error(errno, std::generic_category(), "a client cannot open a file");
     // Each connection takes three sockets, and a process may have hundreds of desks. ZeroMQ's default limit is 1,023.
     context.set(zmq::ctxopt::max_sockets, context.get(zmq::ctxopt::socket_limit));
   }

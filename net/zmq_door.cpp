@@ -64,7 +64,7 @@ void Door::expect_from(std::multiset<std::string> addresses) {
   for (const auto& [owner, address] : came_from_) familiar_.insert(address);
   familiar_.erase("");
   for (const std::string& address : before) {
-    if (!familiar_.contains(address)) connections_.no_longer_familiar(address);
+    if (!familiar_.contains(address)) no_longer_familiar(address);
   }
 }
 
@@ -75,7 +75,11 @@ void Door::remember_address(std::uint32_t owner, const std::string& address) {
   const std::string before = std::exchange(came_from_[owner], address);
   if (before.empty()) return;
   familiar_.erase(familiar_.find(before));
-  if (!familiar_.contains(before)) connections_.no_longer_familiar(before);
+  if (!familiar_.contains(before)) no_longer_familiar(before);
+}
+
+void Door::no_longer_familiar(const std::string& address) {
+  for (const std::string& source : {address, knocks_from(address)}) connections_.no_longer_familiar(source);
 }
 
 void Door::retire(Id id, Connection& connection) {

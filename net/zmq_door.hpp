@@ -62,6 +62,9 @@ class Door {
   bool send(Id id, ByteView message);
 
  private:
+  // The knocks of an address count as one more address, however many keys they name: they may all be repeated ones.
+  // An address has at most 16 bytes, so the two kinds never meet.
+  static std::string knocks_from(const std::string& address) { return "the knocks that came from " + address; }
   struct Connection {
     StreamSocket::Route route;
     TcpConnection tcp;
@@ -84,9 +87,7 @@ class Door {
     bool is_guest() const { return owner == Connections::kGuests; }
     bool is_in_use() const { return owner && !is_retired; }
     HandshakeQueue::Lane lane() const { return {source(), channel.has_answered_hello()}; }
-    // The knocks of an address count as one more address, however many keys they name: they may all be repeated ones.
-    // An address has at most 16 bytes, so the two kinds never meet.
-    std::string source() const { return knocker ? "the knocks that came from " + address : address; }
+    std::string source() const { return knocker ? knocks_from(address) : address; }
   };
   // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
   bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
@@ -102,6 +103,7 @@ class Door {
   void shake_hands(Id id);
   void let_in(Id id, Connection& connection, std::uint32_t owner);
   void remember_address(std::uint32_t owner, const std::string& address);
+  void no_longer_familiar(const std::string& address);
   void let_guest_in(Connection& connection);
   bool is_early(Connection& guest);
   void retire(Id id, Connection& connection);

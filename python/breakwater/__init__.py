@@ -115,22 +115,24 @@ class Client:
     def changes(self, after: int | str = 0, *, follow: bool = True) -> Iterator[Json]:
         """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without `follow`, it
         ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin from a checkpoint."""
-        written = self._written  # other threads may go on writing
+        end = None  # the present, when it was called
         if not follow:
-            self._call("GET", f"/v1/voyages?after={written}")  # waits until the gateway has what we wrote
+            end = int(self._exchange("GET", "/v1/voyages", is_read=True)[0].headers["Breakwater-Slot"])
         deadline = time.monotonic() + self._timeout_s
         while follow or time.monotonic() < deadline:
             response, _ = self._exchange("GET", f"/v1/changes?after={after}", is_stream=True)
             try:
                 while (line := response.readline()).endswith(b"\n"):
                     event = json.loads(line)
+                    if end is not None and event["slot"] > end:
+                        return
                     if event["type"] != "heartbeat":
                         after = event["id"]
                         yield event
                         deadline = time.monotonic() + self._timeout_s
                     elif not event["connected"]:
                         break  # another gateway may still reach the group
-                    elif not follow and event["slot"] >= written:
+                    elif event["slot"] == end:
                         return
                     elif event["slot"] >= int(str(after).split("/")[0]):
                         after = event["after"]
@@ -143,17 +145,23 @@ class Client:
         raise NotSent("no gateway is connected to the group")
 
     def _read(self, path: str) -> Json:
-        body: Json = json.loads(self._call("GET", f"{path}?after={self._written}"))
+        body: Json = json.loads(self._exchange("GET", path, is_read=True)[1])
         return body
 
     def _call(self, method: str, path: str, body: Json | None = None) -> bytes:
         return self._exchange(method, path, body)[1]
 
-    def _exchange(self, method: str, path: str, body: Json | None = None, is_stream: bool = False) -> tuple[http.client.HTTPResponse, bytes]:
+    def _note_write(self, slot: int, known_before: int) -> None:
+        """Slots only fall when the group was restored from a backup. Reads must then not wait for the lost ones."""
+        with self._lock:
+            self._written = slot if self._written == known_before else max(self._written, slot)
+
+    def _exchange(self, method: str, path: str, body: Json | None = None, *, is_stream: bool = False,
+                  is_read: bool = False) -> tuple[http.client.HTTPResponse, bytes]:
         deadline, pause_s, may_have_happened = time.monotonic() + self._timeout_s, 0.05, False
         others = len(self._gateways) - 1  # that may still have the history
         while True:
-            turn = self._turn
+            turn, written = self._turn, self._written
             gateway = self._gateways[turn % len(self._gateways)]
             kind = http.client.HTTPSConnection if gateway.scheme == "https" else http.client.HTTPConnection
             connection = kind(gateway.netloc, timeout=min(_SILENCE_S, self._timeout_s))
@@ -161,19 +169,26 @@ class Client:
             try:
                 connection.connect()
                 is_connected = True
-                connection.request(method, gateway.path.rstrip("/") + path, body and json.dumps(body), {**self._headers, "Connection": "close"})
+                connection.request(method, gateway.path.rstrip("/") + path + (f"?after={written}" if is_read else ""),
+                                   body and json.dumps(body), {**self._headers, "Connection": "close"})
                 response = connection.getresponse()
                 if is_stream and response.status == 200:
                     return response, b""
                 data = response.read()
+                if is_read and b'"behind"' in data and response.status == 503:  # /readyz writes, so it knows the present slot
+                    connection.request("GET", gateway.path.rstrip("/") + "/readyz", headers={"Connection": "close"})
+                    with connection.getresponse() as ready:
+                        if ready.status == 200 and "Breakwater-Slot" in ready.headers:
+                            self._note_write(int(ready.headers["Breakwater-Slot"]), written)
+                            if self._written < written:
+                                continue
             except _BROKEN as error:
                 connection.close()
                 trouble, may_have_happened = str(error), may_have_happened or is_connected
             else:
                 slot = response.getheader("Breakwater-Slot")  # a proxy's own answer lacks it, and tells nothing
-                if slot and method != "GET" and response.status < 500:
-                    with self._lock:
-                        self._written = max(self._written, int(slot))
+                if slot and method != "GET" and response.status < 500:  # a refusal may carry the gateway's own, older slot
+                    self._note_write(int(slot) if response.status < 300 else max(int(slot), written), written)
                 if slot and response.status < 300:
                     return response, data
                 # Only the group's refusals say what became of an earlier attempt.

@@ -123,9 +123,11 @@ class Bookings(DoorsTest):
         file = self.dir / "cluster.toml"
         file.rename(self.home / "saved")
         file.symlink_to(file)  # even root cannot follow this
-        for path in ("/readyz", "/receipt", "/metrics"):
-            self.call(503, "GET", path)
-        (self.home / "saved").replace(file)
+        try:
+            for path in ("/readyz", "/receipt", "/metrics"):
+                self.call(503, "GET", path)
+        finally:
+            (self.home / "saved").replace(file)
         self.put(201, 1)
 
     def test_writes_go_on_when_the_key_of_the_desk_is_replaced(self):

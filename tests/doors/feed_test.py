@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import glob
+import http.client
 import json
 import os
 import re
@@ -105,6 +106,19 @@ class Feed(DoorsTest):
         with contextlib.closing(sqlite3.connect(self.home / "synced")) as journal:
             self.assertGreaterEqual(journal.execute("SELECT last FROM span").fetchone()[0], 128)
 
+    def test_a_journal_that_rots_gives_no_answer_that_looks_whole(self):
+        self.start()
+        self.start_gateway()
+        for first in range(0, 240, 16):
+            self.open(f"W{first}", "C", 16)
+            self.call(201, "POST", "/v1/parties", {"voyage": f"W{first}", "class": "C", "bookings": list(range(first, first + 16))})
+        self.read(200, "/v1/voyages")
+        with contextlib.closing(sqlite3.connect(self.dir / "followers/gateway-1/events.sqlite")) as journal, journal:
+            journal.execute("UPDATE events SET json = replace(json, 'C-3', 'C-4') WHERE slot = ?", [self.slot])
+        self.assertEqual(self.call(503, "GET", f"/v1/changes?follow=false&after={self.slot - 1}"), "journal")
+        with self.assertRaises(http.client.IncompleteRead):
+            self.exchange("GET", "/v1/changes?follow=false")
+
     def test_python_ends_at_the_present_although_it_goes_on_writing(self):
         self.start()
         self.start_gateway()
@@ -122,6 +136,9 @@ class Feed(DoorsTest):
         self.wait_for_votes(0)
         self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
         self.put(201, 2)
+        site = breakwater.Client(self.url)
+        for _ in range(20):  # more slots than the restored group will have
+            site.confirm(2)
         self.assertEqual(self.call(503, "GET", "/v1/changes?after=1/399999999"), "behind")
         idle = self.begin("changes", "--json", "--follow", "--after", self.changes()[-1]["slot"])
         self.assertTrue(json.loads(idle.stdout.readline())["connected"])
@@ -133,6 +150,7 @@ class Feed(DoorsTest):
             void = json.loads(self.exchange("GET", f"/v1/changes?follow=false&after={self.slot}")[1].splitlines()[-1])["after"]
             self.run_words("stop")
             self.ask("group", "restore", self.home / "snapshot")
+            self.assertIn("was restored", self.run_words("changes", "--json", "--follow", "--after", void, expect=1)[1])
             self.run_words("start", "--detach")
             self.reserve(number)
             wait_until(lambda: self.exchange("GET", f"/v1/bookings/{number}")[0] == 200, "the gateway follows the restored group")
@@ -141,6 +159,7 @@ class Feed(DoorsTest):
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={void}"), "restored")
             self.assertEqual(Books(self.events("/v1/checkpoint")).suites, {("V", "C-1"): 1, ("V", "C-2"): number})
             self.assertIn("was restored", self.run_words(*model, expect=1)[1])
+        self.assertIsNone(site.booking(2))
         self.assertIn("was restored", idle.communicate(timeout=120)[1])
         self.assertIn("history is gone", self.run_words("changes", "--to", f"sqlite:{self.home}/new", expect=1)[1])
 
