@@ -123,9 +123,9 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending.next_send = now + pending.pause;
   pending.was_for_one = confidence_.is_given();
   measure_distance(now);
-  if (pending.was_for_one) add_notice(pending.request, now);
+  add_notice(pending.request, now);
   if (pending.was_for_one) send_to_first_choice(pending.frame);
-  else send_to_all(pending.frame);
+  else send_with_help(number, pending.frame);
   note_due(pending);
   pending_.emplace(number, std::move(pending));
 }
@@ -369,6 +369,17 @@ void Client::send_to_first_choice(const Bytes& frame) {
   const std::optional<ReplicaId> choice = guide_->first_choice(believed_view());
   if (!choice) return send_to_all(frame);
   transport_.send(*choice, frame);
+}
+
+// One of f+1 replicas is correct, and orders or relays the request. The backups take turns, because each checks what it
+// gets and relays only so much in a tick.
+void Client::send_with_help(RequestNumber number, const Bytes& frame) {
+  const std::optional<ReplicaId> primary = guide_->first_choice(believed_view());
+  if (!primary || quorums_.weak == 1) return send_to_all(frame);  // Raft's followers relay nothing
+  transport_.send(*primary, frame);
+  std::vector<ReplicaId> backups = quorums_.ids();
+  std::erase(backups, *primary);
+  for (std::uint32_t i = 0; i < quorums_.f; ++i) transport_.send(backups[(number.value + i) % backups.size()], frame);
 }
 
 void Client::redirect() {

@@ -123,6 +123,7 @@ class Client {
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
+  void send_with_help(RequestNumber number, const Bytes& frame);
   void redirect();
   void add_notice(const Request& request, Clock::time_point now);
   void send_notices();

@@ -384,9 +384,9 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
   BOOST_TEST(told(desk) == "silence 0 1 3, answers 2");
 }
 
-// Each answer arrives `after` the client resent its request to all replicas. Returns who gets the next request.
-std::string told_after_late_answers(std::chrono::milliseconds after) {
-  Desk desk;
+// Each answer arrives `after` the client resent its request to all replicas. Returns who gets the next three requests.
+std::string told_after_late_answers(std::chrono::milliseconds after, std::uint32_t n = 4) {
+  Desk desk(n);
   settle(desk, 1);
   for (std::uint64_t number = 100; number < 200; ++number) {
     desk.submit(number);
@@ -395,14 +395,19 @@ std::string told_after_late_answers(std::chrono::milliseconds after) {
     for (const std::uint32_t id : {0u, 1u, 2u, 3u}) desk.hear(Desk::reply(id, number));
   }
   desk.transport.sent.clear();
-  desk.submit(200);
+  for (const std::uint64_t number : {204u, 205u, 206u}) desk.submit(number);
   return desk.transport.receivers();
 }
 
 // Sending every request to all replicas makes a busy group busier. That once cost a third of its throughput.
 BOOST_AUTO_TEST_CASE(where_the_answer_was_about_to_come_all_are_told_needlessly) {
-  BOOST_TEST(told_after_late_answers(0ms) == "0 ");
-  BOOST_TEST(told_after_late_answers(4ms) == "0 1 2 3 ");
+  BOOST_TEST(told_after_late_answers(0ms) == "0 0 0 ");
+}
+
+// If every backup got every request, all would relay the same ones, and their limit would be the group's.
+BOOST_AUTO_TEST_CASE(backups_take_turns_when_the_primary_is_not_enough) {
+  BOOST_TEST(told_after_late_answers(4ms) == "0 1 0 2 0 3 ");
+  BOOST_TEST(told_after_late_answers(4ms, 7) == "0 1 2 0 2 3 0 3 4 ");
 }
 
 BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
