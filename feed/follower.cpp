@@ -33,6 +33,15 @@ std::string following_client(const Harbor& harbor, const std::string& given) {
       "following the log needs the key of a reader or an operator; see 'breakwater client add NAME --role reader'");
 }
 
+Restores restores_in(const Harbor& harbor) {
+  Restores restores;
+  const Chain chain = harbor.config.chain();
+  for (const Border& border : chain.borders()) {
+    if (border.is_break) restores.lines[border.slot.value] = border.next.number;
+  }
+  return restores;
+}
+
 }  // namespace
 
 class Follower::Inner {
@@ -147,11 +156,7 @@ class Follower::Inner {
   }
 
   void note_restores() {
-    next_.restores = {};
-    const Chain chain = harbor_.config.chain();
-    for (const Border& border : chain.borders()) {
-      if (border.is_break) next_.restores.lines[border.slot.value] = border.next.number;
-    }
+    next_.restores = restores_in(harbor_);
     // A journal that was made anew lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
@@ -250,6 +255,7 @@ class Follower::Inner {
     const Clock::time_point now = Clock::now();
     judge_distance(succession, now);
     publish();
+    if (was_restored()) return false;
     if (now < next_try_ || is_stopping_) return !is_stopping_;
     const std::optional<AgreedTime> expiry = ledger_.next_expiry();
     if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
@@ -261,6 +267,18 @@ class Follower::Inner {
     const Harbor latest = open_harbor(options_.harbor);
     return keys_of_client(latest, options_.client) == keys_ &&
            succession.chain().named(latest.config.chain().latest().name) != nullptr;
+  }
+
+  // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
+  bool was_restored() {
+    std::error_code unreadable;
+    const auto written = std::filesystem::last_write_time(harbor_.cluster_file(), unreadable);
+    if (unreadable || std::exchange(cluster_file_written_, written) == written) return false;
+    try {
+      return restores_in(open_harbor(options_.harbor)).latest() > next_.restores.latest();
+    } catch (const UserError&) {  // somebody is editing it; goes_on() reports that when the file is needed
+      return false;
+    }
   }
 
   // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it takes their
@@ -298,6 +316,7 @@ class Follower::Inner {
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
   Clock::time_point heard_at_, connected_at_, next_try_;
+  std::filesystem::file_time_type cluster_file_written_;
   std::optional<Teller> alarm_;
   std::function<void()> on_news_;
   mutable std::mutex mutex_;  // for the next two; the follower's own thread reads them without it

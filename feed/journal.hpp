@@ -23,7 +23,7 @@ class Journal {
     bool has_lost(EventId after) const { return gone_to > 0 && after < EventId{gone_to}; }
     bool operator==(const Span&) const = default;
   };
-  Span span();
+  Span span() { return head().span; }
   // Reads the whole file, and throws if it is damaged. read() also checks each event.
   void check();
 
@@ -42,8 +42,15 @@ class Journal {
   Page read(EventId after, std::size_t bytes, bool whole_slots = false);
 
  private:
+  struct Head {
+    Span span;
+    EventId newest;
+  };
   void in_transaction(const std::function<void()>& work);
-  void save(const Span& now);
+  Head head();
+  void save(const Span& now, EventId newest);
+  // Gives the events after that place to `take`, until it returns false. Throws if one is changed or missing.
+  void walk(EventId after, EventId newest, const std::function<bool(EventId, std::string_view)>& take);
 
   std::unique_ptr<Database> database_;
 };

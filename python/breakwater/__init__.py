@@ -115,24 +115,22 @@ class Client:
     def changes(self, after: int | str = 0, *, follow: bool = True) -> Iterator[Json]:
         """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without `follow`, it
         ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin from a checkpoint."""
-        end = None  # the present, when it was called
+        end = None  # it must come at least this far, so that it tells the caller's own writes
         if not follow:
             end = int(self._exchange("GET", "/v1/voyages", is_read=True)[0].headers["Breakwater-Slot"])
         deadline = time.monotonic() + self._timeout_s
         while follow or time.monotonic() < deadline:
-            response, _ = self._exchange("GET", f"/v1/changes?after={after}", is_stream=True)
+            response, _ = self._exchange("GET", f"/v1/changes?after={after}&follow={str(follow).lower()}", is_stream=True)
             try:
                 while (line := response.readline()).endswith(b"\n"):
                     event = json.loads(line)
-                    if end is not None and event["slot"] > end:
-                        return
                     if event["type"] != "heartbeat":
                         after = event["id"]
                         yield event
                         deadline = time.monotonic() + self._timeout_s
                     elif not event["connected"]:
                         break  # another gateway may still reach the group
-                    elif event["slot"] == end:
+                    elif end is not None and event["slot"] >= end:
                         return
                     elif event["slot"] >= int(str(after).split("/")[0]):
                         after = event["after"]

@@ -119,6 +119,24 @@ class Feed(DoorsTest):
         with self.assertRaises(http.client.IncompleteRead):
             self.exchange("GET", "/v1/changes?follow=false")
 
+    def test_a_journal_that_lacks_a_row_gives_no_answer_that_looks_whole(self):
+        self.start()
+        self.start_gateway()
+        slots = []
+        for number in range(1, 6):
+            self.put(201, number)
+            slots.append(self.slot)
+        self.read(200, "/v1/voyages")
+        for lost, before, whole in ((slots[1], slots[0], slots[1]), (slots[4], slots[2], slots[4])):  # in the middle, and the last
+            with contextlib.closing(sqlite3.connect(self.dir / "followers/gateway-1/events.sqlite")) as journal, journal:
+                journal.execute("DELETE FROM events WHERE slot = ?", [lost])
+            self.assertEqual(self.call(503, "GET", f"/v1/changes?follow=false&after={before}"), "journal")
+            self.events(f"/v1/changes?follow=false&after={whole}")
+        self.stop_gateway()
+        self.start_gateway()
+        self.read(200, "/v1/voyages")
+        self.assertEqual([event["booking"] for event in self.events() if event["type"] == "reserved"], [1, 2, 3, 4, 5])
+
     def test_python_ends_at_the_present_although_it_goes_on_writing(self):
         self.start()
         self.start_gateway()
@@ -152,8 +170,8 @@ class Feed(DoorsTest):
             self.ask("group", "restore", self.home / "snapshot")
             self.assertIn("was restored", self.run_words("changes", "--json", "--follow", "--after", void, expect=1)[1])
             self.run_words("start", "--detach")
-            self.reserve(number)
-            wait_until(lambda: self.exchange("GET", f"/v1/bookings/{number}")[0] == 200, "the gateway follows the restored group")
+            self.slot = self.reserve(number)["sequence"]
+            self.read(200, f"/v1/bookings/{number}")  # at once, and not from the void history, which has that slot too
             self.assertEqual(self.read(200, "/v1/voyages/V")["suites"][1]["booking"], number)
             self.assertEqual(self.call(410, "GET", "/v1/changes?after=0"), "history_gone")
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={void}"), "restored")
