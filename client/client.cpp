@@ -64,7 +64,7 @@ void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
   guide_ = std::move(guide);
   quorums_ = guide_->quorums();
   respondents_ = Respondents(quorums_);
-  confidence_ = {};
+  in_primary_ = in_helpers_ = {};
   claimed_views_.clear();
   round_trips_ = {};
   next_echo_ = {};
@@ -72,7 +72,7 @@ void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
   for (auto& [number, pending] : pending_) {
     seal(pending);
     pending.replies.clear();
-    pending.was_for_one = false;
+    pending.route = Route::all;
     pending.pause = kShortestPause / 2;
     ask_everybody(pending, now);
   }
@@ -121,13 +121,25 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending.deadline = now + timeout;
   pending.pause = first_pause();
   pending.next_send = now + pending.pause;
-  pending.was_for_one = confidence_.is_given();
+  pending.route = next_route();
   measure_distance(now);
   add_notice(pending.request, now);
-  if (pending.was_for_one) send_to_first_choice(pending.frame);
-  else send_with_help(number, pending.frame);
+  if (pending.route == Route::all) send_to_all(pending.frame);
+  else send_to_first_choice(pending.frame);
+  if (pending.route == Route::helped) send_to_helpers(number, pending.frame);
   note_due(pending);
   pending_.emplace(number, std::move(pending));
+}
+
+// Raft's followers relay nothing, so they are no help.
+Client::Route Client::next_route() {
+  if (in_primary_.is_given()) return Route::alone;
+  return quorums_.weak > 1 && in_helpers_.is_given() ? Route::helped : Route::all;
+}
+
+void Client::judge_route(const Pending& pending, Confidence::Help help) {
+  if (pending.route == Route::alone) in_primary_.judge(help);
+  if (pending.route == Route::helped) in_helpers_.judge(help);
 }
 
 // A message with one notice costs nearly as much as the check that it saves. Over distance, notices wait a quarter of a
@@ -263,10 +275,12 @@ void Client::learn_from(const Pending& pending, Clock::time_point now) {
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
   using enum Confidence::Help;
-  if (pending.was_for_one) confidence_.judge(has_helped ? needed : pending.told_all ? unclear : none);
-  if (pending.was_for_one && !pending.told_all) last_served_ = {pending.request.number, now};
+  const bool had_far_helper = pending.route == Route::helped && now - pending.started > 2 * usual_latency_;
+  judge_route(pending, has_helped || had_far_helper ? needed : pending.told_all ? unclear : none);
+  if (pending.route == Route::alone && !pending.told_all) last_served_ = {pending.request.number, now};
   const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
-  if (has_helped || waited_for_one) return;  // not a usual latency: our own pause, a new view or a liar caused it
+  // Not a usual latency: our own pause, our choice of a backup, a new view or a liar caused it.
+  if (has_helped || had_far_helper || waited_for_one) return;
   const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }
@@ -356,7 +370,7 @@ void Client::drive(Clock::time_point now) {
       node.mapped().done(*node.mapped().outcome);
       continue;
     }
-    if (node.mapped().was_for_one) confidence_.judge(Confidence::Help::needed);
+    judge_route(node.mapped(), Confidence::Help::needed);
     Outcome unknown;
     unknown.number = number;
     unknown.view = believed_view();
@@ -373,12 +387,9 @@ void Client::send_to_first_choice(const Bytes& frame) {
 
 // One of f+1 replicas is correct, and orders or relays the request. The backups take turns, because each checks what it
 // gets and relays only so much in a tick.
-void Client::send_with_help(RequestNumber number, const Bytes& frame) {
-  const std::optional<ReplicaId> primary = guide_->first_choice(believed_view());
-  if (!primary || quorums_.weak == 1) return send_to_all(frame);  // Raft's followers relay nothing
-  transport_.send(*primary, frame);
+void Client::send_to_helpers(RequestNumber number, const Bytes& frame) {
   std::vector<ReplicaId> backups = quorums_.ids();
-  std::erase(backups, *primary);
+  std::erase(backups, guide_->first_choice(believed_view()));
   for (std::uint32_t i = 0; i < quorums_.f; ++i) transport_.send(backups[(number.value + i) % backups.size()], frame);
 }
 

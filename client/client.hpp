@@ -99,13 +99,15 @@ class Client {
   ClientTransport& transport() { return transport_; }
 
  private:
+  // Who gets a request at first: the first choice alone, f backups too, or all replicas.
+  enum class Route { alone, helped, all };
   struct Pending {
     Request request;
     Bytes frame;
     Done done;
     Clock::time_point started, deadline, next_send;
     Clock::duration pause;
-    bool was_for_one = false;                   // it was first sent only to the first choice
+    Route route = Route::all;
     std::optional<Clock::time_point> told_all;  // when it was sent to all replicas because no outcome came
     std::optional<Clock::time_point> first_reply;
     std::map<ReplicaId, Reply> replies;
@@ -123,7 +125,9 @@ class Client {
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
-  void send_with_help(RequestNumber number, const Bytes& frame);
+  void send_to_helpers(RequestNumber number, const Bytes& frame);
+  Route next_route();
+  void judge_route(const Pending& pending, Confidence::Help help);
   void redirect();
   void add_notice(const Request& request, Clock::time_point now);
   void send_notices();
@@ -147,7 +151,7 @@ class Client {
   std::unique_ptr<Guide> guide_;
   Quorums quorums_;
   Respondents respondents_;
-  Confidence confidence_;
+  Confidence in_primary_, in_helpers_;
   Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
   std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
   ClientTransport& transport_;

@@ -12,6 +12,7 @@
 #include "node/node.hpp"
 #include "node/process_table.hpp"
 #include "node/store_guard.hpp"
+#include "replication/assert.hpp"
 #include "replication/printable.hpp"
 
 namespace breakwater::feed {
@@ -126,6 +127,10 @@ class Follower::Inner {
   void lose_state() {
     ledger_.clear();
     next_.is_connected = next_.has_caught_up = next_.is_alone = false;
+    if (next_.span.line != next_.restores.latest()) {
+      next_.span = {.line = next_.restores.latest()};
+      next_.last_event_slot = 0;
+    }
     publish();
     ledger_.settle(0);
   }
@@ -296,6 +301,7 @@ class Follower::Inner {
   }
 
   void publish() {
+    BW_ASSERT(next_.span.line == next_.restores.latest());  // or a void slot would get an id of the restored history
     {
       const std::lock_guard lock(mutex_);
       if (std::exchange(progress_, next_) == next_) return;

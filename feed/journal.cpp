@@ -87,7 +87,10 @@ void Journal::check() {
     return true;
   });
   const Head kept = head();
-  walk({kept.span.gone_to}, kept.newest, [](EventId, std::string_view) { return true; });
+  walk({kept.span.gone_to}, kept.newest, [&](EventId id, std::string_view) {
+    if (id > kept.newest) throw UserError(kDamaged);  // the span's row is missing or old
+    return true;
+  });
 }
 
 void Journal::save(const Span& now, EventId newest) {

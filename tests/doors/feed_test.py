@@ -132,10 +132,14 @@ class Feed(DoorsTest):
                 journal.execute("DELETE FROM events WHERE slot = ?", [lost])
             self.assertEqual(self.call(503, "GET", f"/v1/changes?follow=false&after={before}"), "journal")
             self.events(f"/v1/changes?follow=false&after={whole}")
-        self.stop_gateway()
-        self.start_gateway()
-        self.read(200, "/v1/voyages")
-        self.assertEqual([event["booking"] for event in self.events() if event["type"] == "reserved"], [1, 2, 3, 4, 5])
+        for has_span in (True, False):
+            self.stop_gateway()
+            if not has_span:
+                with contextlib.closing(sqlite3.connect(self.dir / "followers/gateway-1/events.sqlite")) as journal, journal:
+                    journal.execute("DELETE FROM span")
+            self.start_gateway()
+            self.read(200, "/v1/voyages")
+            self.assertEqual([event["booking"] for event in self.events() if event["type"] == "reserved"], [1, 2, 3, 4, 5])
 
     def test_python_ends_at_the_present_although_it_goes_on_writing(self):
         self.start()

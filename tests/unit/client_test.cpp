@@ -385,10 +385,10 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
 }
 
 // Each answer arrives `after` the client resent its request to all replicas. Returns who gets the next three requests.
-std::string told_after_late_answers(std::chrono::milliseconds after, std::uint32_t n = 4) {
+std::string told_after_late_answers(std::chrono::milliseconds after, std::uint64_t requests, std::uint32_t n = 4) {
   Desk desk(n);
   settle(desk, 1);
-  for (std::uint64_t number = 100; number < 200; ++number) {
+  for (std::uint64_t number = 100; number < 100 + requests; ++number) {
     desk.submit(number);
     desk.after(50ms);  // an outcome takes 4 ms here
     desk.after(after);
@@ -401,13 +401,18 @@ std::string told_after_late_answers(std::chrono::milliseconds after, std::uint32
 
 // Sending every request to all replicas makes a busy group busier. That once cost a third of its throughput.
 BOOST_AUTO_TEST_CASE(where_the_answer_was_about_to_come_all_are_told_needlessly) {
-  BOOST_TEST(told_after_late_answers(0ms) == "0 0 0 ");
+  BOOST_TEST(told_after_late_answers(0ms, 100) == "0 0 0 ");
 }
 
 // If every backup got every request, all would relay the same ones, and their limit would be the group's.
 BOOST_AUTO_TEST_CASE(backups_take_turns_when_the_primary_is_not_enough) {
-  BOOST_TEST(told_after_late_answers(4ms) == "0 1 0 2 0 3 ");
-  BOOST_TEST(told_after_late_answers(4ms, 7) == "0 1 2 0 2 3 0 3 4 ");
+  BOOST_TEST(told_after_late_answers(4ms, 4) == "0 1 0 2 0 3 ");
+  BOOST_TEST(told_after_late_answers(4ms, 4, 7) == "0 1 2 0 2 3 0 3 4 ");
+}
+
+// A backup that is down or far would delay every third request.
+BOOST_AUTO_TEST_CASE(all_are_told_when_those_backups_are_not_enough) {
+  BOOST_TEST(told_after_late_answers(4ms, 8) == "0 1 2 3 0 1 2 3 0 1 2 3 ");
 }
 
 BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
