@@ -183,6 +183,8 @@ class Squatter {
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    const int reuses = 1;  // the closed connections of an earlier test may still name this port
+    BOOST_REQUIRE(::setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses) == 0);
     BOOST_REQUIRE(::bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
     BOOST_REQUIRE(::listen(fd_, 1) == 0);
   }
