@@ -79,8 +79,10 @@ class ChangeReader {
         return fail(kRefused, "history is gone up to slot " + std::to_string(now.span.gone_to) +
                                   "; begin from the present state with --checkpoint" + and_empty());
       }
-      if (!a_.follow && (!has_more || at_.slot >= end)) break;
+      if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
+      if (!a_.follow)
+        return fail(kUnknown, "this is not all: the group was restored, or this follower began afresh; run it again");
       beat(now.restores.end_of(now.span.last), now.is_connected);
       std::this_thread::sleep_for(kPause);
     }
@@ -144,6 +146,7 @@ class ChangeReader {
     const feed::Journal::Page page = journal_.read(after, kPageBytes, true);
     if (journal_.span().line != restores.latest()) return true;  // a restore came between, so look again
     if (page.is_gone) return false;
+    if (page.end <= after) throw UserError("this follower's journal has lost events; run it again");
     std::vector<std::string_view> lines;
     lines.reserve(page.lines.size());
     for (const feed::Journal::Line& line : page.lines) lines.push_back(line.json);

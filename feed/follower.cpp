@@ -81,6 +81,10 @@ class Follower::Inner {
   }
   const Ledger& ledger() const { return ledger_; }
   std::filesystem::path journal_file() const { return home_ / "events.sqlite"; }
+  std::filesystem::file_time_type cluster_file_written() const {
+    std::error_code missing;  // that gives the earliest time
+    return std::filesystem::last_write_time(cluster_file_, missing);
+  }
 
   Checkpoint checkpoint() const {
     return ledger_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
@@ -250,7 +254,7 @@ class Follower::Inner {
     const std::uint64_t last = replica.executed().value, kept = harbor_.config.protocol.archive_retention;
     if (last <= next_.span.last) return;
     const Journal::Span now{std::max(next_.span.gone_to, last - std::min(last, kept)), last, next_.span.line};
-    journal_->append(lines, now);
+    journal_->append(lines, next_.span, now);
     next_.span = now;
     if (!lines.empty()) next_.last_event_slot = lines.back().id.slot;
   }
@@ -259,8 +263,8 @@ class Follower::Inner {
     write_journal(succession.replica());
     const Clock::time_point now = Clock::now();
     judge_distance(succession, now);
-    publish();
     if (was_restored()) return false;
+    publish();
     if (now < next_try_ || is_stopping_) return !is_stopping_;
     const std::optional<AgreedTime> expiry = ledger_.next_expiry();
     if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
@@ -276,9 +280,13 @@ class Follower::Inner {
 
   // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
   bool was_restored() {
-    std::error_code unreadable;
-    const auto written = std::filesystem::last_write_time(harbor_.cluster_file(), unreadable);
-    if (unreadable || std::exchange(cluster_file_written_, written) == written) return false;
+    const auto written = cluster_file_written();
+    if (written == next_.cluster_file_written) return false;
+    if (file_tells_of_a_restore()) return true;
+    next_.cluster_file_written = written;
+    return false;
+  }
+  bool file_tells_of_a_restore() const {
     try {
       return restores_in(open_harbor(options_.harbor)).latest() > next_.restores.latest();
     } catch (const UserError&) {  // somebody is editing it; goes_on() reports that when the file is needed
@@ -311,6 +319,7 @@ class Follower::Inner {
 
   Options options_;
   Harbor harbor_;
+  const std::filesystem::path cluster_file_ = harbor_.cluster_file();
   SecretKeys keys_;
   std::filesystem::path home_;
   std::optional<FileLock> lock_;
@@ -322,7 +331,6 @@ class Follower::Inner {
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
   Clock::time_point heard_at_, connected_at_, next_try_;
-  std::filesystem::file_time_type cluster_file_written_;
   std::optional<Teller> alarm_;
   std::function<void()> on_news_;
   mutable std::mutex mutex_;  // for the next two; the follower's own thread reads them without it
@@ -338,6 +346,7 @@ void Follower::start(std::function<void()> on_news) { inner_->start(std::move(on
 Follower::Progress Follower::progress() const { return inner_->progress(); }
 const Ledger& Follower::ledger() const { return inner_->ledger(); }
 std::filesystem::path Follower::journal_file() const { return inner_->journal_file(); }
+std::filesystem::file_time_type Follower::cluster_file_written() const { return inner_->cluster_file_written(); }
 Follower::Checkpoint Follower::checkpoint() const { return inner_->checkpoint(); }
 
 }  // namespace breakwater::feed

@@ -33,14 +33,16 @@ class Follower {
     std::uint64_t last_event_slot = 0;  // no later slot has an event
     std::uint64_t group_slot = 0;       // how far the group says it is
     Restores restores;
-    bool is_connected = false;   // a member answers
-    bool has_caught_up = false;  // at some moment since it began
-    bool is_alone = false;       // no member has answered for two seconds
+    std::filesystem::file_time_type cluster_file_written;  // it knows of the restores in that cluster.toml
+    bool is_connected = false;                             // a member answers
+    bool has_caught_up = false;                            // at some moment since it began
+    bool is_alone = false;                                 // no member has answered for two seconds
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
   const Ledger& ledger() const;
   std::filesystem::path journal_file() const;
+  std::filesystem::file_time_type cluster_file_written() const;  // asks the disk
 
   // The present state as events without ids, one on each line. Their time is this host's present time.
   struct Checkpoint {

@@ -98,9 +98,11 @@ void Journal::save(const Span& now, EventId newest) {
                  values_of({now.gone_to, now.last, std::to_string(now.line), newest}));
 }
 
-void Journal::append(const std::vector<Line>& lines, const Span& now) {
+void Journal::append(const std::vector<Line>& lines, const Span& before, const Span& now) {
   in_transaction([&] {
-    EventId newest = head().newest;
+    const Head kept = head();
+    if (kept.span != before) throw UserError("a follower's journal was replaced by another copy; it is filled again");
+    EventId newest = kept.newest;
     for (const auto& [id, json] : lines) {
       database_->run("INSERT INTO events VALUES ($1, $2, $3, $4, $5)",
                      values_of({id.slot, id.index, json, std::exchange(newest, id)}));

@@ -27,8 +27,8 @@ class Journal {
   // Reads the whole file, and throws if it is damaged. read() also checks each event.
   void check();
 
-  // One transaction. It also drops the events up to `now.gone_to`.
-  void append(const std::vector<Line>& lines, const Span& now);
+  // One transaction. It also drops the events up to `now.gone_to`. Throws unless the file still has the span `before`.
+  void append(const std::vector<Line>& lines, const Span& before, const Span& now);
   void clear(const Span& now);
   // Without this, a loss of power may undo the last transactions.
   void sync() { database_->run("PRAGMA wal_checkpoint(FULL)"); }

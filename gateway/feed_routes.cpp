@@ -26,10 +26,12 @@ struct Feed {
   std::string told = {};  // the last trouble
 };
 
-// Returns nothing if the journal cannot be read.
+// The follower has told of events after that place. Returns nothing if the journal cannot be read, or lacks them.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId place) {
   try {
-    return feed.journal.read(place, kFeedPageBytes);
+    feed::Journal::Page page = feed.journal.read(place, kFeedPageBytes);
+    if (!page.is_gone && page.end <= place) return std::nullopt;
+    return page;
   } catch (const std::runtime_error& trouble) {
     if (std::exchange(feed.told, trouble.what()) != trouble.what())
       std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
@@ -71,7 +73,7 @@ class EventStream {
   }
 
   std::string heartbeat() {
-    if (progress().span.has_lost(at_)) throw CutOff();
+    if (progress().span.has_lost(at_) || (!follows_ && progress().span.last < end_)) throw CutOff();
     const std::uint64_t slot = std::min(end_, progress().span.last);
     at_ = std::max(at_, feed::EventId{slot});
     const auto now = std::chrono::steady_clock::now();

@@ -12,7 +12,19 @@ Mirror::Mirror(HttpServer& server, std::unique_ptr<feed::Follower> follower, std
 }
 
 bool Mirror::has(std::uint64_t slot) const {
-  return progress_.span.last >= slot && (progress_.has_caught_up || (progress_.is_alone && progress_.span.last > 0));
+  return progress_.span.last >= slot && (progress_.has_caught_up || (progress_.is_alone && progress_.span.last > 0)) &&
+         has_read_cluster_file();
+}
+
+// The file may tell of a restore. The follower may be busy, or this whole process may have been paused.
+bool Mirror::has_read_cluster_file() const {
+  constexpr std::chrono::milliseconds kBetweenLooks{10};  // no restored group starts and answers in that time
+  const Clock::time_point now = Clock::now();
+  if (now >= next_look_ || cluster_file_written_ != progress_.cluster_file_written) {
+    cluster_file_written_ = follower_->cluster_file_written();
+    next_look_ = now + kBetweenLooks;
+  }
+  return cluster_file_written_ == progress_.cluster_file_written;
 }
 
 // Callers that ask for slots in the far future must not take the places of the others.

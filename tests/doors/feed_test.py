@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
@@ -140,6 +141,48 @@ class Feed(DoorsTest):
             self.start_gateway()
             self.read(200, "/v1/voyages")
             self.assertEqual([event["booking"] for event in self.events() if event["type"] == "reserved"], [1, 2, 3, 4, 5])
+
+    def test_a_journal_that_goes_back_is_filled_again(self):
+        self.start()
+        self.start_gateway()
+        self.put(201, 1)
+        self.read(200, "/v1/voyages")
+        file, before = self.dir / "followers/gateway-1/events.sqlite", self.slot
+        with contextlib.closing(sqlite3.connect(file)) as journal, contextlib.closing(sqlite3.connect(":memory:")) as copy:
+            journal.backup(copy)
+            self.put(201, 2)
+            self.read(200, "/v1/voyages")
+            copy.backup(journal)
+        self.assertEqual(self.call(503, "GET", f"/v1/changes?follow=false&after={before}"), "journal")
+        self.put(201, 3)
+        self.read(200, "/v1/voyages")
+        self.assertEqual([event["booking"] for event in self.events() if event["type"] == "reserved"], [1, 2, 3])
+
+    def test_a_restore_reaches_a_paused_gateway_and_a_slow_reader(self):
+        self.start()
+        self.start_gateway()
+        self.open("W", "C", 4800)
+        for first in range(1000, 5800, 16):  # more than a pipe and a page hold
+            self.call(201, "POST", "/v1/parties", {"voyage": "W", "class": "C", "bookings": list(range(first, first + 16))})
+        self.change("--rotate", 1)
+        self.wait_for_votes(0)
+        self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
+        for number in range(1, 6):
+            self.put(201, number)
+        self.read(200, "/v1/voyages")
+        slow = self.begin("changes", "--json")
+        slow.stdout.readline()
+        self.gateway.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.gateway.send_signal, signal.SIGCONT)
+        self.run_words("stop")
+        self.ask("group", "restore", self.home / "snapshot")
+        self.run_words("start", "--detach")
+        with contextlib.closing(self.connection()) as caller:
+            caller.request("GET", f"/v1/bookings/1?after={self.reserve(9)['sequence']}")
+            self.gateway.send_signal(signal.SIGCONT)
+            self.assertIn(caller.getresponse().status, (404, 503))
+        slow.communicate(timeout=120)
+        self.assertNotEqual(slow.returncode, 0)
 
     def test_python_ends_at_the_present_although_it_goes_on_writing(self):
         self.start()
