@@ -121,7 +121,7 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending.deadline = now + timeout;
   pending.pause = first_pause();
   pending.next_send = now + pending.pause;
-  pending.route = next_route();
+  pending.route = route_of(number);
   measure_distance(now);
   add_notice(pending.request, now);
   if (pending.route == Route::all) send_to_all(pending.frame);
@@ -131,10 +131,11 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending_.emplace(number, std::move(pending));
 }
 
-// Raft's followers relay nothing, so they are no help.
-Client::Route Client::next_route() {
+// Raft's followers relay nothing, so they are no help. Every eighth request goes to all: its latency is the measure for
+// the helpers, who would otherwise be compared with themselves.
+Client::Route Client::route_of(RequestNumber number) {
   if (in_primary_.is_given()) return Route::alone;
-  return quorums_.weak > 1 && in_helpers_.is_given() ? Route::helped : Route::all;
+  return quorums_.weak > 1 && number.value % 8 != 0 && in_helpers_.is_given() ? Route::helped : Route::all;
 }
 
 void Client::judge_route(const Pending& pending, Confidence::Help help) {
@@ -279,8 +280,8 @@ void Client::learn_from(const Pending& pending, Clock::time_point now) {
   judge_route(pending, has_helped || had_far_helper ? needed : pending.told_all ? unclear : none);
   if (pending.route == Route::alone && !pending.told_all) last_served_ = {pending.request.number, now};
   const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
-  // Not a usual latency: our own pause, our choice of a backup, a new view or a liar caused it.
-  if (has_helped || had_far_helper || waited_for_one) return;
+  // Not a usual latency: our own pause, our choice of a backup, a new view or a liar may have caused it.
+  if (has_helped || pending.route == Route::helped || waited_for_one) return;
   const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }

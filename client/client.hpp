@@ -126,7 +126,7 @@ class Client {
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
   void send_to_helpers(RequestNumber number, const Bytes& frame);
-  Route next_route();
+  Route route_of(RequestNumber number);
   void judge_route(const Pending& pending, Confidence::Help help);
   void redirect();
   void add_notice(const Request& request, Clock::time_point now);

@@ -385,7 +385,8 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
 }
 
 // Each answer arrives `after` the client resent its request to all replicas. Returns who gets the next three requests.
-std::string told_after_late_answers(std::chrono::milliseconds after, std::uint64_t requests, std::uint32_t n = 4) {
+std::string told_after_late_answers(std::chrono::milliseconds after, std::uint64_t requests, std::uint32_t n = 4,
+                                    std::uint64_t next = 204) {
   Desk desk(n);
   settle(desk, 1);
   for (std::uint64_t number = 100; number < 100 + requests; ++number) {
@@ -395,7 +396,7 @@ std::string told_after_late_answers(std::chrono::milliseconds after, std::uint64
     for (const std::uint32_t id : {0u, 1u, 2u, 3u}) desk.hear(Desk::reply(id, number));
   }
   desk.transport.sent.clear();
-  for (const std::uint64_t number : {204u, 205u, 206u}) desk.submit(number);
+  for (const std::uint64_t number : {next, next + 1, next + 2}) desk.submit(number);
   return desk.transport.receivers();
 }
 
@@ -410,9 +411,13 @@ BOOST_AUTO_TEST_CASE(backups_take_turns_when_the_primary_is_not_enough) {
   BOOST_TEST(told_after_late_answers(4ms, 4, 7) == "0 1 2 0 2 3 0 3 4 ");
 }
 
+BOOST_AUTO_TEST_CASE(every_eighth_request_goes_to_all_as_a_measure_for_the_helpers) {
+  BOOST_TEST(told_after_late_answers(4ms, 4, 4, 207) == "0 1 0 1 2 3 0 3 ");
+}
+
 // A backup that is down or far would delay every third request.
 BOOST_AUTO_TEST_CASE(all_are_told_when_those_backups_are_not_enough) {
-  BOOST_TEST(told_after_late_answers(4ms, 8) == "0 1 2 3 0 1 2 3 0 1 2 3 ");
+  BOOST_TEST(told_after_late_answers(4ms, 9) == "0 1 2 3 0 1 2 3 0 1 2 3 ");
 }
 
 BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {
