@@ -143,14 +143,14 @@ class ChangeReader {
   }
 
   bool take_page(feed::EventId after, const feed::Restores& restores) {
-    const feed::Journal::Page page = journal_.read(after, kPageBytes, true);
-    if (journal_.span().line != restores.latest()) return true;  // a restore came between, so look again
-    if (page.is_gone) return false;
-    if (page.end <= after) throw UserError("this follower's journal has lost events; run it again");
+    const std::optional<feed::Journal::Page> page = journal_.read(after, restores.latest(), kPageBytes, true);
+    if (!page && follower_.progress().restores != restores) return true;  // a restore came between, so look again
+    if (!page) throw UserError("this follower's journal has lost events; run it again");
+    if (page->is_gone) return false;
     std::vector<std::string_view> lines;
-    lines.reserve(page.lines.size());
-    for (const feed::Journal::Line& line : page.lines) lines.push_back(line.json);
-    take(lines, restores.end_of(page.end.slot));
+    lines.reserve(page->lines.size());
+    for (const feed::Journal::Line& line : page->lines) lines.push_back(line.json);
+    take(lines, restores.end_of(page->end.slot));
     return true;
   }
 

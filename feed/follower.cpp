@@ -1,5 +1,7 @@
 #include "feed/follower.hpp"
 
+#include <sys/stat.h>
+
 #include <iostream>
 #include <thread>
 
@@ -81,9 +83,10 @@ class Follower::Inner {
   }
   const Ledger& ledger() const { return ledger_; }
   std::filesystem::path journal_file() const { return home_ / "events.sqlite"; }
-  std::filesystem::file_time_type cluster_file_written() const {
-    std::error_code missing;  // that gives the earliest time
-    return std::filesystem::last_write_time(cluster_file_, missing);
+  Stamp cluster_file_stamp() const {
+    struct stat file{};
+    if (::stat(cluster_file_.c_str(), &file) != 0) return {};
+    return {file.st_ino, file.st_ctim.tv_sec, file.st_ctim.tv_nsec};
   }
 
   Checkpoint checkpoint() const {
@@ -280,10 +283,10 @@ class Follower::Inner {
 
   // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
   bool was_restored() {
-    const auto written = cluster_file_written();
-    if (written == next_.cluster_file_written) return false;
+    const Stamp stamp = cluster_file_stamp();
+    if (stamp == next_.cluster_file_stamp) return false;
     if (file_tells_of_a_restore()) return true;
-    next_.cluster_file_written = written;
+    next_.cluster_file_stamp = stamp;
     return false;
   }
   bool file_tells_of_a_restore() const {
@@ -346,7 +349,7 @@ void Follower::start(std::function<void()> on_news) { inner_->start(std::move(on
 Follower::Progress Follower::progress() const { return inner_->progress(); }
 const Ledger& Follower::ledger() const { return inner_->ledger(); }
 std::filesystem::path Follower::journal_file() const { return inner_->journal_file(); }
-std::filesystem::file_time_type Follower::cluster_file_written() const { return inner_->cluster_file_written(); }
+Follower::Stamp Follower::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
 Follower::Checkpoint Follower::checkpoint() const { return inner_->checkpoint(); }
 
 }  // namespace breakwater::feed

@@ -119,10 +119,11 @@ void Journal::clear(const Span& now) {
   });
 }
 
-Journal::Page Journal::read(EventId after, std::size_t bytes, bool whole_slots) {
+std::optional<Journal::Page> Journal::read(EventId after, std::uint64_t line, std::size_t bytes, bool whole_slots) {
   Page page{.lines = {}, .end = after};
   in_transaction([&] {
     const Head kept = head();
+    if (kept.span.line != line) return;
     page.is_gone = kept.span.has_lost(after);
     if (page.is_gone) return;
     page.end = std::max(after, EventId{kept.span.last});
@@ -140,6 +141,7 @@ Journal::Page Journal::read(EventId after, std::size_t bytes, bool whole_slots) 
       return true;
     });
   });
+  if (!page.is_gone && page.end <= after) return std::nullopt;
   return page;
 }
 

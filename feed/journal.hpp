@@ -39,7 +39,8 @@ class Journal {
     EventId end;  // the place to go on from; the end of a slot, unless the page ends within one
   };
   // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
-  Page read(EventId after, std::size_t bytes, bool whole_slots = false);
+  // The follower must have told of slots after that place, in that line. Returns nothing if the file lacks them.
+  std::optional<Page> read(EventId after, std::uint64_t line, std::size_t bytes, bool whole_slots = false);
 
  private:
   struct Head {

@@ -29,9 +29,7 @@ struct Feed {
 // The follower has told of events after that place. Returns nothing if the journal cannot be read, or lacks them.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId place) {
   try {
-    feed::Journal::Page page = feed.journal.read(place, kFeedPageBytes);
-    if (!page.is_gone && page.end <= place) return std::nullopt;
-    return page;
+    return feed.journal.read(place, feed.mirror.progress().span.line, kFeedPageBytes);
   } catch (const std::runtime_error& trouble) {
     if (std::exchange(feed.told, trouble.what()) != trouble.what())
       std::cerr << "breakwater: " + printable(trouble.what()) + "\n";

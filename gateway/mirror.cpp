@@ -20,11 +20,11 @@ bool Mirror::has(std::uint64_t slot) const {
 bool Mirror::has_read_cluster_file() const {
   constexpr std::chrono::milliseconds kBetweenLooks{10};  // no restored group starts and answers in that time
   const Clock::time_point now = Clock::now();
-  if (now >= next_look_ || cluster_file_written_ != progress_.cluster_file_written) {
-    cluster_file_written_ = follower_->cluster_file_written();
+  if (now >= next_look_ || cluster_file_stamp_ != progress_.cluster_file_stamp) {
+    cluster_file_stamp_ = follower_->cluster_file_stamp();
     next_look_ = now + kBetweenLooks;
   }
-  return cluster_file_written_ == progress_.cluster_file_written;
+  return cluster_file_stamp_ == progress_.cluster_file_stamp;
 }
 
 // Callers that ask for slots in the far future must not take the places of the others.
@@ -34,7 +34,12 @@ void Mirror::await(std::uint64_t slot, std::function<void(bool)> then) {
   if (waiters_.size() > kMostWaiting) waiters_.extract(std::prev(waiters_.end())).mapped().then(false);
 }
 
+void Mirror::serve_waiters() {
+  while (!waiters_.empty() && has(waiters_.begin()->first)) waiters_.extract(waiters_.begin()).mapped().then(true);
+}
+
 void Mirror::tick() {
+  serve_waiters();  // cluster.toml may be back, which is no news to the follower
   const Clock::time_point now = Clock::now();
   for (auto next = waiters_.begin(); next != waiters_.end();) {
     const auto waiter = next++;
@@ -46,7 +51,7 @@ void Mirror::take_news() {
   has_news_ = false;
   const feed::Follower::Progress before = std::exchange(progress_, follower_->progress());
   server_.set_slot(progress_.span.last);
-  while (!waiters_.empty() && has(waiters_.begin()->first)) waiters_.extract(waiters_.begin()).mapped().then(true);
+  serve_waiters();
   if (progress_.last_event_slot != before.last_event_slot) server_.wake_streams();
 }
 

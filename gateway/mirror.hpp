@@ -34,12 +34,13 @@ class Mirror {
     std::function<void(bool)> then;
   };
   void take_news();
+  void serve_waiters();
   bool has_read_cluster_file() const;
 
   HttpServer& server_;
   const std::chrono::milliseconds patience_;
   feed::Follower::Progress progress_;
-  mutable std::filesystem::file_time_type cluster_file_written_;
+  mutable feed::Follower::Stamp cluster_file_stamp_;
   mutable Clock::time_point next_look_;           // at that file
   std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
   std::atomic<bool> has_news_ = false;
