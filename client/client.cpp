@@ -35,6 +35,9 @@ std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (muta
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
 }
+// Such a request goes to all instead of to helpers, who would otherwise be compared only with themselves.
+bool is_measure(RequestNumber number) { return number.value % 8 == 0; }
+
 }  // namespace
 
 Client::Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer)
@@ -131,11 +134,10 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending_.emplace(number, std::move(pending));
 }
 
-// Raft's followers relay nothing, so they are no help. Every eighth request goes to all: its latency is the measure for
-// the helpers, who would otherwise be compared with themselves.
+// Raft's followers relay nothing, so they are no help.
 Client::Route Client::route_of(RequestNumber number) {
   if (in_primary_.is_given()) return Route::alone;
-  return quorums_.weak > 1 && number.value % 8 != 0 && in_helpers_.is_given() ? Route::helped : Route::all;
+  return quorums_.weak > 1 && !is_measure(number) && in_helpers_.is_given() ? Route::helped : Route::all;
 }
 
 void Client::judge_route(const Pending& pending, Confidence::Help help) {
@@ -281,8 +283,10 @@ void Client::learn_from(const Pending& pending, Clock::time_point now) {
   if (pending.route == Route::alone && !pending.told_all) last_served_ = {pending.request.number, now};
   const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
   // Not a usual latency: our own pause, our choice of a backup, a new view or a liar may have caused it.
-  if (has_helped || pending.route == Route::helped || waited_for_one) return;
-  const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
+  if (has_helped || pending.route == Route::helped || (waited_for_one && took > usual_latency_)) return;
+  // Answers come in bursts, some for requests that were just sent, so the average falls slowly. But a measure is rare.
+  const int weight =
+      took > usual_latency_ || (pending.route == Route::all && is_measure(pending.request.number)) ? 8 : 32;
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }
 
