@@ -269,7 +269,8 @@ std::vector<EvidenceFile> write_evidence(const Harbor& harbor, const audit::Repo
   if (std::filesystem::is_symlink(directory) && ::geteuid() == 0) {
     throw UserError(directory.string() + " is a link, which root does not follow; run this as the harbor's owner");
   }
-  if (std::filesystem::create_directories(directory)) static_cast<void>(give_to_owner_of(harbor.dir, directory));
+  // An audit takes long. If the harbor was moved meanwhile, this must not make its directory again.
+  if (std::filesystem::create_directory(directory)) static_cast<void>(give_to_owner_of(harbor.dir, directory));
   for (const pbft::Evidence& evidence : report.evidence) {
     const Chain& chain = *report.chain_of(evidence);
     const Bytes bytes = with_borders(chain, *chain.named(evidence.first.statement.cluster), pbft::encode(evidence));
