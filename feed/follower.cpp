@@ -1,12 +1,9 @@
 #include "feed/follower.hpp"
 
-#include <sys/stat.h>
-
 #include <iostream>
 #include <thread>
 
 #include "harbor/file_lock.hpp"
-#include "harbor/harbor.hpp"
 #include "harbor/teller.hpp"
 #include "node/engine_config.hpp"
 #include "node/key_files.hpp"
@@ -83,11 +80,7 @@ class Follower::Inner {
   }
   const Ledger& ledger() const { return ledger_; }
   std::filesystem::path journal_file() const { return home_ / "events.sqlite"; }
-  Stamp cluster_file_stamp() const {
-    struct stat file{};
-    if (::stat(cluster_file_.c_str(), &file) != 0) return {};
-    return {file.st_ino, file.st_ctim.tv_sec, file.st_ctim.tv_nsec};
-  }
+  FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
   Checkpoint checkpoint() const {
     return ledger_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
@@ -134,16 +127,14 @@ class Follower::Inner {
   void lose_state() {
     ledger_.clear();
     next_.is_connected = next_.has_caught_up = next_.is_alone = false;
-    if (next_.span.line != next_.restores.latest()) {
-      next_.span = {.line = next_.restores.latest()};
-      next_.last_event_slot = 0;
-    }
     publish();
     ledger_.settle(0);
   }
 
   // A new file needs no check, so this does not fork.
   void begin_afresh() {
+    next_.span = {.line = next_.restores.latest()};
+    next_.last_event_slot = 0;
     lose_state();
     {
       const std::lock_guard lock(mutex_);
@@ -152,8 +143,7 @@ class Follower::Inner {
     store_.reset();
     disk_.reset();
     std::filesystem::remove_all(home_ / "store");
-    journal_->clear(next_.span = {.line = next_.restores.latest()});
-    next_.last_event_slot = 0;
+    journal_->clear(next_.span);
     auto disk = LmdbDisk::open(home_ / "store", OpenMode::read_write);
     if (!disk) throw UserError(disk.error().message);
     disk_ = std::move(*disk);
@@ -177,7 +167,7 @@ class Follower::Inner {
 
   // Returns when it should stop, or when cluster.toml has news that no member can tell.
   void follow() {
-    harbor_ = open_harbor(options_.harbor);
+    harbor_ = open_again(harbor_);
     keys_ = keys_of_client(harbor_, options_.client);
     next_.span = journal_->span();
     next_.last_event_slot = next_.span.last;
@@ -276,14 +266,14 @@ class Follower::Inner {
     }
     if (!next_.is_alone) return true;
     next_try_ = now + kBetweenTries;
-    const Harbor latest = open_harbor(options_.harbor);
+    const Harbor latest = open_again(harbor_);
     return keys_of_client(latest, options_.client) == keys_ &&
            succession.chain().named(latest.config.chain().latest().name) != nullptr;
   }
 
   // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
   bool was_restored() {
-    const Stamp stamp = cluster_file_stamp();
+    const FileStamp stamp = cluster_file_stamp();
     if (stamp == next_.cluster_file_stamp) return false;
     if (file_tells_of_a_restore()) return true;
     next_.cluster_file_stamp = stamp;
@@ -291,7 +281,7 @@ class Follower::Inner {
   }
   bool file_tells_of_a_restore() const {
     try {
-      return restores_in(open_harbor(options_.harbor)).latest() > next_.restores.latest();
+      return restores_in(open_again(harbor_)).latest() > next_.restores.latest();
     } catch (const UserError&) {  // somebody is editing it; goes_on() reports that when the file is needed
       return false;
     }
@@ -349,7 +339,7 @@ void Follower::start(std::function<void()> on_news) { inner_->start(std::move(on
 Follower::Progress Follower::progress() const { return inner_->progress(); }
 const Ledger& Follower::ledger() const { return inner_->ledger(); }
 std::filesystem::path Follower::journal_file() const { return inner_->journal_file(); }
-Follower::Stamp Follower::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
+FileStamp Follower::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
 Follower::Checkpoint Follower::checkpoint() const { return inner_->checkpoint(); }
 
 }  // namespace breakwater::feed

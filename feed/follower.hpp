@@ -2,11 +2,11 @@
 #pragma once
 
 #include <chrono>
-#include <tuple>
 
 #include "feed/journal.hpp"
 #include "feed/ledger.hpp"
 #include "feed/restores.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::feed {
 
@@ -29,23 +29,21 @@ class Follower {
   // `on_news` is called on the follower's thread after each change of progress().
   void start(std::function<void()> on_news);
 
-  // It changes with a file's content or rights: the inode and its time of change, which no tool can set back.
-  using Stamp = std::tuple<std::uint64_t, std::int64_t, std::int64_t>;
   struct Progress {
     Journal::Span span;
     std::uint64_t last_event_slot = 0;  // no later slot has an event
     std::uint64_t group_slot = 0;       // how far the group says it is
     Restores restores;
-    Stamp cluster_file_stamp;    // it knows of the restores in that cluster.toml
-    bool is_connected = false;   // a member answers
-    bool has_caught_up = false;  // at some moment since it began
-    bool is_alone = false;       // no member has answered for two seconds
+    FileStamp cluster_file_stamp;  // it knows of the restores in that cluster.toml
+    bool is_connected = false;     // a member answers
+    bool has_caught_up = false;    // at some moment since it began
+    bool is_alone = false;         // no member has answered for two seconds
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
   const Ledger& ledger() const;
   std::filesystem::path journal_file() const;
-  Stamp cluster_file_stamp() const;  // asks the disk
+  FileStamp cluster_file_stamp() const;  // asks the disk
 
   // The present state as events without ids, one on each line. Their time is this host's present time.
   struct Checkpoint {

@@ -40,7 +40,7 @@ class Mirror {
   HttpServer& server_;
   const std::chrono::milliseconds patience_;
   feed::Follower::Progress progress_;
-  mutable feed::Follower::Stamp cluster_file_stamp_;
+  mutable FileStamp cluster_file_stamp_;
   mutable Clock::time_point next_look_;           // at that file
   std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
   std::atomic<bool> has_news_ = false;

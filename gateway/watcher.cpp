@@ -52,10 +52,7 @@ class Watch {
 
   // It reads cluster.toml each time, because the keys may have changed.
   void connect() {
-    Harbor found = open_harbor(dir_);
-    if (harbor_ && harbor_->config.cluster != found.config.cluster)
-      throw UserError("the directory holds another group now; start the gateway again");
-    harbor_ = std::move(found);
+    harbor_ = harbor_ ? open_again(*harbor_) : open_harbor(dir_);
     // The file may be older than what was told. The liars of an ended configuration must not be asked again.
     if (known_ && known_->named(harbor_->config.chain().latest().name) != nullptr) harbor_->config.move_to(*known_);
     auto name = client_here(dir_, harbor_->config.clients, ClientRole::reader);
@@ -63,13 +60,8 @@ class Watch {
     if (!std::exchange(is_desk_, !name) && is_desk_)
       chronicle_.note("The gateway has only a desk's key, so it sees no votes and no bookings.");
     client_.emplace(*harbor_, name ? *name : asking_client(*harbor_));
-    read_at_ = file_time();
+    stamp_ = stamp_of(harbor_->cluster_file());
     connected_at_ = Clock::now();
-  }
-
-  std::filesystem::file_time_type file_time() const {
-    std::error_code missing;
-    return std::filesystem::last_write_time(harbor_->cluster_file(), missing);
   }
 
   void follow_group() {
@@ -107,7 +99,8 @@ class Watch {
     judge();
     // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
     const std::size_t answers = witnesses_.size() - awaited.size();
-    const bool is_in_doubt = answers == 0 || (answers < harbor_->quorums().quorum && file_time() != read_at_);
+    const bool is_in_doubt =
+        answers == 0 || (answers < harbor_->quorums().quorum && stamp_of(harbor_->cluster_file()) != stamp_);
     if (is_in_doubt && Clock::now() - connected_at_ > 2 * Watcher::kSilence) connect();
   }
 
@@ -201,7 +194,7 @@ class Watch {
   std::optional<Harbor> harbor_;
   std::optional<HarborClient> client_;
   bool is_desk_ = false;
-  std::filesystem::file_time_type read_at_;  // of cluster.toml
+  FileStamp stamp_;  // of cluster.toml
   Clock::time_point connected_at_;
   std::set<Digest> eras_told_;
   std::optional<Chain> known_;  // up to the last of those

@@ -1,5 +1,7 @@
 #include "harbor/harbor.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -42,6 +44,19 @@ Harbor open_harbor(const std::filesystem::path& dir) {
   auto config = load_cluster_config(dir / "cluster.toml");
   if (!config) throw UserError(config.error().message);
   return {dir, std::move(*config)};
+}
+
+Harbor open_again(const Harbor& known) {
+  Harbor found = open_harbor(known.dir);
+  if (found.config.cluster != known.config.cluster)
+    throw UserError(known.dir.string() + " holds another group now; start this program again");
+  return found;
+}
+
+FileStamp stamp_of(const std::filesystem::path& file) {
+  struct stat found{};
+  if (::stat(file.c_str(), &found) != 0) return {};
+  return {found.st_ino, found.st_ctim.tv_sec, found.st_ctim.tv_nsec};
 }
 
 std::string start_command(const Harbor& harbor) { return command_for(harbor.dir, "start --detach"); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <tuple>
 
 #include "client/session.hpp"
 #include "crypto/keys.hpp"
@@ -30,6 +31,13 @@ void expect_cluster_file_of(const std::filesystem::path& dir);
 
 // Throws UserError. If there is no harbor, the error says how to start one.
 Harbor open_harbor(const std::filesystem::path& dir);
+
+// Reads the harbor again, for a program that runs long. Also throws UserError if another group has taken its directory.
+Harbor open_again(const Harbor& known);
+
+// It changes with a file's content or rights: the inode and its time of change, which no tool can set back.
+using FileStamp = std::tuple<std::uint64_t, std::int64_t, std::int64_t>;
+FileStamp stamp_of(const std::filesystem::path& file);  // all zero if the file is missing
 
 // Returns the command that starts the harbor.
 std::string start_command(const Harbor& harbor);
