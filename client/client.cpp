@@ -35,9 +35,6 @@ std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (muta
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
 }
-// Such a request goes to all instead of to helpers, who would otherwise be compared only with themselves.
-bool is_measure(RequestNumber number) { return number.value % 8 == 0; }
-
 }  // namespace
 
 Client::Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer)
@@ -67,7 +64,7 @@ void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
   guide_ = std::move(guide);
   quorums_ = guide_->quorums();
   respondents_ = Respondents(quorums_);
-  in_primary_ = in_helpers_ = {};
+  routes_ = {};
   claimed_views_.clear();
   round_trips_ = {};
   next_echo_ = {};
@@ -124,7 +121,7 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   pending.deadline = now + timeout;
   pending.pause = first_pause();
   pending.next_send = now + pending.pause;
-  pending.route = route_of(number);
+  pending.route = routes_.next(quorums_.weak > 1, now);
   measure_distance(now);
   add_notice(pending.request, now);
   if (pending.route == Route::all) send_to_all(pending.frame);
@@ -132,17 +129,6 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
   if (pending.route == Route::helped) send_to_helpers(number, pending.frame);
   note_due(pending);
   pending_.emplace(number, std::move(pending));
-}
-
-// Raft's followers relay nothing, so they are no help.
-Client::Route Client::route_of(RequestNumber number) {
-  if (in_primary_.is_given()) return Route::alone;
-  return quorums_.weak > 1 && !is_measure(number) && in_helpers_.is_given() ? Route::helped : Route::all;
-}
-
-void Client::judge_route(const Pending& pending, Confidence::Help help) {
-  if (pending.route == Route::alone) in_primary_.judge(help);
-  if (pending.route == Route::helped) in_helpers_.judge(help);
 }
 
 // A message with one notice costs nearly as much as the check that it saves. Over distance, notices wait a quarter of a
@@ -278,15 +264,11 @@ void Client::learn_from(const Pending& pending, Clock::time_point now) {
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
   using enum Confidence::Help;
-  const bool had_far_helper = pending.route == Route::helped && now - pending.started > 2 * usual_latency_;
-  judge_route(pending, has_helped || had_far_helper ? needed : pending.told_all ? unclear : none);
+  routes_.judge(pending.route, has_helped ? needed : pending.told_all ? unclear : none, now - pending.started);
   if (pending.route == Route::alone && !pending.told_all) last_served_ = {pending.request.number, now};
   const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
-  // Not a usual latency: our own pause, our choice of a backup, a new view or a liar may have caused it.
-  if (has_helped || pending.route == Route::helped || (waited_for_one && took > usual_latency_)) return;
-  // Answers come in bursts, some for requests that were just sent, so the average falls slowly. But a measure is rare.
-  const int weight =
-      took > usual_latency_ || (pending.route == Route::all && is_measure(pending.request.number)) ? 8 : 32;
+  if (has_helped || waited_for_one) return;  // not a usual latency: our own pause, a new view or a liar caused it
+  const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }
 
@@ -375,7 +357,7 @@ void Client::drive(Clock::time_point now) {
       node.mapped().done(*node.mapped().outcome);
       continue;
     }
-    judge_route(node.mapped(), Confidence::Help::needed);
+    routes_.judge(node.mapped().route, Confidence::Help::needed, now - node.mapped().started);
     Outcome unknown;
     unknown.number = number;
     unknown.view = believed_view();

@@ -7,9 +7,9 @@
 #include <memory>
 #include <set>
 
-#include "client/confidence.hpp"
 #include "client/guide.hpp"
 #include "client/respondents.hpp"
+#include "client/routes.hpp"
 #include "crypto/receipt.hpp"
 #include "crypto/signer.hpp"
 #include "net/codec.hpp"
@@ -99,8 +99,6 @@ class Client {
   ClientTransport& transport() { return transport_; }
 
  private:
-  // Who gets a request at first: the first choice alone, f backups too, or all replicas.
-  enum class Route { alone, helped, all };
   struct Pending {
     Request request;
     Bytes frame;
@@ -126,8 +124,6 @@ class Client {
   bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
   void send_to_first_choice(const Bytes& frame);
   void send_to_helpers(RequestNumber number, const Bytes& frame);
-  Route route_of(RequestNumber number);
-  void judge_route(const Pending& pending, Confidence::Help help);
   void redirect();
   void add_notice(const Request& request, Clock::time_point now);
   void send_notices();
@@ -151,7 +147,7 @@ class Client {
   std::unique_ptr<Guide> guide_;
   Quorums quorums_;
   Respondents respondents_;
-  Confidence in_primary_, in_helpers_;
+  Routes routes_;
   Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
   std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
   ClientTransport& transport_;

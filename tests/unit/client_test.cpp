@@ -384,10 +384,8 @@ BOOST_AUTO_TEST_CASE(who_often_answers_long_after_the_others_is_chosen_no_more) 
   BOOST_TEST(told(desk) == "silence 0 1 3, answers 2");
 }
 
-// Each answer arrives `after` the client resent its request to all replicas. Returns who gets the next three requests.
-std::string told_after_late_answers(std::chrono::milliseconds after, std::uint64_t requests, std::uint32_t n = 4,
-                                    std::uint64_t next = 204) {
-  Desk desk(n);
+// Each answer arrives `after` the client resent its request to all replicas.
+void answer_late(Desk& desk, std::chrono::milliseconds after, std::uint64_t requests) {
   settle(desk, 1);
   for (std::uint64_t number = 100; number < 100 + requests; ++number) {
     desk.submit(number);
@@ -395,29 +393,33 @@ std::string told_after_late_answers(std::chrono::milliseconds after, std::uint64
     desk.after(after);
     for (const std::uint32_t id : {0u, 1u, 2u, 3u}) desk.hear(Desk::reply(id, number));
   }
+}
+
+std::string told_of(Desk& desk, std::initializer_list<std::uint64_t> numbers) {
   desk.transport.sent.clear();
-  for (const std::uint64_t number : {next, next + 1, next + 2}) desk.submit(number);
+  for (const std::uint64_t number : numbers) desk.submit(number);
   return desk.transport.receivers();
 }
 
 // Sending every request to all replicas makes a busy group busier. That once cost a third of its throughput.
 BOOST_AUTO_TEST_CASE(where_the_answer_was_about_to_come_all_are_told_needlessly) {
-  BOOST_TEST(told_after_late_answers(0ms, 100) == "0 0 0 ");
+  Desk needless, needed;
+  answer_late(needless, 0ms, 100);
+  BOOST_TEST(told_of(needless, {200}) == "0 ");
+  answer_late(needed, 4ms, 100);
+  BOOST_TEST(told_of(needed, {200}) == "0 1 2 3 ");
 }
 
 // If every backup got every request, all would relay the same ones, and their limit would be the group's.
 BOOST_AUTO_TEST_CASE(backups_take_turns_when_the_primary_is_not_enough) {
-  BOOST_TEST(told_after_late_answers(4ms, 4) == "0 1 0 2 0 3 ");
-  BOOST_TEST(told_after_late_answers(4ms, 4, 7) == "0 1 2 0 2 3 0 3 4 ");
-}
-
-BOOST_AUTO_TEST_CASE(every_eighth_request_goes_to_all_as_a_measure_for_the_helpers) {
-  BOOST_TEST(told_after_late_answers(4ms, 4, 4, 207) == "0 1 0 1 2 3 0 3 ");
-}
-
-// A backup that is down or far would delay every third request.
-BOOST_AUTO_TEST_CASE(all_are_told_when_those_backups_are_not_enough) {
-  BOOST_TEST(told_after_late_answers(4ms, 9) == "0 1 2 3 0 1 2 3 0 1 2 3 ");
+  for (const auto& [n, expected] : {std::pair{4u, "0 3 0 1 0 2 "}, {7u, "0 6 1 0 1 2 0 2 3 "}}) {
+    Desk desk(n);
+    answer_late(desk, 4ms, 5);
+    std::uint64_t number = 200;
+    while (number < 200 + 2 * Routes::kCounted) desk.submit(number++);
+    while (number < 280 && told_of(desk, {number}).size() < 2 * n) ++number;  // up to one that goes to all
+    BOOST_TEST(told_of(desk, {299, 300, 301}) == expected);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(greet_asks_all_and_learns_the_view) {

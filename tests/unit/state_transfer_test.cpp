@@ -4,6 +4,7 @@
 
 #include "replica/leaf_keys.hpp"
 #include "replica/state_fetcher.hpp"
+#include "replication/quorum.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::state_transfer_test {
