@@ -74,16 +74,16 @@ int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
   std::optional<gateway::Shop> shop;
   if (options.program.books()) {
     const auto token = token_file.empty() ? std::nullopt : std::optional(gateway::token_from(token_file));
-    shop.emplace(server, gateway::Shop::Options{harbor.dir, a.as, a.reader, a.office, token, options.timeout_or(10),
+    shop.emplace(server, gateway::Shop::Options{harbor, a.as, a.reader, a.office, token, options.timeout_or(10),
                                                 options.timeout_or(2)});
   }
-  gateway::Lookout metrics([&] { return gateway::measure_metrics(harbor.dir, options.timeout_or(2)); });
+  gateway::Lookout metrics([&] { return gateway::measure_metrics(harbor, options.timeout_or(2)); });
   gateway::Lookout readiness(
-      [&] { return shop ? shop->readiness() : gateway::measure_readiness(harbor.dir, options.timeout_or(2)); });
+      [&] { return shop ? shop->readiness() : gateway::measure_readiness(harbor, options.timeout_or(2)); });
   gateway::Chronicle chronicle;
-  const gateway::Watcher watcher(harbor.dir, chronicle);
+  const gateway::Watcher watcher(harbor, chronicle);
   std::optional<gateway::Stage> stage;
-  if (harbor.config.fault_injection) stage.emplace(harbor.dir, chronicle);
+  if (harbor.config.fault_injection) stage.emplace(harbor, chronicle);
   return serve_site(options, server,
                     {chronicle,
                      {{"/metrics", &metrics}, {"/readyz", &readiness}},

@@ -56,7 +56,6 @@ class Follower::Inner {
       for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
       journal_.emplace(journal_file());
     }
-    next_.span = journal_->span();
     auto opened = open_trusted(home_ / "store", store_identity(harbor_.config, kSelf), [] { return false; });
     if (opened) {
       disk_ = std::move(opened->disk);

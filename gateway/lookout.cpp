@@ -9,15 +9,15 @@
 
 namespace breakwater::gateway {
 
-HttpResponse measure_metrics(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
-  Harbor harbor = open_harbor(dir);
+HttpResponse measure_metrics(const Harbor& known, std::chrono::milliseconds patience) {
+  Harbor harbor = open_again(known);
   const GroupStatus group = ask_group(harbor, patience, false);
   if (group.later) harbor.config.move_to(*group.later);
   return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(harbor.config, group)};
 }
 
-HttpResponse measure_readiness(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
-  if (try_a_command(open_harbor(dir), patience) == Trial::answered) return {200, "text/plain", "ready\n"};
+HttpResponse measure_readiness(const Harbor& known, std::chrono::milliseconds patience) {
+  if (try_a_command(open_again(known), patience) == Trial::answered) return {200, "text/plain", "ready\n"};
   return unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'");
 }
 

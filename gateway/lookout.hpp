@@ -2,20 +2,20 @@
 #pragma once
 
 #include <condition_variable>
-#include <filesystem>
 #include <mutex>
 #include <thread>
 #include <vector>
 
 #include "gateway/http.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::gateway {
 
 // These read cluster.toml each time, because the keys may have changed. `patience` is for each step that waits for
 // replicas. They throw UserError.
-HttpResponse measure_metrics(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+HttpResponse measure_metrics(const Harbor& known, std::chrono::milliseconds patience);
 // 200 only if the group has just ordered a command.
-HttpResponse measure_readiness(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+HttpResponse measure_readiness(const Harbor& known, std::chrono::milliseconds patience);
 
 // Each answer is measured after its question came. All who wait share one measurement, and the lookout rests between
 // two of them. So no number of callers loads the group more than a few do. Any thread may ask.

@@ -25,11 +25,11 @@ std::string desk_of(const Harbor& harbor) {
 }
 
 // The page trusts the configurations that this harbor knows. It checks later ones itself.
-HttpResponse receipt_response(const std::filesystem::path& dir) {
+HttpResponse receipt_response(const Harbor& known) {
   try {
     return {200,
             "text/html; charset=utf-8",
-            receipt_page(open_harbor(dir).config.chain()),
+            receipt_page(open_again(known).config.chain()),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
   } catch (const std::runtime_error&) {  // UserError, or a file
     return unavailable("harbor", "the gateway cannot read its harbor");
@@ -42,7 +42,7 @@ Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options
   try {
     mirror_.emplace(
         server,
-        std::make_unique<feed::Follower>(feed::Follower::Options{options.harbor, "gateway", options.reader, true}),
+        std::make_unique<feed::Follower>(feed::Follower::Options{options.harbor.dir, "gateway", options.reader, true}),
         options.patience);
     routes_ = read_routes(*mirror_);
     std::ranges::move(feed_routes(*mirror_), std::back_inserter(routes_));
@@ -63,10 +63,10 @@ Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options
                      }});
   // Reading cluster.toml takes milliseconds, so the page is made at most once a second.
   routes_.push_back({"GET", "/receipt",
-                     [dir = options.harbor, page = HttpResponse(),
+                     [known = options.harbor, page = HttpResponse(),
                       until = std::chrono::steady_clock::time_point()](const Call& call) mutable {
                        if (std::chrono::steady_clock::now() > until) {
-                         page = receipt_response(dir);
+                         page = receipt_response(known);
                          until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
                        }
                        call.respond(page);
@@ -74,15 +74,15 @@ Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options
 }
 
 void Shop::open_tellers(HttpServer& server, const Options& options) {
-  const Harbor harbor = open_harbor(options.harbor);
+  const Harbor& harbor = options.harbor;
   const std::string desk = options.desk.empty() ? desk_of(harbor) : options.desk;
   const auto tell = [](const std::string& trouble) { std::cerr << "breakwater: " + printable(trouble) + "\n"; };
-  desk_.emplace(TellerOptions{options.harbor, desk, options.patience, true, false, tell});
+  desk_.emplace(TellerOptions{harbor.dir, desk, options.patience, true, false, tell});
   if (harbor.config.client_named(desk)->second.role == ClientRole::reader)
     throw UserError("--as " + desk + ": a reader cannot book; name a desk");
-  notary_.emplace(TellerOptions{options.harbor, desk, options.patience, false, true, tell});
+  notary_.emplace(TellerOptions{harbor.dir, desk, options.patience, false, true, tell});
   if (!options.office.empty()) {
-    office_.emplace(TellerOptions{options.harbor, options.office, options.patience, false, false, tell});
+    office_.emplace(TellerOptions{harbor.dir, options.office, options.patience, false, false, tell});
     if (harbor.config.client_named(options.office)->second.role != ClientRole::operator_role)
       throw UserError("--operator " + options.office + ": that client is no operator; see 'breakwater client list'");
   }

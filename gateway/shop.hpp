@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/writes.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::gateway {
 
@@ -10,7 +11,7 @@ namespace breakwater::gateway {
 class Shop {
  public:
   struct Options {
-    std::filesystem::path harbor;
+    Harbor harbor;
     std::string desk, reader;  // clients; empty: one whose key is here
     std::string office;        // an operator; empty: it may not open or close
     std::optional<std::string> token;

@@ -24,10 +24,10 @@ const std::set<std::string> kAboutGroup = {"heal", "book", "rush", "add", "engin
 
 class Player {
  public:
-  Player(std::filesystem::path dir, Chronicle& chronicle) : dir_(std::move(dir)), chronicle_(chronicle) {}
+  Player(Harbor known, Chronicle& chronicle) : known_(std::move(known)), chronicle_(chronicle) {}
 
   void play(const Wish& wish) {
-    const Harbor harbor = open_harbor(dir_);
+    const Harbor harbor = open_again(known_);
     const std::string& action = wish.action;
     if (!harbor.config.fault_injection) throw UserError("this harbor no longer allows fault injection");
     if (kAboutReplica.contains(action) && !harbor.config.replicas.contains(wish.replica))
@@ -56,7 +56,8 @@ class Player {
     for (const auto end = std::chrono::steady_clock::now() + 20s; change_; std::this_thread::sleep_for(20ms)) {
       if (change_->end()) return;
       if (std::chrono::steady_clock::now() < end) continue;
-      std::cerr << "breakwater: a change of the group is interrupted; see: " + command_for(dir_, "group show") + "\n";
+      std::cerr << "breakwater: a change of the group is interrupted; see: " + command_for(known_.dir, "group show") +
+                       "\n";
       return;
     }
   }
@@ -116,7 +117,7 @@ class Player {
     chronicle_.note(line);
   }
 
-  const std::filesystem::path dir_;
+  const Harbor known_;
   Chronicle& chronicle_;
   std::vector<pid_t> children_;  // replicas; they outlive the gateway
   std::optional<Job> change_;
@@ -147,9 +148,9 @@ std::string strategies_json() {
       .dump();
 }
 
-Stage::Stage(std::filesystem::path harbor, Chronicle& chronicle)
-    : thread_([this, dir = std::move(harbor), &chronicle](const std::stop_token& stop) {
-        Player player(dir, chronicle);
+Stage::Stage(Harbor harbor, Chronicle& chronicle)
+    : thread_([this, known = std::move(harbor), &chronicle](const std::stop_token& stop) {
+        Player player(known, chronicle);
         while (!stop.stop_requested()) {
           try {
             if (const std::optional<Wish> wish = next()) player.play(*wish);

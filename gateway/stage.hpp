@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "gateway/chronicle.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::gateway {
 
@@ -24,7 +25,7 @@ std::string strategies_json();
 // It works on a thread of its own, and tells what happened as notes. `chronicle` must outlive it.
 class Stage {
  public:
-  Stage(std::filesystem::path harbor, Chronicle& chronicle);
+  Stage(Harbor harbor, Chronicle& chronicle);
 
   // Returns false if too many wishes wait. Any thread.
   bool ask(Wish wish);

@@ -17,7 +17,7 @@ namespace {
 
 class Watch {
  public:
-  Watch(std::filesystem::path dir, Chronicle& chronicle) : dir_(std::move(dir)), chronicle_(chronicle) {}
+  Watch(Harbor harbor, Chronicle& chronicle) : harbor_(std::move(harbor)), chronicle_(chronicle) {}
 
   void run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -52,28 +52,28 @@ class Watch {
 
   // It reads cluster.toml each time, because the keys may have changed.
   void connect() {
-    harbor_ = harbor_ ? open_again(*harbor_) : open_harbor(dir_);
+    harbor_ = open_again(harbor_);
     // The file may be older than what was told. The liars of an ended configuration must not be asked again.
-    if (known_ && known_->named(harbor_->config.chain().latest().name) != nullptr) harbor_->config.move_to(*known_);
-    auto name = client_here(dir_, harbor_->config.clients, ClientRole::reader);
-    if (!name) name = client_here(dir_, harbor_->config.clients, ClientRole::operator_role);
+    if (known_ && known_->named(harbor_.config.chain().latest().name) != nullptr) harbor_.config.move_to(*known_);
+    auto name = client_here(harbor_.dir, harbor_.config.clients, ClientRole::reader);
+    if (!name) name = client_here(harbor_.dir, harbor_.config.clients, ClientRole::operator_role);
     if (!std::exchange(is_desk_, !name) && is_desk_)
       chronicle_.note("The gateway has only a desk's key, so it sees no votes and no bookings.");
-    client_.emplace(*harbor_, name ? *name : asking_client(*harbor_));
-    stamp_ = stamp_of(harbor_->cluster_file());
+    client_.emplace(harbor_, name ? *name : asking_client(harbor_));
+    stamp_ = stamp_of(harbor_.cluster_file());
     connected_at_ = Clock::now();
   }
 
   void follow_group() {
     const Chain& chain = client_->chain();
-    if (chain.latest().configuration.number != harbor_->config.number) harbor_->config.move_to(chain);
+    if (chain.latest().configuration.number != harbor_.config.number) harbor_.config.move_to(chain);
     for (const Era& era : chain.eras()) {
       if (!eras_told_.insert(era.name).second) continue;
       chronicle_.add(events::group_event(era, wall_ms()));
       known_ = chain;
     }
-    std::erase_if(witnesses_, [&](const auto& entry) { return !harbor_->config.replicas.contains(entry.first); });
-    for (const auto& [id, member] : harbor_->config.replicas) witnesses_.try_emplace(id, Testimony(id));
+    std::erase_if(witnesses_, [&](const auto& entry) { return !harbor_.config.replicas.contains(entry.first); });
+    for (const auto& [id, member] : harbor_.config.replicas) witnesses_.try_emplace(id, Testimony(id));
   }
 
   void look() {
@@ -91,7 +91,7 @@ class Watch {
       });
       client_->drive(Clock::now());
       // Each configuration has its own liars. So its reports come after its "group" event, and before the next one.
-      if (client_->chain().latest().configuration.number != harbor_->config.number) return tell();
+      if (client_->chain().latest().configuration.number != harbor_.config.number) return tell();
       if (awaited.empty()) tell();
     }
     for (const ReplicaId id : awaited) note_silence(id);
@@ -100,13 +100,13 @@ class Watch {
     // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
     const std::size_t answers = witnesses_.size() - awaited.size();
     const bool is_in_doubt =
-        answers == 0 || (answers < harbor_->quorums().quorum && stamp_of(harbor_->cluster_file()) != stamp_);
+        answers == 0 || (answers < harbor_.quorums().quorum && stamp_of(harbor_.cluster_file()) != stamp_);
     if (is_in_doubt && Clock::now() - connected_at_ > 2 * Watcher::kSilence) connect();
   }
 
   std::set<ReplicaId> ask() {
     // This drops the questions that still wait for a replica that is down.
-    if (const auto error = client_->transport().renew(servers_of(harbor_->config), harbor_->quorums().weak - 1))
+    if (const auto error = client_->transport().renew(servers_of(harbor_.config), harbor_.quorums().weak - 1))
       throw UserError(error->message);
     std::set<ReplicaId> asked;
     const std::optional<ReplicaId> for_suites = most_trusted();
@@ -121,7 +121,7 @@ class Watch {
   // A replica that is up to date, and that the fewest suspect.
   std::optional<ReplicaId> most_trusted() const {
     std::optional<std::tuple<std::size_t, bool, ReplicaId>> best;
-    const SequenceNumber reached = status().reached(harbor_->quorums(), &StatusReport::executed);
+    const SequenceNumber reached = status().reached(harbor_.quorums(), &StatusReport::executed);
     for (const auto& [id, witness] : witnesses_) {
       if (!witness.report) continue;
       const auto suspects_it = [&, it = id](const auto& w) {
@@ -140,8 +140,8 @@ class Watch {
     auto* const report = answer ? std::get_if<StatusReport>(&*answer) : nullptr;
     if (report == nullptr || report->replica != from) return false;
     Witness& witness = witnesses_.at(from);
-    if (!harbor_->config.fault_injection) report->cut_off = report->slowed = {};  // only a liar would name any
-    if (report->configuration != harbor_->config.number) report->suspects.clear();
+    if (!harbor_.config.fault_injection) report->cut_off = report->slowed = {};  // only a liar would name any
+    if (report->configuration != harbor_.config.number) report->suspects.clear();
     witness.testimony.take(*report, wall_ms(), untold_);
     report->events.clear();
     witness.report = std::move(*report);
@@ -155,7 +155,7 @@ class Watch {
     if (found == witnesses_.end()) return;
     Witness& witness = found->second;
     const bool is_late = Clock::now() - witness.heard_at > Watcher::kSilence;
-    if (!witness.is_down && !is_late && process_of(*harbor_, harbor_->config.replicas.at(id)) != ReplicaProcess::gone)
+    if (!witness.is_down && !is_late && process_of(harbor_, harbor_.config.replicas.at(id)) != ReplicaProcess::gone)
       return;
     witness.is_down = true;
     witness.report.reset();
@@ -185,13 +185,12 @@ class Watch {
     for (const auto& [id, report] : group.reports) {
       if (!report.byzantine.empty()) strategies.insert(report.byzantine);
     }
-    judge_.look(*harbor_, group.reached(harbor_->quorums(), &StatusReport::executed), strategies);
+    judge_.look(harbor_, group.reached(harbor_.quorums(), &StatusReport::executed), strategies);
   }
 
-  const std::filesystem::path dir_;
+  Harbor harbor_;
   Chronicle& chronicle_;
   Judge judge_{chronicle_};
-  std::optional<Harbor> harbor_;
   std::optional<HarborClient> client_;
   bool is_desk_ = false;
   FileStamp stamp_;  // of cluster.toml
@@ -205,8 +204,9 @@ class Watch {
 
 }  // namespace
 
-Watcher::Watcher(std::filesystem::path harbor, Chronicle& chronicle)
-    : thread_([dir = std::move(harbor), &chronicle](const std::stop_token& stop) { Watch(dir, chronicle).run(stop); }) {
-}
+Watcher::Watcher(Harbor harbor, Chronicle& chronicle)
+    : thread_([known = std::move(harbor), &chronicle](const std::stop_token& stop) {
+        Watch(known, chronicle).run(stop);
+      }) {}
 
 }  // namespace breakwater::gateway

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "gateway/chronicle.hpp"
+#include "harbor/harbor.hpp"
 
 namespace breakwater::gateway {
 
@@ -13,7 +14,7 @@ class Watcher {
   static constexpr std::chrono::milliseconds kBetweenLooks{500};
   static constexpr std::chrono::seconds kSilence{2};  // after this, a replica counts as down
 
-  Watcher(std::filesystem::path harbor, Chronicle& chronicle);
+  Watcher(Harbor harbor, Chronicle& chronicle);
 
  private:
   std::jthread thread_;

@@ -49,7 +49,7 @@ Harbor open_harbor(const std::filesystem::path& dir) {
 Harbor open_again(const Harbor& known) {
   Harbor found = open_harbor(known.dir);
   if (found.config.cluster != known.config.cluster)
-    throw UserError(known.dir.string() + " holds another group now; start this program again");
+    throw UserError(known.dir.string() + " holds another group now; put the old one back, or start this program again");
   return found;
 }
 

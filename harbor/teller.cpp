@@ -14,7 +14,8 @@ namespace breakwater {
 
 class Teller::Inner {
  public:
-  explicit Inner(TellerOptions options) : options_(std::move(options)), thread_([this] { work(); }) {}
+  Inner(TellerOptions options, Harbor harbor)
+      : options_(std::move(options)), harbor_(std::move(harbor)), thread_([this] { work(); }) {}
   ~Inner() {
     {
       const std::lock_guard lock(mutex_);
@@ -79,7 +80,7 @@ class Teller::Inner {
   }
 
   void connect() {
-    const Harbor harbor = open_harbor(options_.harbor);
+    const Harbor harbor = open_again(harbor_);
     keys_ = keys_of_client(harbor, options_.client);
     client_.emplace(harbor, options_.client, nullptr, 16);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
@@ -89,8 +90,7 @@ class Teller::Inner {
   // With a key that was replaced, the requests under way would never get an answer.
   void look_for_new_key() {
     had_quorum_at_ = Clock::now();
-    if (under_way_.empty() || keys_of_client(open_harbor(options_.harbor), options_.client) != keys_)
-      hang_up("no_quorum");
+    if (under_way_.empty() || keys_of_client(open_again(harbor_), options_.client) != keys_) hang_up("no_quorum");
   }
 
   // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
@@ -173,7 +173,8 @@ class Teller::Inner {
   }
 
   const TellerOptions options_;
-  std::mutex mutex_;  // for the next two
+  const Harbor harbor_;  // as it was at the start
+  std::mutex mutex_;     // for the next two
   std::deque<Order> waiting_;
   bool is_stopping_ = false;
   std::condition_variable has_news_;
@@ -191,8 +192,9 @@ std::optional<booking::Result> Teller::Answer::result(std::size_t command) const
 
 Teller::Teller(TellerOptions options) {
   if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
-  keys_of_client(open_harbor(options.harbor), options.client);
-  inner_ = std::make_unique<Inner>(std::move(options));
+  Harbor harbor = open_harbor(options.harbor);
+  keys_of_client(harbor, options.client);
+  inner_ = std::make_unique<Inner>(std::move(options), std::move(harbor));
 }
 
 Teller::~Teller() = default;

@@ -163,6 +163,18 @@ class Bookings(DoorsTest):
             self.skipTest("the validator is not installed; run scripts/setup --test-tools")
         subprocess.run([validator, self.home / "api.json"], check=True, stdout=subprocess.DEVNULL)
 
+    def test_a_gateway_serves_no_other_group_that_takes_its_directory(self):
+        self.start()
+        self.start_gateway()
+        self.call(200, "GET", "/v1/voyages")
+        self.run_words("stop")
+        self.dir.rename(self.home / "former")
+        self.start()
+        self.assertEqual(self.put(503, 1), "no_key")
+        for path in ("/readyz", "/metrics", "/receipt"):
+            self.assertEqual(self.exchange("GET", path)[0], 503, path)
+        self.assertEqual([event["type"] for event in self.changes()], ["opened"])
+
 
 class Receipts(DoorsTest):
     def test_a_saved_page_checks_a_receipt_from_a_later_configuration(self):

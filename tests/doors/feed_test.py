@@ -184,6 +184,28 @@ class Feed(DoorsTest):
         slow.communicate(timeout=120)
         self.assertNotEqual(slow.returncode, 0)
 
+    def test_a_follower_of_a_restored_group_outlives_a_missing_cluster_file(self):
+        self.start()
+        self.change("--rotate", 1)
+        self.wait_for_votes(0)
+        self.run_words("store", "export", "--replica", 0, self.home / "snapshot")
+        self.run_words("stop")
+        self.ask("group", "restore", self.home / "snapshot")
+        self.run_words("start", "--detach")
+        self.changes("--checkpoint")
+        file = self.dir / "followers/changes-1/events.sqlite"
+        (file.parent / "lock").unlink()
+        with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as journal:
+            journal.executescript("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")  # holds it before its first try
+            reader = self.begin("changes", "--checkpoint")
+            wait_until((file.parent / "lock").exists, "it has read cluster.toml")
+            (self.dir / "cluster.toml").rename(self.home / "away")
+        complaint = reader.stderr.readline()
+        (self.home / "away").rename(self.dir / "cluster.toml")
+        self.assertIn("cluster.toml is missing", complaint)
+        self.assertIn("opened", reader.communicate(timeout=120)[0])
+        self.assertEqual(reader.returncode, 0)
+
     def test_python_ends_at_the_present_although_it_goes_on_writing(self):
         self.start()
         self.start_gateway()
