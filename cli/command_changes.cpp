@@ -34,19 +34,20 @@ void print_event(std::string_view line) {
   std::cout << "\n";
 }
 
-std::optional<feed::ReadModel> open_model(const GlobalOptions& options, const std::string& target) {
+std::optional<feed::ReadModel> open_model(const Harbor& harbor, const std::string& target) {
   if (target.empty()) return std::nullopt;
-  return feed::ReadModel(target, to_hex(open_harbor(options.harbor()).config.cluster.view()));
+  return feed::ReadModel(target, to_hex(harbor.config.cluster.view()));
 }
 
 class ChangeReader {
  public:
-  ChangeReader(const GlobalOptions& options, const ChangesArguments& arguments, feed::EventId after)
+  ChangeReader(const GlobalOptions& options, const Harbor& harbor, const ChangesArguments& arguments,
+               feed::EventId after)
       : options_(options),
         a_(arguments),
         at_(after),
-        model_(open_model(options, a_.to)),
-        follower_({options.harbor(), model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
+        model_(open_model(harbor, a_.to)),
+        follower_(harbor, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
     if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::Restores::kIndexes - 1};
   }
 
@@ -198,7 +199,7 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
     const auto place = feed::EventId::parse(a->after);
     if (!place) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
-    return ChangeReader(options, *a, *place).run();
+    return ChangeReader(options, open_harbor(options.harbor()), *a, *place).run();
   });
 }
 

@@ -46,7 +46,7 @@ Restores restores_in(const Harbor& harbor) {
 
 class Follower::Inner {
  public:
-  explicit Inner(Options options) : options_(std::move(options)), harbor_(open_harbor(options_.harbor)) {
+  Inner(Harbor harbor, Options options) : options_(std::move(options)), harbor_(std::move(harbor)) {
     options_.client = following_client(harbor_, options_.client);
     take_home();
     try {
@@ -70,7 +70,8 @@ class Follower::Inner {
 
   void start(std::function<void()> on_news) {
     on_news_ = std::move(on_news);
-    if (options_.ends_holds) alarm_.emplace(TellerOptions{options_.harbor, options_.client, std::chrono::seconds(2)});
+    if (options_.ends_holds)
+      alarm_.emplace(harbor_, TellerOptions{harbor_.dir, options_.client, std::chrono::seconds(2)});
     thread_ = std::thread([this] { work(); });
   }
   Progress progress() const {
@@ -332,7 +333,8 @@ class Follower::Inner {
   std::thread thread_;
 };
 
-Follower::Follower(Options options) : inner_(std::make_unique<Inner>(std::move(options))) {}
+Follower::Follower(Harbor harbor, Options options)
+    : inner_(std::make_unique<Inner>(std::move(harbor), std::move(options))) {}
 Follower::~Follower() = default;
 void Follower::start(std::function<void()> on_news) { inner_->start(std::move(on_news)); }
 Follower::Progress Follower::progress() const { return inner_->progress(); }

@@ -17,13 +17,12 @@ namespace breakwater::feed {
 class Follower {
  public:
   struct Options {
-    std::filesystem::path harbor;
     std::string purpose;      // so that it finds its own history again, which the members may no longer have
     std::string client;       // a reader or an operator; empty: one whose key is here
     bool ends_holds = false;  // a hold ends only when a command comes, so it sends one when a hold's time is up
   };
   // It forks once, so create it before any other thread. Throws UserError.
-  explicit Follower(Options options);
+  Follower(Harbor harbor, Options options);
   ~Follower();
 
   // `on_news` is called on the follower's thread after each change of progress().

@@ -34,9 +34,10 @@ void Judge::look(const Harbor& harbor, SequenceNumber executed, const std::set<s
                           ? now - audit_ended_ >= std::max<Clock::duration>(kRestWhileQuiet * audit_took_, kLeastRest)
                           : audit_took_ > Clock::duration() && now - audit_ended_ >= kRestWhileBusy * audit_took_;
   if (!audit_ && audited_ != executed && is_due && has_all_stores(harbor)) {
+    const std::string dir = open_again(harbor).dir.string();  // it must not audit another group
     audited_ = executed;
     needs_quiet_ = is_quiet;
-    audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", harbor.dir.string()}).give_way();
+    audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", dir}).give_way();
   }
   for (const std::string& announced : strategies) {
     const auto strategy = adversary::parse_strategy(announced);

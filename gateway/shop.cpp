@@ -42,7 +42,7 @@ Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options
   try {
     mirror_.emplace(
         server,
-        std::make_unique<feed::Follower>(feed::Follower::Options{options.harbor.dir, "gateway", options.reader, true}),
+        std::make_unique<feed::Follower>(options.harbor, feed::Follower::Options{"gateway", options.reader, true}),
         options.patience);
     routes_ = read_routes(*mirror_);
     std::ranges::move(feed_routes(*mirror_), std::back_inserter(routes_));
@@ -77,12 +77,12 @@ void Shop::open_tellers(HttpServer& server, const Options& options) {
   const Harbor& harbor = options.harbor;
   const std::string desk = options.desk.empty() ? desk_of(harbor) : options.desk;
   const auto tell = [](const std::string& trouble) { std::cerr << "breakwater: " + printable(trouble) + "\n"; };
-  desk_.emplace(TellerOptions{harbor.dir, desk, options.patience, true, false, tell});
+  desk_.emplace(harbor, TellerOptions{harbor.dir, desk, options.patience, true, false, tell});
   if (harbor.config.client_named(desk)->second.role == ClientRole::reader)
     throw UserError("--as " + desk + ": a reader cannot book; name a desk");
-  notary_.emplace(TellerOptions{harbor.dir, desk, options.patience, false, true, tell});
+  notary_.emplace(harbor, TellerOptions{harbor.dir, desk, options.patience, false, true, tell});
   if (!options.office.empty()) {
-    office_.emplace(TellerOptions{harbor.dir, options.office, options.patience, false, false, tell});
+    office_.emplace(harbor, TellerOptions{harbor.dir, options.office, options.patience, false, false, tell});
     if (harbor.config.client_named(options.office)->second.role != ClientRole::operator_role)
       throw UserError("--operator " + options.office + ": that client is no operator; see 'breakwater client list'");
   }

@@ -190,11 +190,18 @@ std::optional<booking::Result> Teller::Answer::result(std::size_t command) const
   return command < results.size() ? booking::decode_result(results[command]) : std::nullopt;
 }
 
-Teller::Teller(TellerOptions options) {
+namespace {
+Harbor start_and_open(const std::filesystem::path& dir) {
   if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
-  Harbor harbor = open_harbor(options.harbor);
+  return open_harbor(dir);
+}
+}  // namespace
+
+Teller::Teller(const TellerOptions& options) : Teller(start_and_open(options.harbor), options) {}
+
+Teller::Teller(const Harbor& harbor, TellerOptions options) {
   keys_of_client(harbor, options.client);
-  inner_ = std::make_unique<Inner>(std::move(options), std::move(harbor));
+  inner_ = std::make_unique<Inner>(std::move(options), harbor);
 }
 
 Teller::~Teller() = default;

@@ -12,6 +12,8 @@
 
 namespace breakwater {
 
+struct Harbor;
+
 struct TellerOptions {
   std::filesystem::path harbor;
   std::string client;                         // its key must be in the harbor
@@ -46,7 +48,9 @@ class Teller {
   using Done = std::function<void(Answer)>;
 
   // Throws UserError if the harbor or the key cannot be read.
-  explicit Teller(TellerOptions options);
+  explicit Teller(const TellerOptions& options);
+  // For a program that has read its harbor already. The teller books in no other group.
+  Teller(const Harbor& harbor, TellerOptions options);
   ~Teller();  // orders without an answer get `not_sent` or `unknown`
 
   // Calls `done` once, on any thread; it must be quick. An order has 1 to 256 commands of at most 4 KiB each, and at

@@ -1,6 +1,7 @@
 #include "node/key_files.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,14 +13,29 @@ namespace breakwater {
 
 namespace {
 constexpr std::string_view kSpare = "key.next-", kKept = "key.former-";
+
+std::optional<std::uint64_t> inode_of(const std::filesystem::path& directory) {
+  struct stat found{};
+  return ::stat(directory.c_str(), &found) == 0 ? std::optional<std::uint64_t>(found.st_ino) : std::nullopt;
+}
+}  // namespace
+
+KeyFiles::KeyFiles(std::filesystem::path home) : home_(std::move(home)), inode_(inode_of(home_)) {}
+
+bool KeyFiles::has_moved() const { return inode_ && inode_of(home_) != inode_; }
+
+std::unexpected<std::string> KeyFiles::moved() const {
+  return std::unexpected(home_.string() +
+                         " was moved or replaced while this process ran; move it back, or restart the process");
 }
 
 std::optional<SecretKeys> KeyFiles::current() const {
   const auto keys = load_secret_keys(home_ / "key");
-  return keys ? std::optional(*keys) : std::nullopt;
+  return keys && !has_moved() ? std::optional(*keys) : std::nullopt;
 }
 
 std::vector<SecretKeys> KeyFiles::spares() const {
+  if (has_moved()) return {};
   std::set<std::filesystem::path> files;
   std::error_code none;
   for (const auto& entry : std::filesystem::directory_iterator(home_, none)) {
@@ -60,6 +76,7 @@ std::optional<SecretKeys> KeyFiles::find(const PublicKeys& keys) const {
 }
 
 std::expected<SecretKeys, std::string> KeyFiles::make_spare() {
+  if (has_moved()) return moved();
   const SecretKeys keys = SecretKeys::random();
   std::error_code reported_below;
   std::filesystem::create_directories(home_, reported_below);
@@ -81,6 +98,7 @@ KeyRing::Changed KeyFiles::erase_current() { return destroy(home_ / "key"); }
 
 // The file appears whole or not at all.
 KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const SecretKeys& keys) const {
+  if (has_moved()) return moved();
   const std::filesystem::path fresh = home_ / ("new-key-" + std::to_string(::getpid()));
   ::unlink(fresh.c_str());
   if (const auto written = write_secret_keys(fresh, keys); !written) return std::unexpected(written.error().message);
@@ -88,6 +106,7 @@ KeyRing::Changed KeyFiles::write(const std::filesystem::path& file, const Secret
 }
 
 KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::filesystem::path& successor) const {
+  if (has_moved()) return moved();
   const int fd = ::open(old.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   const bool is_gone =
       successor.empty() ? ::unlink(old.c_str()) == 0 || errno == ENOENT : ::rename(successor.c_str(), old.c_str()) == 0;

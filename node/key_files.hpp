@@ -9,10 +9,11 @@
 namespace breakwater {
 
 // It reads the files each time, because an operator's command may add a spare. A file that cannot be read counts as
-// missing. Erased keys are overwritten, but a disk or a backup may still hold them.
+// missing. Erased keys are overwritten, but a disk or a backup may still hold them. If its directory is moved away, it
+// has no keys and changes nothing: another harbor may now be at that path.
 class KeyFiles final : public KeyRing {
  public:
-  explicit KeyFiles(std::filesystem::path home) : home_(std::move(home)) {}
+  explicit KeyFiles(std::filesystem::path home);
 
   std::optional<SecretKeys> current() const override;
   std::vector<SecretKeys> spares() const override;
@@ -29,6 +30,8 @@ class KeyFiles final : public KeyRing {
   std::optional<SecretKeys> find(const PublicKeys& keys) const;
 
  private:
+  bool has_moved() const;
+  std::unexpected<std::string> moved() const;
   std::filesystem::path file_of_former(const PublicKeys& keys) const;
   std::filesystem::path file_of_spare(const SecretKeys& keys) const;
   Changed write(const std::filesystem::path& file, const SecretKeys& keys) const;
@@ -36,6 +39,7 @@ class KeyFiles final : public KeyRing {
   Changed destroy(const std::filesystem::path& old, const std::filesystem::path& successor = {}) const;
 
   std::filesystem::path home_;
+  std::optional<std::uint64_t> inode_;  // of the directory, if it existed at the start
 };
 
 // Returns the name of a client that is not revoked, has that role, and has keys in the harbor at `dir`.

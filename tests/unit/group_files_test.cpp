@@ -109,6 +109,25 @@ BOOST_AUTO_TEST_CASE(erasing_a_spare_leaves_the_other_keys) {
   BOOST_TEST((files.current() == current && files.spares() == std::vector{spares.at(1)}));
 }
 
+BOOST_AUTO_TEST_CASE(the_keys_of_a_directory_that_took_our_path_are_neither_used_nor_changed) {
+  const testing::Scratch scratch;
+  const fs::path home = scratch.path() / "replica-0", away = scratch.path() / "away";
+  fs::create_directory(home);
+  KeyFiles ours(home);
+  const SecretKeys spare = ours.make_spare().value();
+  fs::rename(home, away);
+  BOOST_TEST((!ours.make_spare() && !fs::exists(home)));
+  KeyFiles theirs(home);
+  const SecretKeys their_spare = theirs.make_spare().value(), their_key = SecretKeys::random();
+  BOOST_REQUIRE(theirs.make_current(their_key).has_value());
+  BOOST_TEST((!ours.current() && ours.spares().empty()));
+  BOOST_TEST((!ours.make_spare() && !ours.make_current(spare) && !ours.erase(their_spare) && !ours.erase_current()));
+  BOOST_TEST((theirs.current() == their_key && theirs.spares() == std::vector{their_spare}));
+  fs::remove_all(home);
+  fs::rename(away, home);
+  BOOST_TEST(ours.make_current(spare).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(a_damaged_or_misnamed_file_counts_as_missing) {
   const testing::Scratch scratch;
   KeyFiles files(scratch.path());
