@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <fstream>
 #include <numeric>
 #include <random>
@@ -85,21 +86,25 @@ void check(const InitArguments& a, const EngineKind& kind) {
 }  // namespace
 
 // Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
-// replica is down. The order is random, so that two harbors that have not started yet rarely choose the same ports.
+// replica is down. The ports of a stopped harbor look free too. So it takes random blocks, not random ports: two small
+// harbors then share a port once in 2,600 times, instead of once in 330.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
-  constexpr std::uint16_t kFirst = 16384;
+  constexpr std::uint32_t kFirst = 16384, kBlock = 8;
   std::uint32_t low = 32768, high = 60999;
   std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high;
-  std::vector<std::uint16_t> all(65536 - kFirst);
-  std::iota(all.begin(), all.end(), kFirst);
-  const auto of_kernel = std::ranges::partition(all, [&](std::uint16_t port) { return port < low || port > high; });
-  std::mt19937 random(std::random_device{}());
-  std::shuffle(all.begin(), of_kernel.begin(), random);
-  std::ranges::shuffle(of_kernel, random);
+  std::vector<std::uint32_t> blocks;
+  for (std::uint32_t first = kFirst; first < 65536; first += kBlock) blocks.push_back(first);
+  std::ranges::shuffle(blocks, std::mt19937(std::random_device{}()));
+  std::ranges::stable_partition(blocks, [&](std::uint32_t first) { return first + kBlock <= low || first > high; });
   std::vector<std::uint16_t> ports;
-  for (const std::uint16_t port : all) {
-    if (can_listen("0.0.0.0", port)) ports.push_back(port);
-    if (ports.size() == count) return ports;
+  for (const std::uint32_t first : blocks) {
+    std::array<std::uint16_t, kBlock> block{};
+    std::iota(block.begin(), block.end(), static_cast<std::uint16_t>(first));
+    if (!std::ranges::all_of(block, [](std::uint16_t port) { return can_listen("0.0.0.0", port); })) continue;
+    for (const std::uint16_t port : block) {
+      ports.push_back(port);
+      if (ports.size() == count) return ports;
+    }
   }
   throw UserError("no free ports on this machine; choose them with --base-port");
 }

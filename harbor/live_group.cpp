@@ -49,6 +49,11 @@ LiveGroup::LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string
     start(id, liar == byzantine.end() ? "" : liar->second);
   }
   const auto works = [&] {
+    for (const ReplicaId id : running()) {
+      if (!has_ended(pids_.at(id))) continue;
+      pids_.erase(id);
+      throw ExperimentFailed("replica " + std::to_string(id.value) + " ended: " + last_log_line(harbor_, id));
+    }
     const GroupStatus now = status();
     return now.quorum_healthy && now.joined().size() == pids_.size();
   };
