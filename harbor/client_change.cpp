@@ -87,7 +87,7 @@ void expect_client_name(const std::string& name) {
 PublicKeys unused_client_keys(const Harbor& harbor, const std::string& name) {
   if (const auto* const known = harbor.config.client_named(name)) use_new_keys(harbor, known->second);
   const std::optional<SecretKeys> spare = unused_spare(harbor, name);
-  return spare ? spare->public_keys() : new_keys_in(harbor.client_dir(name));
+  return spare ? spare->public_keys() : new_keys_in(harbor, harbor.client_dir(name));
 }
 
 // An operator that changed itself can ask nothing afterwards. So only the id of a new client is asked for.

@@ -272,7 +272,7 @@ class Planner {
         if (files.has_spare(keys)) return keys;
       }
     }
-    return new_keys_in(home);
+    return new_keys_in(harbor_, home);
   }
 
   // The highest version that all but f can run. A liar can neither raise that nor lower it.

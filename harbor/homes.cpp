@@ -13,25 +13,33 @@
 
 namespace breakwater {
 
+namespace {
+// A command may have waited long for its group. Meanwhile the harbor may have been moved, and another put in its place.
+KeyFiles keys_to_change(const Harbor& harbor, const std::filesystem::path& directory) {
+  open_again(harbor);
+  return KeyFiles(directory);
+}
+}  // namespace
+
 PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& directory) {
-  const auto keys = KeyFiles(directory).next_or_new(harbor.config.chain());
+  const auto keys = keys_to_change(harbor, directory).next_or_new(harbor.config.chain());
   if (!keys) throw UserError(keys.error());
   return keys->public_keys();
 }
 
-PublicKeys new_keys_in(const std::filesystem::path& directory) {
-  const auto keys = KeyFiles(directory).make_spare();
+PublicKeys new_keys_in(const Harbor& harbor, const std::filesystem::path& directory) {
+  const auto keys = keys_to_change(harbor, directory).make_spare();
   if (!keys) throw UserError(keys.error());
   return keys->public_keys();
 }
 
 // The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
 std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place) {
+  const std::filesystem::path home = harbor.replica_dir(id);
+  KeyFiles keys = keys_to_change(harbor, home);
   if (const auto pid = running_replica(harbor.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
   wait_for_predecessor(harbor.dir, id.value);
-  const std::filesystem::path home = harbor.replica_dir(id);
   if (!std::filesystem::exists(home)) return std::nullopt;
-  KeyFiles keys(home);
   for (const SecretKeys& spare : keys.spares()) {
     if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
   }

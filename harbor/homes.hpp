@@ -9,7 +9,7 @@ namespace breakwater {
 // Returns keys that no configuration has used. Makes them as spares in the directory, unless it has some.
 PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& directory);
 // Makes them in any case.
-PublicKeys new_keys_in(const std::filesystem::path& directory);
+PublicKeys new_keys_in(const Harbor& harbor, const std::filesystem::path& directory);
 
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
 std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place = {});

@@ -94,8 +94,11 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
   std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high;
   std::vector<std::uint32_t> blocks;
   for (std::uint32_t first = kFirst; first < 65536; first += kBlock) blocks.push_back(first);
-  std::ranges::shuffle(blocks, std::mt19937(std::random_device{}()));
-  std::ranges::stable_partition(blocks, [&](std::uint32_t first) { return first + kBlock <= low || first > high; });
+  const auto of_kernel =
+      std::ranges::partition(blocks, [&](std::uint32_t first) { return first + kBlock <= low || first > high; });
+  std::mt19937 random(std::random_device{}());
+  std::shuffle(blocks.begin(), of_kernel.begin(), random);
+  std::ranges::shuffle(of_kernel, random);
   std::vector<std::uint16_t> ports;
   for (const std::uint32_t first : blocks) {
     std::array<std::uint16_t, kBlock> block{};

@@ -1,7 +1,10 @@
 """Adds, rotates and revokes the clients of a running group."""
+import os
 import shutil
+import signal
+import subprocess
 
-from rig import HarborTest
+from rig import HarborTest, wait_until
 
 
 class Clients(HarborTest):
@@ -79,6 +82,24 @@ class Clients(HarborTest):
             self.assertEqual(self.ask("client", "rotate", "desk-1", harbor=machine, expect=1)["outcome"], "approvals_missing")
             versions.append(self.ask("group", "approve", self.proposal()["id"], "--as", "second")["key_version"])
         self.assertEqual(versions, [1, 2, 3, 4])
+
+    def test_a_rotation_makes_no_keys_where_its_harbor_was(self):
+        self.start()
+        pids = [int(file.read_text()) for file in self.dir.glob("replica-*/pid")]
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        rotation = self.begin("client", "rotate", "operator", "--timeout", 120)
+        listing = ["ls", "-l", f"/proc/{rotation.pid}/fd"]
+        wait_until(lambda: b"socket:" in subprocess.run(listing, capture_output=True).stdout, "it waits for the group")
+        self.dir.rename(self.home / "moved")
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
+        rotation.communicate(timeout=300)
+        is_made_again = self.dir.exists()
+        shutil.rmtree(self.dir, ignore_errors=True)
+        (self.home / "moved").rename(self.dir)
+        self.assertEqual((rotation.returncode, is_made_again), (2, False))
+        self.ask("client", "rotate", "operator")
 
     def test_an_operator_whose_keys_no_longer_count_is_told_so(self):
         self.start_with_two_operators()
