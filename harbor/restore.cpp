@@ -367,6 +367,7 @@ std::optional<Border> restore_group(const std::filesystem::path& dir, const std:
     // The last signer has found the group stopped, and the restored group may run already.
     const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority.signers);
     if (!is_dry_run) expect_standstill(harbor, only_finishes);
+    open_again(harbor);  // that took seconds, and all that follows writes to the harbor's path
     // With that file, other directories may already belong to learners or newcomers of the restored group.
     if (has_foreign_file)
       std::erase_if(homes, [old = ever_members(harbor.config.chain())](ReplicaId id) { return !old.contains(id); });
