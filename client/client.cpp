@@ -267,7 +267,8 @@ void Client::learn_from(const Pending& pending, Clock::time_point now) {
   routes_.judge(pending.route, has_helped ? needed : pending.told_all ? unclear : none, now - pending.started);
   if (pending.route == Route::alone && !pending.told_all) last_served_ = {pending.request.number, now};
   const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
-  if (has_helped || waited_for_one) return;  // not a usual latency: our own pause, a new view or a liar caused it
+  // Not a usual latency: our own pause, a new view or a liar caused it. One below the usual always counts.
+  if (has_helped || (waited_for_one && took > usual_latency_)) return;
   const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
   usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
 }
