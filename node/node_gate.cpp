@@ -105,6 +105,8 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
   if (!decoded) {
     transport().wasted(from.client);
+    if (decoded.error() == RejectReason::client_window_full)
+      waste(Payer::of(from.client), std::chrono::nanoseconds(kWasteOfOverflow), frame.size());
     return replica_.count_rejected(decoded.error());
   }
   if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
