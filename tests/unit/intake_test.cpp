@@ -117,6 +117,25 @@ BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor)
   BOOST_TEST(!intake.refusal(client(41), 100, kAfterwards));
 }
 
+BOOST_AUTO_TEST_CASE(a_pause_in_a_flood_earns_a_client_only_a_small_burst) {
+  constexpr std::uint64_t kCost = 100'000, kPause = 2'000'000'000;
+  Intake<int> intake;
+  const auto burst = [&](const Payer& payer, std::uint64_t now) {
+    std::uint64_t wasted = 0;
+    for (; !intake.refusal(payer, 100, now); wasted += kCost) intake.waste(payer, kCost, 100, now);
+    return wasted;
+  };
+  std::uint64_t now = 1;
+  for (const Payer& payer : {client(1), kPeer}) BOOST_TEST(burst(payer, now) == kWasteBurst + kCost);
+  for (int pause = 0; pause < 5; ++pause) {
+    now += kPause;
+    BOOST_TEST(burst(client(1), now) == kSmallWasteBurst + kCost);
+    BOOST_TEST(burst(kPeer, now) == kWasteBurst + kCost);  // a peer that catches up needs it
+  }
+  BOOST_TEST(burst(client(2), now) == kWasteBurst + kCost);
+  BOOST_TEST(burst(client(1), now + kPause + kSmallBurstLasts) == kWasteBurst + kCost);
+}
+
 BOOST_AUTO_TEST_CASE(neither_a_suspended_process_nor_late_copies_silence_a_sender) {
   Intake<int> intake;
   intake.waste(kPeer, 60'000'000'000, 200, 1);
