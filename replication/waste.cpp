@@ -17,7 +17,8 @@ void Waste::add(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::
   const std::uint64_t drained = payer.is_replica ? now : drained_of_clients_;
   const std::uint64_t sharing = payer.is_replica ? 1 : sharing_;
   Bucket& bucket = buckets_[payer];
-  const bool was_silenced = !payer.is_replica && bucket.silent_until > 0 && now < bucket.silent_until + kSmallBurstLasts;
+  const bool was_silenced =
+      !payer.is_replica && bucket.silent_until > 0 && now < bucket.silent_until + kSmallBurstLasts;
   const std::uint64_t least = was_silenced ? kFullBucket - kSmallWasteBurst * kWasteShare : 0;
   const std::uint64_t before = std::max(bucket.empty_at, drained + least) - drained;
   const std::uint64_t level =
