@@ -59,8 +59,8 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   if (group().client(request.client) == nullptr) return RejectReason::unknown_client;
   if (repeated_.holds(request)) return RejectReason::already_pending;
   const std::optional<RejectReason> refusal = engine_->admit(request);
-  // A window overflows only in a flood or at a replica that lags, so a check would be wasted too. Other refused
-  // requests are still checked, because the client gets an answer: the refusal, or the result of an earlier execution.
+  // A request beyond a full window gets no answer, so a check would be wasted too. Other refused requests are still
+  // checked, because the client gets an answer: the refusal, or the result of an earlier execution.
   const bool is_wasted = refusal == RejectReason::already_pending || refusal == RejectReason::client_window_full ||
                          refusal == RejectReason::already_executed;
   return is_wasted ? refusal : std::nullopt;

@@ -62,9 +62,10 @@ inline constexpr std::uint64_t kWasteBurst = 50'000'000;
 // A client that was silenced has only a small burst for a while. Otherwise each pause in a flood would earn it a whole
 // burst at every replica, and the other clients would wait for all of these together.
 inline constexpr std::uint64_t kSmallWasteBurst = kWasteBurst / 4, kSmallBurstLasts = 5'000'000'000;
-// A request beyond a full window is refused unchecked, but counts as this much waste. It shows a flood early: the
-// replicas keep different parts of a flood, and would go on to check many requests that never execute.
-inline constexpr std::uint64_t kWasteOfOverflow = 100'000;
+// A request beyond a full window is refused unchecked, but counts as this much waste. That cuts a flood short: the
+// replicas keep different parts of it, and would go on to check many requests that never execute. A correct client can
+// be a whole window ahead of a far replica. That must fit into the small burst, or one silence would cause the next.
+inline constexpr std::uint64_t kWasteOfOverflow = 40'000;
 // Useful work brings some waste with it: a late copy of each request, and a vote on each checkpoint. A replica that
 // catches up also gets each batch from each peer.
 inline constexpr std::uint64_t kWastePerRequest = 100'000, kWastePerCheckpoint = 1'000'000, kWastePerBatchByte = 10;

@@ -4,6 +4,8 @@
 #include <boost/test/unit_test.hpp>
 #include <map>
 
+#include "replication/sessions.hpp"
+
 namespace breakwater::intake_test {
 namespace {
 
@@ -134,6 +136,16 @@ BOOST_AUTO_TEST_CASE(a_pause_in_a_flood_earns_a_client_only_a_small_burst) {
   }
   BOOST_TEST(burst(client(2), now) == kWasteBurst + kCost);
   BOOST_TEST(burst(client(1), now + kPause + kSmallBurstLasts) == kWasteBurst + kCost);
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_is_one_window_ahead_does_not_renew_its_silence) {
+  Intake<int> intake;
+  std::uint64_t now = 1;
+  while (!intake.refusal(client(1), 100, now)) intake.waste(client(1), kWasteOfOverflow, 100, now);
+  now += 1'000'000'000;
+  for (std::size_t request = 0; request < kSessionWindow; ++request)
+    intake.waste(client(1), kWasteOfOverflow, 100, now);
+  BOOST_TEST(!intake.refusal(client(1), 100, now));
 }
 
 BOOST_AUTO_TEST_CASE(neither_a_suspended_process_nor_late_copies_silence_a_sender) {
