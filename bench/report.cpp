@@ -208,7 +208,7 @@ std::string report_page(const Calibration& calibration, const std::vector<RungRe
       "content=\"width=device-width, initial-scale=1\"><title>What distrust costs</title><style>" +
       std::string(kReportStyle) + "</style></head><body><main>\n<h1>What distrust costs</h1><p class=\"made\">" +
       escaped(made) + "</p>\n";
-  const std::string of = rungs.empty() ? "" : rungs.front()->name().substr(rungs.front()->rung.kind.name().size());
+  const std::string of = rungs.empty() ? "" : rungs.front()->name().substr(rungs.front()->rung.kind.name().size() + 1);
   page += section(
       "The ladder",
       "Commands per second. Each rung adds one safeguard (" + escaped(of) +
