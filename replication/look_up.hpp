@@ -48,13 +48,18 @@ class LookUp {
 
 // Hashes numbers that others choose. Without a secret, an attacker could put many numbers into one bucket and make
 // look-ups slow. The secret affects no result, so each replica may have its own.
+// Sites often number their bookings one after another. So only the start of each run of 64 numbers is secret, and
+// the run fills neighbouring buckets, which the processor has in its cache. A run adds at most one number to a bucket.
 struct SecretHash {
+  static constexpr std::uint64_t kRun = 64;
   std::uint64_t secret = 0;
-  std::size_t operator()(std::uint64_t number) const {  // the last step of MurmurHash3
-    number ^= secret;
-    number = (number ^ number >> 33) * 0xff51afd7ed558ccd;
-    number = (number ^ number >> 33) * 0xc4ceb9fe1a85ec53;
-    return number ^ number >> 33;
+  std::size_t operator()(std::uint64_t number) const { return mixed((number / kRun) ^ secret) + number % kRun; }
+
+ private:
+  static std::uint64_t mixed(std::uint64_t bits) {  // the last step of MurmurHash3
+    bits = (bits ^ bits >> 33) * 0xff51afd7ed558ccd;
+    bits = (bits ^ bits >> 33) * 0xc4ceb9fe1a85ec53;
+    return bits ^ bits >> 33;
   }
 };
 

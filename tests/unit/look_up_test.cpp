@@ -21,6 +21,15 @@ BOOST_AUTO_TEST_CASE(chosen_numbers_do_not_crowd) {
   BOOST_TEST(spread.longest_way() < 16u);
 }
 
+// The numbers of one run are neighbours. A desk may fill whole runs, and choose where they begin.
+BOOST_AUTO_TEST_CASE(chosen_runs_do_not_crowd) {
+  for (const std::uint64_t step : {64ull, 64ull * 10'273, 1ull << 32, 1ull << 56}) {
+    LookUp<std::uint64_t, int, SecretHash> spread(SecretHash{0x5eed});
+    for (std::uint64_t n = 0; n < 10'000; ++n) spread[n / SecretHash::kRun * step + n % SecretHash::kRun] = 0;
+    BOOST_TEST(spread.longest_way() < 16u, step);
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace breakwater::look_up_test
