@@ -1,6 +1,7 @@
 #include "bench/workload.hpp"
 
 #include "replication/assert.hpp"
+#include "replication/request.hpp"
 
 namespace breakwater::bench {
 
@@ -45,10 +46,12 @@ booking::Open Workload::preparation() const {
   return booking::Open{voyage_, suite_class_, booking::kMaxSuitesPerClass, {}};
 }
 
-// A cancel follows each reserve as long as there is something to cancel.
+// A cancel follows each reserve as long as there is something to cancel. While answers are late, a client can only
+// reserve. It cancels that surplus afterwards, or else each pause would leave the state larger and the run slower.
 Workload::Issued Workload::next() {
   if (is_large()) return {large_, std::nullopt};
-  if (cancels_next_ && !to_cancel_.empty()) {
+  const bool has_surplus = to_cancel_.size() > kMaxCommandsPerRequest;
+  if (has_surplus || (cancels_next_ && !to_cancel_.empty())) {
     cancels_next_ = false;
     const booking::BookingNumber booking = to_cancel_.front();
     to_cancel_.pop_front();

@@ -142,6 +142,21 @@ BOOST_AUTO_TEST_CASE(the_state_stays_as_large_as_it_is) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_burst_of_reserves_is_cancelled_afterwards) {
+  Workload workload(16, 1);
+  std::vector<booking::BookingNumber> burst;
+  while (burst.size() < 2000) burst.push_back(workload.next().reserves.value());
+  for (const booking::BookingNumber booking : burst) workload.reserved(booking);
+
+  std::size_t standing = burst.size();
+  for (int i = 0; i < 4000; ++i) {
+    const auto reserves = workload.next().reserves;
+    if (reserves) workload.reserved(*reserves);
+    standing = reserves ? standing + 1 : standing - 1;
+  }
+  BOOST_TEST(standing <= kMaxCommandsPerRequest + 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(bench_report)
