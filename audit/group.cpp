@@ -5,6 +5,7 @@
 
 #include "booking/booking_machine.hpp"
 #include "chain/rules.hpp"
+#include "crypto/box.hpp"
 #include "crypto/keys.hpp"
 #include "replica/seat.hpp"
 
@@ -68,7 +69,9 @@ void Group::ignore_signatures() {
 }
 
 std::unique_ptr<StateMachine> Group::make_service() const {
-  return make_service_ != nullptr ? make_service_(0) : std::make_unique<booking::BookingMachine>();
+  // The history holds numbers that clients chose. The secret affects no result, so an audit stays repeatable.
+  const std::uint64_t secret = Reader(random_bytes(8)).u64();
+  return make_service_ != nullptr ? make_service_(secret) : std::make_unique<booking::BookingMachine>(secret);
 }
 
 pbft::Config judging_config(const Digest& group, const Era& era) {

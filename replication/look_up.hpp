@@ -49,7 +49,8 @@ class LookUp {
 // Hashes numbers that others choose. Without a secret, an attacker could put many numbers into one bucket and make
 // look-ups slow. The secret affects no result, so each replica may have its own.
 // Sites often number their bookings one after another. So only the start of each run of 64 numbers is secret, and
-// the run fills neighbouring buckets, which the processor has in its cache. A run adds at most one number to a bucket.
+// the run fills neighbouring buckets, which the processor has in its cache. In a table of 64 buckets or more, a run
+// adds at most one number to a bucket.
 struct SecretHash {
   static constexpr std::uint64_t kRun = 64;
   std::uint64_t secret = 0;
