@@ -70,7 +70,7 @@ void Group::ignore_signatures() {
 
 std::unique_ptr<StateMachine> Group::make_service() const {
   // The history holds numbers that clients chose. The secret affects no result, so an audit stays repeatable.
-  const std::uint64_t secret = Reader(random_bytes(8)).u64();
+  const std::uint64_t secret = random_u64();
   return make_service_ != nullptr ? make_service_(secret) : std::make_unique<booking::BookingMachine>(secret);
 }
 

@@ -33,6 +33,8 @@ Bytes random_bytes(std::size_t count) {
   return bytes;
 }
 
+std::uint64_t random_u64() { return Reader(random_bytes(8)).u64(); }
+
 std::optional<BoxKey> BoxKey::between(const CurvePublicKey& theirs, const CurveSecretKey& own) {
   BoxKey shared;
   static_assert(sizeof shared.key_ == crypto_box_BEFORENMBYTES);

@@ -14,8 +14,9 @@ struct CurveKeyPair {
 CurveKeyPair new_curve_key_pair();
 CurvePublicKey curve_public_key(const CurveSecretKey& secret);
 void wipe(CurveSecretKey& secret);
-// Returns bytes from the system's secure random source.
+// Both draw from the system's secure random source.
 Bytes random_bytes(std::size_t count);
+std::uint64_t random_u64();
 
 // The key that two parties share. The caller guarantees that no nonce is used twice with one key.
 class BoxKey {

@@ -319,7 +319,7 @@ class Follower::Inner {
   std::optional<Journal> journal_;
   std::unique_ptr<LmdbDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
-  Ledger ledger_{Reader(random_bytes(8)).u64()};
+  Ledger ledger_{random_u64()};
   std::vector<Untold> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;

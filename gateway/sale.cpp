@@ -22,8 +22,8 @@ bool is_accepted(const Outcome& outcome) {
 Sale::Sale(const Harbor& harbor, std::uint32_t suites, std::chrono::milliseconds pause)
     : suites_(suites),
       pause_(pause),
-      first_booking_((100 + Reader(random_bytes(8)).u64() % 900) * kBookingsPerVoyage),
-      voyage_("P" + std::to_string(1000 + Reader(random_bytes(8)).u64() % 9000)) {
+      first_booking_((100 + random_u64() % 900) * kBookingsPerVoyage),
+      voyage_("P" + std::to_string(1000 + random_u64() % 9000)) {
   const std::shared_ptr<ClientIo> io = make_client_io();
   const auto operator_name = client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role);
   all_.push_back(&clients_.emplace_back(harbor, operator_name.value_or("operator"), io));

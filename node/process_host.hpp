@@ -76,7 +76,7 @@ class ProcessHost final : public Host {
 
   std::unique_ptr<ReplicaTransport> transport_;
   ClientRoutes routes_;
-  Links links_{Reader(random_bytes(8)).u64()};
+  Links links_{random_u64()};
   NetOutlet outlet_{routes_, links_, options_.clocks};
 };
 

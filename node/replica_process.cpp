@@ -95,7 +95,7 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
                                          Vitals& vitals) {
   const ReplicaOptions& options = in.options;
   if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
-  const std::unique_ptr<StateMachine> machine = options.program.make_service(Reader(random_bytes(8)).u64());
+  const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
   KeyFiles keys(in.home);
   ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home, options.clocks},
                    log);
