@@ -30,10 +30,10 @@ constexpr KnownSignature kKnownSignatures[] = {
      "b00d291612bb0c00"},
 };
 
-// The group's order L, little-endian: S + L gives a second signature for the same message in a lax verifier.
+// The group's order L, little-endian. A signature's S must be below it.
 constexpr std::string_view kGroupOrder = "edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010";
 
-// R = the base point, S = 1: a lax verifier accepts it for every message under a key that encodes the neutral element.
+// A key must be canonical, and must not have a small order.
 constexpr std::string_view kSignatureOfNobody =
     "5866666666666666666666666666666666666666666666666666666666666666"
     "0100000000000000000000000000000000000000000000000000000000000000";

@@ -9,7 +9,7 @@ namespace breakwater::events {
 
 namespace {
 
-// Not ordered_json: while it parses, that one copies nested values, and a deep one would overflow the stack.
+// Input is parsed only as this type. ordered_json is for output.
 using Json = nlohmann::json;
 
 enum class Teller : std::uint8_t { replica, watcher_of_replica, watcher };

@@ -33,7 +33,7 @@ namespace {
 
 constexpr int kKernelBufferOfStream = 8 * 1024;
 
-// The rest of the process needs descriptors too, and ZeroMQ aborts when it gets none.
+// The rest of the process needs descriptors too, so callers never get all of them.
 std::size_t files_of_callers(std::size_t own_files) {
   rlimit files{};
   const std::size_t all = ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(files.rlim_cur, 1 << 20) : 4;
@@ -45,7 +45,7 @@ std::string_view title_of(unsigned status) {
   return {title.data(), title.size()};
 }
 
-// A proxy may read a folded line, or one that ends in a bare LF, in another way than we do.
+// Every line of a header must end in CRLF, and none may begin with white space.
 bool has_plain_lines(std::string_view header) {
   for (std::size_t end = header.find('\n'); end != std::string_view::npos; end = header.find('\n', end + 1)) {
     const char next = end + 1 < header.size() ? header[end + 1] : '\0';
@@ -102,7 +102,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   ~Connection() { let_go(); }
 
-  // Beast's own limit counts only the bytes that it has not parsed yet. So it gets a header only when that is whole.
+  // A header is parsed only when it is whole, and has at most kMostHeaderBytes.
   void read() {
     wait_for_client();
     asio::async_read_until(

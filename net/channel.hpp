@@ -6,8 +6,8 @@
 
 namespace breakwater {
 
-// ZMTP 3.0 with CURVE (ZeroMQ's RFCs 23 and 26), as far as a DEALER needs it to talk to a ROUTER. libzmq has this too,
-// but a hostile peer can crash or deceive it (docs/adr/0010-curve-outside-libzmq.md).
+// ZMTP 3.0 with CURVE (ZeroMQ's RFCs 23 and 26), as far as a DEALER needs it to talk to a ROUTER. We check every
+// byte of a peer ourselves (docs/adr/0010-curve-outside-libzmq.md).
 //
 //   client                                                           server
 //   HELLO     a key for this connection alone                    ->

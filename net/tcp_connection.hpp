@@ -36,8 +36,7 @@ class TcpConnection {
 
   // The kernel's smoothed measurement. Nothing if the connection is gone.
   std::optional<std::chrono::microseconds> round_trip() const;
-  // ZeroMQ cleans up after we receive the connection's last pieces. We avoid ZeroMQ's close call: it waits until the
-  // peer has read everything, and leaks the descriptor if the peer resets a connection whose queue is full.
+  // ZeroMQ cleans up after we receive the connection's last pieces. We end connections only this way.
   void shut_down() const;
   // Makes the kernel drop incoming packets, as a bad link would. The sender's kernel resends them at growing intervals.
   void keep_waiting(bool waits) const;

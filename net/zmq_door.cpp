@@ -12,7 +12,7 @@ constexpr int kStepsAtOnce = 16;                               // handshake step
 constexpr int kPriceOfFailedStep = 4;                          // honest peers seldom fail
 constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the door moves
 constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
-// ZeroMQ numbers connections in 32 bits. It aborts the process if the counter wraps to a number that is still in use.
+// A connection is closed once this many newer ones have been accepted.
 constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
 
 std::chrono::nanoseconds processor_time() {  // of this thread

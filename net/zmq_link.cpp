@@ -21,7 +21,7 @@ Link::Link(zmq::context_t& context, Resolver& resolver, const CurveKeyPair& keys
   zmq::socket_t& socket = socket_.handle();
   // Each connection gets its own route and queues, so that no bytes leak into the next connection.
   socket.set(zmq::sockopt::immediate, true);
-  // Otherwise ZeroMQ would keep reconnecting while nobody tends this link, and buffer the input of every connection.
+  // Only the link itself decides when to connect again.
   socket.set(zmq::sockopt::reconnect_ivl, -1);
   socket_.watch(ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED);
 }
@@ -97,7 +97,7 @@ void Link::tend(Clock::time_point now) {
   if (start()) hang_up();
 }
 
-// No other code reads a send-only link. If its queue filled up, ZeroMQ would not even notice when it closes.
+// Every link is read, and no other code reads a send-only one.
 bool Link::talks_back() {
   if (peer_.most_bytes != 0 || !is_open()) return false;
   socket_.wake();

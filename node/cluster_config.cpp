@@ -23,7 +23,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
-constexpr std::size_t kMaxLineBytes = 16 * 1024;             // limits how deeply the parser recurses into a dotted key
+constexpr std::size_t kMaxLineBytes = 16 * 1024;             // checked before the text is parsed
 
 static_assert(kLongestLogWindow == pbft::kMaxLogWindow && kLongestHoldSeconds == booking::kMaxTtlSeconds);
 

@@ -24,8 +24,7 @@ std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path&
                                                     const std::function<bool()>& give_up);
 
 // Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
-// file at its start, but the disk may have damaged it since. LMDB trusts the file that it maps, so damage may crash the
-// reader.
+// file at its start, but the disk may have damaged it since. A crash of the child counts as damage.
 std::expected<void, StoreError> try_reading(const std::filesystem::path& directory);
 
 // Like check_apart(), but without a child, for a process that is already isolated.

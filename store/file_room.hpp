@@ -33,8 +33,8 @@ class FileRoom {
   std::size_t without_holes_ = 0;  // allocated up to here; a sparse copy may have holes after that
 };
 
-// LMDB writes its lock file through a memory map, which kills the process if the disk is full. This function allocates
-// the space for a new lock file first. Returns 0 or ENOSPC; LMDB reports any other failure.
+// Allocates the space for a new lock file before LMDB opens it.
+// Returns 0 or ENOSPC; LMDB reports any other failure.
 int take_room_for_lock_file(const std::filesystem::path& file);
 
 }  // namespace breakwater

@@ -87,7 +87,7 @@ class Walk {
     if (!page) return page.error();
     if (auto fault = use(number, 1)) return fault;
     if (page->is_leaf != (depth == 1)) return fault_at(number, "it is at the wrong depth of its tree");
-    // LMDB asserts the same for branch pages. In the free list, one child is enough.
+    // A branch page needs two children. In the free list, one child is enough.
     if (page->nodes.empty() || (!page->is_leaf && keys == kFlat && page->nodes.size() < 2)) {
       return fault_at(number, "it holds too few nodes");
     }

@@ -37,7 +37,7 @@ constexpr std::size_t kReadBetweenLooks = std::size_t{8} << 20, kLeastRead = std
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 
-// A liar's lock file may link to any file of the reader, or be so long that its map fills the address space.
+// A reader writes only to a lock file that is small, regular, and has no other name.
 bool may_write_lock_file(const std::filesystem::path& directory) {
   struct stat file{};
   if (::lstat((directory / "lock.mdb").c_str(), &file) != 0) return errno == ENOENT;  // LMDB makes one
@@ -68,8 +68,7 @@ std::uint64_t last_transaction(MDB_env* env) {
   return info.me_last_txnid;
 }
 
-// LMDB takes the last transaction's number from its lock file, and renews that file only if nobody has it open. So a
-// reader can keep the number of a data file that was replaced. A writer would then overwrite the last transaction.
+// A writer uses a lock file only if it agrees with the data file on the last transaction.
 bool has_stale_lock_file(MDB_env* env) {
   const Transaction next(env, 0);
   return next.status() == 0 && mdb_txn_id(next.get()) != last_transaction(env) + 1;
@@ -549,7 +548,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::scan(
     if (!visit(bytes_of(key), bytes_of(value))) break;
     const ByteView previous = bytes_of(key);
     status = cursor.move(key, value, MDB_NEXT);
-    if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // prevents an endless scan
+    if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // keys must rise
       return std::unexpected(StoreError{directory.string() + " is damaged: the keys of " + std::string(name_of(table)) +
                                         " are out of order"});
     }

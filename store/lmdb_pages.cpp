@@ -105,7 +105,7 @@ std::expected<PageFile, Fault> PageFile::open(ByteView file) {
     pages.metas_[number] = *meta;
   }
   pages.newest_ = pages.metas_[1].transaction > pages.metas_[0].transaction ? 1 : 0;
-  // LMDB picks the meta page by the last bit of the higher transaction number. It must not read an unchecked tree.
+  // Transaction n must be in meta page n modulo 2.
   if (static_cast<int>(pages.newest().transaction % 2) != pages.newest_) {
     return std::unexpected("the meta pages are in the wrong order: the newest transaction belongs on the other one");
   }

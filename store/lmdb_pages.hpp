@@ -1,6 +1,6 @@
-// Reads LMDB's file as raw bytes, and checks every bound. Use it on a file that may be damaged, where LMDB itself would
-// follow a bad pointer. It supports LMDB 0.9 on 64-bit little-endian machines, as this program uses it: no duplicate
-// keys, no sub-pages, and MDB_INTEGERKEY only in the free list.
+// Reads LMDB's file as raw bytes, and checks every bound. Use it on a file that may be damaged. It supports LMDB 0.9 on
+// 64-bit little-endian machines, as this program uses it: no duplicate keys, no sub-pages, and MDB_INTEGERKEY only in
+// the free list.
 //
 // Page: number u64, pad u16, flags u16; then lower u16 and upper u16 (branch, leaf), or the page count u32 (overflow);
 // 16 bytes in total. A branch or leaf continues with the offsets (u16) of its nodes, up to `lower`. The nodes fill

@@ -1,4 +1,6 @@
 // Audits of a harbor with one bad store. The audit reports that store separately, and still judges the others.
+#include <signal.h>
+
 #include <boost/test/unit_test.hpp>
 
 #include "node/engine_config.hpp"
@@ -19,7 +21,7 @@ struct Tampering {
 };
 
 const Tampering kTamperings[] = {
-    {"cut off", [](const HarborRig&, const fs::path& file) { fs::resize_file(file, 100'000); }},
+    {"cut off", [](const HarborRig&, const fs::path& file) { fs::resize_file(file, 100); }},
     {"garbled", [](const HarborRig&, const fs::path& file) { write_file(file, std::string(65536, 'x')); }},
     {"another replica's",
      [](const HarborRig& rig, const fs::path& file) {
@@ -84,8 +86,8 @@ BOOST_AUTO_TEST_CASE(the_log_names_signers_whose_signatures_it_checked) {
   }
 }
 
-// A liar can truncate its own store at any moment. So can an operator who copies over the store.
-BOOST_AUTO_TEST_CASE(a_store_that_is_cut_short_while_it_is_read_ends_with_a_line) {
+// The test sends the signal to the child that reads.
+BOOST_AUTO_TEST_CASE(a_reader_that_dies_ends_with_a_line) {
   constexpr std::size_t kCommands = 4000;  // more than a pipe holds, several times
   const HarborRig rig;
   rig.start();
@@ -93,7 +95,9 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_cut_short_while_it_is_read_ends_with_a_line
   rig.stop();
   Process log = rig.begin({"log", "--replica", "2"});
   BOOST_REQUIRE(wait_until([&] { return log.has_printed("slot 1 "); }));
-  fs::resize_file(rig.replica_dir(2) / "store/data.mdb", 8192);
+  const std::string parent = std::to_string(log.pid());
+  const pid_t reader = std::stoi(read_file("/proc/" + parent + "/task/" + parent + "/children"));
+  BOOST_REQUIRE(::kill(reader, SIGBUS) == 0);
   const Finished finished = log.finish();
   BOOST_TEST(finished.exit_code == 2, finished);
   BOOST_TEST(finished.err.starts_with("breakwater: a store changed while it was read"), finished.err);

@@ -253,13 +253,6 @@ class RawDealer {
   }
   void connect(int port) { BOOST_REQUIRE(zmq_connect(socket_, endpoint(port).c_str()) == 0); }
   // Sends one message of `times` equal parts, without copying them.
-  void send_repeated(std::string_view part, int times) {
-    for (; times > 0; --times) {
-      zmq_msg_t message;
-      zmq_msg_init_data(&message, const_cast<char*>(part.data()), part.size(), nullptr, nullptr);
-      BOOST_REQUIRE(zmq_msg_send(&message, socket_, times > 1 ? ZMQ_SNDMORE : 0) >= 0);
-    }
-  }
   void send(std::initializer_list<std::string_view> parts) {
     for (const std::string_view& part : parts) {
       const int more = &part + 1 == parts.end() ? 0 : ZMQ_SNDMORE;

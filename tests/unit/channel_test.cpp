@@ -148,21 +148,32 @@ BOOST_AUTO_TEST_CASE(no_handshake_survives_a_changed_byte_or_a_short_command) {
   }
 }
 
-// libzmq takes a READY in place of WELCOME, under a key that anybody can know.
-BOOST_FIXTURE_TEST_CASE(no_step_of_the_handshake_can_be_left_out, Pair) {
-  Bytes ready;
+BOOST_FIXTURE_TEST_CASE(a_command_out_of_turn_breaks_the_channel, Pair) {
   Channel early = client;
-  BOOST_REQUIRE(shake_hands([&](int, Bytes& bytes) { ready = bytes; }));
-  answer_of(early, ready);
+  BOOST_REQUIRE(shake_hands());
+  answer_of(early, server.offer_renewal());
   BOOST_TEST(early.is_broken());
 }
 
-// On such a key, libzmq ends the process.
-BOOST_FIXTURE_TEST_CASE(a_transient_key_of_zeros_is_refused, Pair) {
+BOOST_FIXTURE_TEST_CASE(a_welcome_has_one_size, Pair) {
   Channel other = client;
   BOOST_TEST(!answer_of(other, welcome(Bytes(128, 9))).empty());
-  answer_of(client, welcome(Bytes(128, 0)));
+  answer_of(client, welcome(Bytes(129, 9)));
   BOOST_TEST(client.is_broken());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_box_needs_a_valid_key, Pair) {
+  BOOST_TEST(BoxKey::between(server_keys.public_key, client_keys.secret_key).has_value());
+  BOOST_TEST(!BoxKey::between(CurvePublicKey{}, client_keys.secret_key).has_value());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_command_that_is_too_large_is_refused_by_its_header, Pair) {
+  server.arrived(ByteView(hello).first(kGreetingBytes));
+  for (const std::size_t size : {1024UL, 1025UL}) {
+    Channel copy = server;
+    answer_of(copy, ByteView(command(Writer().raw(Bytes(size)))).first(9));
+    BOOST_TEST(copy.is_broken() == (size > 1024));
+  }
 }
 
 BOOST_FIXTURE_TEST_CASE(nobody_gets_in_under_the_key_of_another, Pair) {

@@ -311,9 +311,9 @@ BOOST_AUTO_TEST_CASE(a_text_that_is_no_toml_is_refused_by_file_and_line) {
   const auto line = 1 + std::ranges::count(text.substr(0, text.find("[protocol")), '\n');
   BOOST_TEST(mentions(fault_of(text), "harbor/cluster.toml:" + std::to_string(line) + ": "), fault_of(text));
   BOOST_TEST(mentions(fault_of(sample_with("tick_ms = 20", "tick_ms = 20\ntick_ms = 30")), "cluster.toml:"));
-  std::string deep = "a";  // the parser would follow it until its stack ends
-  for (int i = 0; i < 100'000; ++i) deep += ".a";
-  BOOST_TEST(mentions(fault_of(deep + " = 1\n" + text), "cluster.toml:1: the line is too long"));
+  const std::string longest(16 * 1024, '#');
+  BOOST_TEST(fault_of(longest + "\n" + to_toml(sample())) == "accepted");
+  BOOST_TEST(mentions(fault_of(longest + "#\n" + to_toml(sample())), "cluster.toml:1: the line is too long"));
 }
 
 BOOST_AUTO_TEST_CASE(a_group_needs_a_roster_of_four) {

@@ -25,9 +25,13 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
   for (const std::string& line : std::vector<std::string>{
            "", "[]", R"({"n":1,"t":1,"type":"other"})", R"({"n":1,"t":-1,"type":"note","text":""})",
            R"({"n":1,"t":1,"type":"note","text":1})", R"({"n":1,"t":1,"type":"decided","slot":1})",
-           R"({"n":1,"t":1,"type":"note","text":)" + std::string(15000, '[') + std::string(15000, ']') + "}"}) {
-    BOOST_TEST(!read_event(line), line.substr(0, 60));
+           R"({"n":1,"t":1,"type":"note","text":[]})"}) {
+    BOOST_TEST(!read_event(line), line);
   }
+  std::string longest = line_of(note, 3);
+  longest.resize(Event::kMostBytes, ' ');
+  BOOST_TEST(read_event(longest).has_value());
+  BOOST_TEST(!read_event(longest + " "));
 }
 
 BOOST_AUTO_TEST_CASE(a_live_replica_tells_one_slot_a_second_however_many_there_are) {

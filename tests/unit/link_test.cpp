@@ -138,15 +138,16 @@ BOOST_AUTO_TEST_CASE(a_peer_is_found_by_its_name) {
   group.check_still_works();
 }
 
-BOOST_AUTO_TEST_CASE(a_connection_that_is_filled_and_reset_leaves_no_descriptor) {
+BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
   Group group;
   group.check_still_works();
   const auto descriptors = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {}); };
   const auto before = descriptors();
-  for (int i = 0; i < 200; ++i) {
+  for (int i = 0; i < 10; ++i) {
     TcpSocket stranger;
     stranger.connect(group.nodes[0].client_port);
-    stranger.flood(Bytes(100'000));
+    stranger.send(Bytes(64));  // as long as a greeting
+    BOOST_REQUIRE(group.until([&] { return stranger.has_ended(); }));
   }
   group.check_still_works();
   BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later

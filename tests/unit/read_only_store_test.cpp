@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
   fs::permissions(scratch.path(), fs::perms::owner_all);
 }
 
-// The test holds the lock file as a reader of the replaced data file would.
+// A salvage replaces the data file, and a reader may be at work meanwhile.
 BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
   for (const int transactions : {1, 2}) {
     const testing::Scratch home, elsewhere;
@@ -68,25 +68,39 @@ BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
   }
 }
 
-// Four maps of that size exceed the address space of a process.
 BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
-  const std::array<testing::Scratch, 4> scratches;
-  std::vector<std::unique_ptr<LmdbDisk>> readers;
-  for (const testing::Scratch& scratch : scratches) {
-    BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).has_value());
-    std::fstream file(scratch.path() / "data.mdb");
-    constexpr std::uint64_t kMapBytes = std::uint64_t{1} << 46;
-    constexpr long kItsPlace = 32;  // in each of the two meta pages
-    for (const long page : {0L, ::sysconf(_SC_PAGESIZE)}) {
-      file.seekp(page + kItsPlace).write(reinterpret_cast<const char*>(&kMapBytes), sizeof kMapBytes).flush();
-    }
-    auto reader = LmdbDisk::open(scratch.path(), OpenMode::read_only);
-    BOOST_REQUIRE(reader.has_value());
-    readers.push_back(std::move(*reader));
+  constexpr std::size_t kWritersMap = std::size_t{2} << 30;
+  const testing::Scratch scratch;
+  const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write, {kWritersMap}).value()->commit({&record, 1}));
+  const auto reader = LmdbDisk::open(scratch.path(), OpenMode::read_only);
+  BOOST_REQUIRE(reader.has_value());
+  const std::string file = fs::canonical(scratch.path() / "data.mdb");
+  std::size_t mapped = 0;
+  std::ifstream maps("/proc/self/maps");  // see proc(5)
+  for (std::string line; std::getline(maps, line);) {
+    if (!line.ends_with(file)) continue;
+    mapped += std::stoull(line.substr(line.find('-') + 1), nullptr, 16) - std::stoull(line, nullptr, 16);
   }
+  BOOST_TEST((mapped > 0 && mapped < kWritersMap), mapped);
 }
 
-// A liar's store is read too. Its lock file may be a link to any file, and LMDB writes into the lock file.
+BOOST_AUTO_TEST_CASE(a_scan_requires_rising_keys) {
+  const testing::Scratch scratch;
+  const std::array records{Record{Table::meta, to_bytes("key 1"), Bytes{1}},
+                           Record{Table::meta, to_bytes("key 2"), Bytes{2}}};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit(records).has_value());
+  Bytes file = testing::content_of_file(scratch.path() / "data.mdb");
+  const auto second = std::ranges::search(file, records[1].key);
+  BOOST_REQUIRE(!second.empty());
+  second.back() = '1';
+  testing::write_to_file(scratch.path() / "data.mdb", file);
+  const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only).value();
+  const auto scanned = disk->scan(Table::meta, {}, [](ByteView, ByteView) { return true; });
+  BOOST_TEST((!scanned && scanned.error().message.contains("are out of order")));
+}
+
+// A reader writes only to a lock file that belongs to the store.
 BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   const testing::Scratch scratch, elsewhere;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
@@ -113,14 +127,13 @@ BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   BOOST_TEST(!fs::exists(elsewhere.path() / "none"));
 }
 
-// A liar can make a huge file that is nearly all holes. It takes no disk space, but reading it would take hours.
 BOOST_AUTO_TEST_CASE(a_file_of_holes_is_no_store) {
   const testing::Scratch scratch;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
   BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
   const fs::path file = scratch.path() / "data.mdb";
   BOOST_TEST(!hollow(file));
-  fs::resize_file(file, std::uintmax_t{1} << 40);
+  fs::resize_file(file, std::uintmax_t{4} << 30);
   BOOST_TEST(hollow(file).has_value());
   BOOST_TEST(!LmdbDisk::open(scratch.path(), OpenMode::read_only));
   const auto checked = check_apart(scratch.path(), [] { return false; });

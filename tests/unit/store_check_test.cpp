@@ -173,8 +173,6 @@ BOOST_DATA_TEST_CASE(what_lmdb_writes_is_sound, boost::unit_test::data::xrange(3
   }
 }
 
-// One flipped bit in the newest meta page can make LMDB continue from the previous transaction, or from a very old
-// root.
 BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
   constexpr std::size_t kPage = 4096, kRead = 16 + 24 + 96 + 16;  // header, then what LMDB writes
   for (int transactions = 1; transactions < 6; ++transactions) {
@@ -190,7 +188,7 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
     const StoreHead head = check_file(whole).content.head.value();
     const std::uint64_t last = check_file(whole).transaction;
     BOOST_TEST(!check_file(whole, last + 1).sound());  // it once had a later transaction
-    Bytes swapped = whole;                             // LMDB would read the older state then, which nobody checks
+    Bytes swapped = whole;
     std::swap_ranges(&swapped[16], &swapped[kRead], &swapped[kPage + 16]);
     BOOST_TEST(!check_file(swapped).sound());
     for (std::size_t bit = 0; bit < 8 * kRead; ++bit) {

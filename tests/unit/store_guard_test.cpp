@@ -1,6 +1,10 @@
 // A separate process checks a store before it is trusted. Also tests which parts of a damaged store may be dropped.
 #include "node/store_guard.hpp"
 
+#include <pthread.h>
+#include <signal.h>
+#include <sys/resource.h>
+
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -68,26 +72,26 @@ BOOST_AUTO_TEST_CASE(damage_is_a_verdict) {
   BOOST_TEST(mentions(verdict.check.problems().front(), "page 1"), verdict.check.problems().front());
 }
 
-// The file shrinks while it is read. The kernel then sends SIGBUS, as it would for an unreadable sector.
+// Each child raises the signal itself, as soon as it exists.
 BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
+  static bool children_die = false;
+  const auto in_child = [] {
+    if (!children_die) return;
+    const rlimit no_core{0, 0};
+    ::setrlimit(RLIMIT_CORE, &no_core);
+    ::signal(SIGBUS, SIG_DFL);
+    ::raise(SIGBUS);
+  };
+  BOOST_REQUIRE(::pthread_atfork(nullptr, nullptr, in_child) == 0);
   Scratch scratch;
-  const auto file = scratch.path() / "data.mdb";
-  {
-    auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
-    fill(*disk);
-    Store store = Store::open(*disk, kOurs).value();
-    for (int i = 0; i < 400; ++i) {
-      const Record much{Table::leaves, Writer().ordered_u64(static_cast<std::uint64_t>(i)).take(), Bytes(200'000, 1)};
-      BOOST_REQUIRE(store.commit({&much, 1}).has_value());
-    }
-  }
-  std::uint64_t asked = 0;
-  const auto verdict = check_apart(scratch.path(), [&] {
-    if (asked++ == 0) std::filesystem::resize_file(file, 8192);
-    return false;
-  });
-  BOOST_REQUIRE(verdict.has_value());
-  BOOST_TEST(!verdict->check.sound());
+  fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
+  BOOST_TEST(try_reading(scratch.path()).has_value());
+  children_die = true;
+  const auto verdict = check_apart(scratch.path(), never);
+  const auto read = try_reading(scratch.path());
+  children_die = false;
+  BOOST_TEST(mentions(verdict.value().check.fault.value_or(""), "died of signal"));
+  BOOST_TEST((!read && mentions(read.error().message, "is damaged: the process that read it died of signal")));
 }
 
 BOOST_AUTO_TEST_CASE(a_store_in_use_is_not_read) {

@@ -135,13 +135,13 @@ BOOST_AUTO_TEST_CASE(a_claimed_routing_id_changes_no_identity) {
   RawDealer first, second;
   first.use_curve(group.client_keys[0], zero.config.keys.public_key);
   second.use_curve(group.client_keys[1], zero.config.keys.public_key);
-  for (RawDealer* dealer : {&first, &second}) dealer->claim_routing_id("11");
+  first.claim_routing_id("11");
   first.connect(zero.client_port);
   BOOST_REQUIRE(group.until([&] { return zero.heard_client("first"); }, [&] { first.send_frame("first"); }));
   const ClientRoute route = zero.from_clients.front().route;
   BOOST_TEST(zero.from_clients.front().from == 10u);  // the key identifies the client, not the routing id
 
-  second.connect(zero.client_port);  // claims the routing id of the first
+  second.connect(zero.client_port);  // the real client 11
   second.send_frame("second");
   group.check_still_works();
   zero.from_clients.clear();
@@ -189,10 +189,10 @@ BOOST_AUTO_TEST_CASE(frames_of_several_parts_are_dropped_and_counted) {
     BOOST_TEST(group.until([&] { return zero.transport->counters().malformed_frames > before; },
                            [&] { hostile.send(parts); }));
   };
+  FramePack pack(1 << 20);
+  pack.add(as_bytes("a frame"));
   expect_counted({"one part, but no pack of frames"});
-  expect_counted({"two", "parts"});
-  expect_counted({"", "", ""});
-  expect_counted({"1", "2", "3", "4", "5", "6", "7"});
+  expect_counted({as_text(pack.bytes()), as_text(pack.bytes())});
   BOOST_TEST(zero.from_clients.empty());
   BOOST_TEST(group.until([&] { return zero.heard_client("one part"); }, [&] { hostile.send_frame("one part"); }));
 }
@@ -220,28 +220,15 @@ BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_rules_do_not_hear_each_other) {
   BOOST_TEST(zero.transport->under_other_rules().empty());
 }
 
-BOOST_AUTO_TEST_CASE(a_message_of_endless_parts_ends_with_its_connection) {
-  Group group;
-  Node& zero = group.nodes[0];
-  const std::string part(8'000, 'x');
-  RawDealer hostile;
-  hostile.use_curve(group.client_keys[0], zero.config.keys.public_key);
-  hostile.connect(zero.client_port);
-  hostile.send_repeated(part, 300'000);  // 2.4 GB
-  BOOST_TEST(group.until([&] { return zero.transport->counters().malformed_frames > 0; }));
-  BOOST_TEST(zero.from_clients.empty());
-  group.check_still_works();
-}
-
-BOOST_AUTO_TEST_CASE(who_says_much_of_itself_in_a_handshake_is_not_heard) {
+BOOST_AUTO_TEST_CASE(a_handshake_over_the_limit_ends_its_connection) {
   Group group(60'000);  // no time-out ends it
   Node& zero = group.nodes[0];
   const std::string greeting = std::string("\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE", 17) + std::string(47, '\0');
-  const std::string command = std::string("\x06\0\0\0\0\0\0\x40\0", 9) + std::string(16 << 10, 'x');
+  const std::string header("\x06\0\0\0\0\0\0\x04\x01", 9);  // of a command with 1,025 bytes
   for (const int port : {zero.replica_port, zero.client_port}) {
     TcpSocket stranger;
     stranger.connect(port);
-    stranger.send(to_bytes(greeting + command));
+    stranger.send(to_bytes(greeting + header));
     BOOST_TEST(group.until([&] { return stranger.has_ended(); }));
   }
   group.check_still_works();

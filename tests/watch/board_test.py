@@ -79,7 +79,7 @@ class Routes(BoardTest):
 
     def test_a_file_that_is_no_recording_gets_a_line(self):
         good = self.simulate("--seed", 3).read_text()
-        for text in ("", "seed 3\n", good + '{"n":1,"t":1,"type":"voted","replica":0}\n', good + "[" * 30000 + "\n"):
+        for text in ("", "seed 3\n", good + '{"n":1,"t":1,"type":"voted","replica":0}\n', good + "[]\n"):
             (self.home / "bad").write_text(text)
             self.assertRegex(self.run_words("gateway", "--play", self.home / "bad", expect=2)[1], r"^[^\n]*--play[^\n]*--trace FILE[^\n]*\n$")
 

@@ -79,11 +79,12 @@ class Gateway(WatchTest):
             self.assertEqual(get(self.url + "/healthz", **headers)[0], status, headers)
         self.assertEqual(json.loads(get(self.url + "/readyz")[1])["reason"], "no_quorum")
         good = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
+        longest = (good + "A: ").ljust(8192 - 4, "a")
         for first, statuses in ((good + "\r\n", [200, 200]), (good.replace("GET", "POST") + "\r\n", [405, 200]),
                                 (good.replace("healthz", "other") + "\r\n", [404, 200]), ("junk\r\n\r\n", [400]),
                                 (good + "Host: other\r\n\r\n", [400]), (good + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", [400]),
                                 (good + "Transfer-Encoding: x\r\n\r\n", [411]), (good + "Content-Length: 99999999\r\n\r\n", [413]),
-                                (good + "A: " + "a" * 9000 + "\r\n\r\n", [431]), (good + "a:\r\n" * 9000 + "\r\n", [431]),
+                                (longest + "\r\n\r\n", [200, 200]), (longest + "a\r\n\r\n", [431]),
                                 (good + "Content-Length: 3\r\n\r\nabc", [200, 200])):
             self.assertEqual(self.statuses(first + good + "\r\n"), statuses, first[:80])
         self.assertIn("--listen", self.run_words("gateway", "--listen", self.url.removeprefix("http://"), expect=2)[1])
