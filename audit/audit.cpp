@@ -116,8 +116,6 @@ class Examination {
         if (!is_former) report_.invalid_in.insert(id);
         return true;
       }
-      if (history.standing == Standing::forged && !history.period.signatures->config.takes_notices)
-        has_quorum_forged_ = true;
       if (slot.commits) note_voters(*slot.commits);
       Decision& decision = decided_[slot.sequence];
       if (history.period.is_hearsay_from(id)) {
@@ -520,7 +518,7 @@ class Examination {
       report_.doubts.push_back("the stores hold different states of one checkpoint: see " + states_.differing_places());
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
-    // Under rules 2, backups take a client's word in place of its signature. No store shows whether the client gave it.
+    // Backups take a client's word in place of its signature. No store shows whether the client gave it.
     const bool has_unsigned = report_.signatures.requests_forged != 0;
     if (has_unsigned) {
       report_.doubts.emplace_back(
@@ -528,7 +526,7 @@ class Examination {
           "a quorum lied; 'breakwater log --json' marks its slot as forged");
     }
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || (has_unsigned && has_too_many_liars_) ||
-        has_quorum_forged_ || states_violate) {
+        states_violate) {
       report_.verdict = Verdict::violated;
       report_.doubts.clear();
     } else if (!report_.doubts.empty()) {
@@ -558,8 +556,7 @@ class Examination {
   SequenceNumber last_unconfirmed_;      // the last slot of a state that was given up, and cannot be compared
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
   bool has_too_many_liars_ = false;
-  bool has_quorum_forged_ = false;  // a bad signature was decided where every voter had to check it
-  SequenceNumber recomputed_to_;    // from slot 1 on, in some store
+  SequenceNumber recomputed_to_;  // from slot 1 on, in some store
 };
 
 }  // namespace

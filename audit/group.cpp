@@ -4,7 +4,6 @@
 #include <deque>
 
 #include "booking/booking_machine.hpp"
-#include "chain/rules.hpp"
 #include "crypto/box.hpp"
 #include "crypto/keys.hpp"
 #include "replica/seat.hpp"
@@ -81,7 +80,6 @@ pbft::Config judging_config(const Digest& group, const Era& era) {
   config.cluster = era.name;
   config.group = group;
   config.base = era.base;
-  config.takes_notices = era.configuration.rules >= kRulesWithNotices;
   config.checkpoint_interval = protocol.checkpoint_interval;
   config.log_window = protocol.log_window;
   config.max_batch_requests = protocol.max_batch_requests;

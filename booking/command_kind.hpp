@@ -5,6 +5,8 @@
 #include <string_view>
 #include <type_traits>
 
+#include "replication/state_machine.hpp"
+
 namespace breakwater::booking {
 
 enum class Effect {
@@ -19,10 +21,8 @@ struct Kind {
   Effect effect;
   std::string_view shown_by;  // the flag of `book show` that tells whether it happened; empty: just ask again
   std::string_view help;
-  std::uint32_t since_rules = 1;  // under earlier rules it is `malformed`, as it is for an older program
+  std::uint32_t since_rules = kOldestRules;  // under earlier rules it is `malformed`, as it is for an older program
 };
-// These rules add changes, parties, waitlists, more suites, and closed suites and voyages.
-inline constexpr std::uint32_t kRulesOfSites = 3;
 inline constexpr std::uint8_t kGuardNumber = 7;  // no command may have it
 
 // A command's fields() calls visit(Field, member) for each member except the guard, in the order of the bytes.

@@ -117,7 +117,7 @@ struct Show {
   bool operator==(const Show&) const = default;
 };
 
-// --- what a booking site needs (rules 3)
+// --- what a booking site needs
 
 // Without a voyage, the booking stays on its own. A booking that has such a suite already keeps it.
 struct ChangeSuite {
@@ -125,12 +125,8 @@ struct ChangeSuite {
   std::optional<std::string> voyage, suite, suite_class;
   Guard guard = {};
 
-  static constexpr Kind kKind{17,
-                              "change",
-                              Effect::needs_slot,
-                              "booking",
-                              "move a booking to another suite; if that is refused, it keeps its suite",
-                              kRulesOfSites};
+  static constexpr Kind kKind{17, "change", Effect::needs_slot, "booking",
+                              "move a booking to another suite; if that is refused, it keeps its suite"};
   static void fields(auto& c, const auto& visit) {
     visit(field("booking"), c.booking);
     visit(optional_field("voyage", "another voyage (default: the booking's own)"), c.voyage);
@@ -149,9 +145,8 @@ struct Party {
   std::optional<std::uint64_t> ttl_seconds;
   Guard guard = {};
 
-  static constexpr Kind kKind{
-      18,           "party", Effect::needs_slot, "voyage", "take a suite for each of several bookings, or none at all",
-      kRulesOfSites};
+  static constexpr Kind kKind{18, "party", Effect::needs_slot, "voyage",
+                              "take a suite for each of several bookings, or none at all"};
   static void fields(auto& c, const auto& visit) {
     visit(field("voyage"), c.voyage);
     visit(field("bookings", "their numbers"), c.bookings);
@@ -171,12 +166,8 @@ struct Wait {
   BookingNumber booking = 0;
   Guard guard = {};
 
-  static constexpr Kind kKind{19,
-                              "wait",
-                              Effect::needs_slot,
-                              "booking",
-                              "reserve a suite of a class, or join its waitlist if none is free",
-                              kRulesOfSites};
+  static constexpr Kind kKind{19, "wait", Effect::needs_slot, "booking",
+                              "reserve a suite of a class, or join its waitlist if none is free"};
   static void fields(auto& c, const auto& visit) {
     visit(field("voyage"), c.voyage);
     visit(field("class"), c.suite_class);
@@ -190,8 +181,8 @@ struct Extend {
   std::uint32_t suites = 0;
   std::vector<std::string> names;
 
-  static constexpr Kind kKind{
-      20, "extend", Effect::needs_slot, "voyage", "add suites to a class that exists (operator only)", kRulesOfSites};
+  static constexpr Kind kKind{20, "extend", Effect::needs_slot, "voyage",
+                              "add suites to a class that exists (operator only)"};
   static void fields(auto& c, const auto& visit) {
     visit(field("voyage"), c.voyage);
     visit(field("class"), c.suite_class);
@@ -204,12 +195,8 @@ struct Extend {
 struct CloseSuite {
   std::string voyage, suite;
 
-  static constexpr Kind kKind{21,
-                              "close-suite",
-                              Effect::needs_slot,
-                              "voyage",
-                              "stop selling a suite, and name the booking that has it (operator only)",
-                              kRulesOfSites};
+  static constexpr Kind kKind{21, "close-suite", Effect::needs_slot, "voyage",
+                              "stop selling a suite, and name the booking that has it (operator only)"};
   static void fields(auto& c, const auto& visit) {
     visit(field("voyage"), c.voyage);
     visit(field("suite"), c.suite);
@@ -219,20 +206,16 @@ struct CloseSuite {
 struct ReopenSuite {
   std::string voyage, suite;
 
-  static constexpr Kind kKind{
-      22, "reopen-suite", Effect::needs_slot, "voyage", "sell a closed suite again (operator only)", kRulesOfSites};
+  static constexpr Kind kKind{22, "reopen-suite", Effect::needs_slot, "voyage",
+                              "sell a closed suite again (operator only)"};
   static void fields(auto& c, const auto& visit) { CloseSuite::fields(c, visit); }
   bool operator==(const ReopenSuite&) const = default;
 };
 struct CloseVoyage {
   std::string voyage;
 
-  static constexpr Kind kKind{23,
-                              "close-voyage",
-                              Effect::needs_slot,
-                              "voyage",
-                              "close a voyage for good, and forget its suites and bookings (operator only)",
-                              kRulesOfSites};
+  static constexpr Kind kKind{23, "close-voyage", Effect::needs_slot, "voyage",
+                              "close a voyage for good, and forget its suites and bookings (operator only)"};
   static void fields(auto& c, const auto& visit) { visit(field("voyage"), c.voyage); }
   bool operator==(const CloseVoyage&) const = default;
 };

@@ -1,4 +1,4 @@
-// The commands of rules 3: changes, parties, waitlists, more suites, and closed suites and voyages.
+// The commands of a booking site: changes, parties, waitlists, more suites, and closed suites and voyages.
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"

@@ -60,13 +60,20 @@ std::string ids_of(const Configuration& configuration) {
   return listed({ids.begin(), ids.end()});
 }
 
+std::optional<std::string> fault_in_rules(std::uint32_t rules) {
+  if (rules >= kOldestRules) return std::nullopt;
+  return "the cluster has rules " + std::to_string(rules) + ", and this program runs only rules " +
+         std::to_string(kOldestRules) +
+         " and later; use the program that made it, or make a new one with 'breakwater init'";
+}
+
 std::optional<std::string> fault_in(const Configuration& c) {
   if (engine_kind(c.engine) == nullptr) return "the engine must be " + engine_names();
   if (c.replicas.size() < c.kind().least_replicas) {
     return "a " + c.engine + " group needs at least " + std::to_string(c.kind().least_replicas) + " replicas (" +
            std::string(c.kind().sizes) + ")";
   }
-  if (c.rules == 0) return "the versions of the rules begin at 1";
+  if (auto fault = fault_in_rules(c.rules)) return fault;
   if (!c.replicas.contains(c.first))
     return "replica " + std::to_string(c.first.value) + " is not a member, so it cannot lead";
   if (auto fault = fault_in_members(c.replicas)) return fault;

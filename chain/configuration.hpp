@@ -30,8 +30,8 @@ struct Member {
 
 struct Configuration {
   std::uint32_t number = 1;
-  std::string engine;       // the name of a row of kEngineKinds
-  std::uint32_t rules = 1;  // the version of the state machine and the messages
+  std::string engine;                  // the name of a row of kEngineKinds
+  std::uint32_t rules = kOldestRules;  // the version of the state machine and the messages
   ProtocolSettings protocol;
   std::map<ReplicaId, Member> replicas;
   ReplicaId first;  // the primary of view 0, or the first candidate
@@ -48,6 +48,8 @@ struct Configuration {
 std::string listed(const std::set<ReplicaId>& ids);
 std::string ids_of(const Configuration& configuration);
 
+// Returns one line that says why this program no longer runs that version of the rules, or nothing.
+std::optional<std::string> fault_in_rules(std::uint32_t rules);
 // Returns one line that says why no group can run in this configuration, or nothing.
 std::optional<std::string> fault_in(const Configuration& configuration);
 

@@ -10,6 +10,7 @@
 #include "node/log.hpp"
 #include "node/node.hpp"
 #include "node/process_table.hpp"
+#include "node/program.hpp"
 #include "node/store_guard.hpp"
 #include "replication/assert.hpp"
 #include "replication/printable.hpp"
@@ -178,7 +179,7 @@ class Follower::Inner {
     const std::shared_ptr<spdlog::logger> log = make_log(kSelf, harbor_.config.log);
     log->set_level(spdlog::level::err);
     KeyFiles no_keys(home_);
-    ProcessHost host(harbor_.config, {kSelf, {}, booking::kRulesOfSites, home_, kSystemClocks}, *log);
+    ProcessHost host(harbor_.config, {kSelf, {}, this_program().latest_rules, home_, kSystemClocks}, *log);
     const auto on_replay = [this](const Committed& slot, const auto&) { end_slot(slot.sequence.value); };
     const auto recovered = Succession::recover(
         {kSelf, *store_, ledger_, host.outlet(), no_keys, host, keys_, "", Learner::kNever, on_replay},

@@ -1,7 +1,6 @@
 #include "harbor/client_change.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 #include "harbor/group_status.hpp"
 #include "harbor/homes.hpp"
@@ -13,26 +12,7 @@ namespace breakwater {
 
 namespace {
 
-// A program from before configurations would execute the command as a booking, and its state would then differ. That
-// holds also for one that is down now. Only the first configuration can have such a member. So if a liar claims to be
-// one, any change of the group ends this refusal.
-void expect_no_old_program(const Harbor& harbor, std::chrono::milliseconds patience) {
-  if (!harbor.config.may_have_older_programs()) return;
-  const GroupStatus group =
-      ask_group(harbor, std::min<std::chrono::milliseconds>(patience, std::chrono::seconds(5)), false);
-  for (const auto& [id, member] : harbor.config.replicas) {
-    const bool answers = group.reports.contains(id);
-    if (group.later || (answers && group.reports.at(id).configuration != 0)) continue;
-    std::ostringstream line;
-    line << "replica " << id.value << (answers ? " runs" : " does not answer, and may run")
-         << " a program that knows no changes; start it with this program, or stop it and run 'breakwater group change "
-         << "--rotate " << id.value << " --absent " << id.value << "'. Nothing was changed";
-    throw refused(line.str());
-  }
-}
-
 void catch_up(Console& console) {
-  expect_no_old_program(console.harbor(), console.timeout());
   if (console.believed(console.timeout())) return console.save();
   throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }

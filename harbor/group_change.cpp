@@ -103,7 +103,6 @@ class Planner {
     expect_no_healthy_one_to_stop(status);
     expect_few_moves();
     expect_enough_operators();
-    expect_new_programs(status);
     expect_timeouts_to_fit(harbor_.config, plan_.next, status);
     expect_quorum();
     forget_taken_keys();
@@ -188,17 +187,6 @@ class Planner {
                                                  [](const auto& client) { return client.second.is_live_operator(); });
     if (operators >= needed) return;
     throw refused("the group has fewer operators than operators_needed would be; add one first. Nothing was changed");
-  }
-
-  // Such a program does not know where its configuration ends. As a leader, it would answer bookings that are void.
-  void expect_new_programs(const GroupStatus& status) const {
-    for (const auto& [id, report] : status.reports) {
-      if (report.configuration != 0 || !harbor_.config.may_have_older_programs()) continue;
-      const bool may_fail = harbor_.config.kind().signs;
-      if (may_fail && (plan_.absent.contains(id) || plan_.next.member(id) == nullptr)) continue;
-      throw refused(replicas({id}) + " runs a program that knows no changes; upgrade it first, or " +
-                    (may_fail ? "" : "stop it and ") + "name it with --absent");
-    }
   }
 
   void expect_quorum() const {

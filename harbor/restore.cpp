@@ -40,7 +40,7 @@ void move_successor_keys_in(const Harbor& harbor, ReplicaId id) {
   sync_directory(home);
 }
 
-// An older program knows no guests, and strangers may crowd a guest out.
+// Strangers may crowd a guest out.
 bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) {
   const std::optional<std::string> name = client_here(harbor.dir, harbor.config.clients);
   if (!name) return false;

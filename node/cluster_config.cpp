@@ -59,6 +59,10 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fa
   const std::string mend = "; take cluster.toml from another host";
   Reader first(links.empty() ? ByteView() : ByteView(links.front()));
   Chain chain(config.cluster, decode_configuration(first));
+  if (const auto too_old = fault_in_rules(chain.latest().configuration.rules); too_old && first.finished()) {
+    fault = *too_old;
+    return;
+  }
   if (!first.finished() || chain.latest().configuration.number != 1 || fault_in(chain.latest().configuration)) {
     return s.complain("links", "lacks the first configuration" + mend);
   }
@@ -93,9 +97,6 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   Section s(table, "replica[" + std::to_string(index) + "]", fault);
   Member r;
   r.id = ReplicaId(static_cast<std::uint32_t>(s.number("id", 0, kMaxSigners - 1)));
-  if (s.number("incarnation", 0, UINT32_MAX, 0) != 0) {
-    s.complain("incarnation", "must be 0 or absent; use the older program that wrote this file");
-  }
   r.host = s.text("host");
   if (!r.host.empty() && !is_host(r.host))
     s.complain("host", "must be the name or the address of a host, without a port");
@@ -247,11 +248,12 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
-    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));
+    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));  // absent: 1
+    if (fault.empty()) fault = fault_in_rules(config.rules).value_or("");
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
-    config.began_with_changes = s.flag("began_with_changes", false);
+    s.flag("began_with_changes", true);  // a file may have this key, which has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
     if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
   }
@@ -355,9 +357,8 @@ std::string to_toml(const ClusterConfig& config) {
       << "\"\nreplicas = " << config.replicas.size() << "\n"
       << "# Allows `start --byzantine`: for experiments only.\nfault_injection = "
       << (config.fault_injection ? "true" : "false") << "\n";
-  if (config.began_with_changes) out << "began_with_changes = true\n";
   if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";
-  if (config.rules > 1) out << "rules = " << config.rules << "\n";
+  out << "rules = " << config.rules << "\n";
   if (config.log.format != LogSettings().format) out << "log_format = \"" << config.log.format << "\"\n";
   if (config.log.level != LogSettings().level) out << "log_level = \"" << config.log.level << "\"\n";
   write_bench(out, config.bench);

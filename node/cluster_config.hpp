@@ -42,7 +42,6 @@ struct LogSettings {
 struct ClusterConfig : Configuration {
   Digest cluster;  // the group's id: random, fixed at init
   bool fault_injection = false;
-  bool began_with_changes = true;  // false if a program that knows no changes may have made the group
   LogSettings log;
   BenchSettings bench;
   TransportLimits limits;
@@ -53,7 +52,6 @@ struct ClusterConfig : Configuration {
   Chain chain() const { return history ? *history : Chain(cluster, present()); }
   // Makes the latest configuration of `later` the present one.
   void move_to(const Chain& later);
-  bool may_have_older_programs() const { return number == 1 && !began_with_changes; }
   Roster roster() const;  // of the present configuration
   GroupRules group_rules() const { return {protocol.checkpoint_interval, protocol.service}; }
   const Clients::value_type* client_named(const std::string& name) const;

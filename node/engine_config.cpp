@@ -1,6 +1,5 @@
 #include "node/engine_config.hpp"
 
-#include "chain/rules.hpp"
 #include "crypto/digest.hpp"
 
 namespace breakwater {
@@ -13,7 +12,6 @@ pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
   config.cluster = era.name;
   config.group = group;
   config.base = era.base;
-  config.takes_notices = config.proposes_early = era.configuration.rules >= kRulesWithNotices;
   config.lowest_request = RequestNumber(p.lowest_request);
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;
@@ -52,13 +50,13 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
   const Configuration& first = cluster.history ? cluster.history->eras().front().configuration : cluster;
   const ProtocolSettings& p = first.protocol;
   Rules rules = {{"engine", first.engine},
+                 {"rules", std::to_string(first.rules)},
                  {"replicas", std::to_string(first.replicas.size())},
                  {"checkpoint_interval", std::to_string(p.checkpoint_interval)},
                  {"log_window", std::to_string(p.log_window)},
                  {"max_batch_requests", std::to_string(p.max_batch_requests)},
                  {"max_hold_seconds", std::to_string(p.service.max_hold_seconds)},
                  {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
-  if (first.rules > 1) rules["rules"] = std::to_string(first.rules);
   if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
   for (const auto& [id, client] : founders_among(cluster.clients)) {
     rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());

@@ -11,7 +11,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kFormer = "store.former", kGivenUp = "store.given-up-at-";
-constexpr std::string_view kFormerOfOlderPrograms = "store.incarnation-";
 
 }  // namespace
 
@@ -25,8 +24,7 @@ static std::vector<FormerDirectory> all_former_stores(const fs::path& replica_di
   std::vector<FormerDirectory> found;
   for (const auto& entry : fs::directory_iterator(replica_directory, error)) {
     const std::string name = entry.path().filename().string();
-    const bool is_former = name.starts_with(kFormer) || name.starts_with(kFormerOfOlderPrograms);
-    if (is_former) found.push_back({entry.path(), SequenceNumber(0)});
+    if (name.starts_with(kFormer)) found.push_back({entry.path(), SequenceNumber(0)});
     if (!name.starts_with(kGivenUp)) continue;
     const std::uint64_t checkpoint = std::strtoull(name.c_str() + kGivenUp.size(), nullptr, 10);
     if (checkpoint > 0) found.push_back({entry.path(), SequenceNumber(checkpoint)});

@@ -105,9 +105,6 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
                                                options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
                                               in.cluster.chain());
   if (!succession) return fault(succession.error().message);
-  const auto is_brought_forward = store.bring_forward();
-  if (!is_brought_forward && !is_brought_forward.error().no_room) return fault(is_brought_forward.error().message);
-  if (is_brought_forward == true) log.info("the store now has format {}; older programs refuse it", kStoreFormat);
   if (const auto admitted = host.admit((*succession)->replica().group()); !admitted) return fault(admitted.error());
   if (const auto error = host.transport().listen()) return fault(error->message);
   // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.

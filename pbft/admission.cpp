@@ -167,7 +167,7 @@ MessagePtr PbftEngine::as_proposal(const BatchBody& m) const {
 
 MessagePtr PbftEngine::spare(MessagePtr message) const {
   const auto* m = dynamic_cast<const PrePrepare*>(message.get());
-  if (m == nullptr || m->batch == nullptr || !config_.takes_notices) return message;
+  if (m == nullptr || m->batch == nullptr) return message;
   auto lighter = std::make_shared<PrePrepare>(*m);
   lighter->spared.clear();
   for (const RequestPtr& request : m->batch->requests) lighter->spared.push_back(notices_.name(*request));

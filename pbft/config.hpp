@@ -30,8 +30,6 @@ struct Config {
   std::uint64_t view_change_timeout_cap_ticks = 3000;
   std::uint64_t status_interval_ticks = 10;  // while something is outstanding
   std::uint64_t idle_status_interval_ticks = 100;
-  // Older programs know neither of these, so both need rules 2 (ADR 13).
-  bool takes_notices = true, proposes_early = true;
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   const Digest& signed_by_clients() const { return group ? *group : cluster; }

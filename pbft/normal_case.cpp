@@ -28,7 +28,7 @@ void PbftEngine::propose_batches() {
     const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
     next_sequence_ = n.next();
     const SignedStatement header = sign(StatementKind::pre_prepare, view_, n, batch->digest);
-    if (config_.proposes_early && view_record_ == ViewRecord::none) journal_view();
+    if (view_record_ == ViewRecord::none) journal_view();
     accept_pre_prepare(log_[n], header, batch);
     send_proposal(std::make_shared<PrePrepare>(header, batch));
   }
@@ -37,7 +37,7 @@ void PbftEngine::propose_batches() {
 // A proposal is not durable when it leaves. That is safe, because its primary resigns after a restart.
 void PbftEngine::send_proposal(MessagePtr proposal, std::optional<ReplicaId> to) {
   const bool is_lead_saved = view_record_ == ViewRecord::saved || mutant(Mutant::lead_unsaved);
-  if (config_.proposes_early && is_lead_saved) outbox_.send_now(std::move(proposal), to);
+  if (is_lead_saved) outbox_.send_now(std::move(proposal), to);
   else outbox_.send_after_persist(std::move(proposal), to);
 }
 
@@ -139,7 +139,7 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
 
   if (!slot.has_body()) return;  // retransmission.cpp fetches it; then adopt_proposal() goes on
   slot.accepted_at = ticks_;
-  const bool is_saved_with_commit = config_.proposes_early && is_primary() && !is_repeated(pre_prepare);
+  const bool is_saved_with_commit = is_primary() && !is_repeated(pre_prepare);
   if (is_saved_with_commit) return check_prepared(slot);
   journal_body(slot, pre_prepare.statement.sequence, slot.batch);
   slot.is_untimely = !is_timely(slot);
@@ -214,7 +214,7 @@ void PbftEngine::check_prepared(Slot& slot) {
   slot.own_commit = std::make_shared<Commit>(commit);
   slot.commits[config_.self] = commit;
   slot.committed_at = ticks_;
-  if (config_.proposes_early && is_primary()) {
+  if (is_primary()) {
     journal_body(slot, proposal.sequence, slot.batch);
     journal_proposal(slot);
   }

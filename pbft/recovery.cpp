@@ -223,7 +223,7 @@ std::optional<std::string> PbftEngine::recover_record(ByteView key, ByteView val
     }
     new_view_ = decode_optional<NewView>(in, decode_new_view_body);
     view_record_ = ViewRecord::saved;
-    must_resign_ = config_.proposes_early && !view_changing_ && is_primary() && !mutant(Mutant::leads_again);
+    must_resign_ = !view_changing_ && is_primary() && !mutant(Mutant::leads_again);
   } else if (kind == 'S') {
     stable_certificate_ = decode_certificate(in);
     stable_ = stable_certificate_->statement.sequence;

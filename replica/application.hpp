@@ -24,7 +24,7 @@ inline constexpr std::size_t kLeavesAtOnce = 4096;
 struct GroupRules {
   std::uint64_t checkpoint_interval = 1;  // K, slots
   ServiceRules service = {};
-  std::uint32_t version = 1;  // until an era is entered
+  std::uint32_t version = kOldestRules;  // until an era is entered
 };
 
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must

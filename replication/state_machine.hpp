@@ -33,6 +33,9 @@ struct ServiceRules {
   bool operator==(const ServiceRules&) const = default;
 };
 
+// The oldest version of the rules that this program runs. It refuses a configuration that names an older one.
+inline constexpr std::uint32_t kOldestRules = 3;
+
 // What a command may know besides its own bytes.
 struct CommandContext {
   ClientId client;
@@ -41,7 +44,7 @@ struct CommandContext {
   // What is left of kMaxExtraWork. A command that needs more must be refused before it does the work.
   std::uint64_t extra_work_left = kMaxExtraWork;
   ServiceRules rules = {};
-  std::uint32_t rules_version = 1;  // of the configuration; a newer program must act as the older ones did
+  std::uint32_t rules_version = kOldestRules;  // of the configuration; a newer program must act as older ones did
 };
 
 struct Applied {

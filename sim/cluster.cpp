@@ -162,7 +162,6 @@ Cluster::~Cluster() = default;
 void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.id = id;
   node.place = place;
-  node.latest_rules = options_.rules;
   node.disk = std::make_unique<MemoryDisk>();
   node.gate = std::make_unique<NodeDisk>(*this, place);
   if (options_.has_processor) {

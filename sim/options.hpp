@@ -42,7 +42,6 @@ struct ClusterOptions {
   std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceRules service;
-  std::uint32_t rules = 1;  // the version of the first configuration, and the latest that the programs know
   OwnService own_service;
   // This replica, which is otherwise correct, and one client search for the costliest attack (sim/costly_liar.hpp).
   std::optional<std::uint32_t> costly_liar;

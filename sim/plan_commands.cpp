@@ -37,7 +37,6 @@ PlannedCommand site_command(const PlannedCommand& usual, Random& random) {
 
 void plan_site(Plan& plan) {
   Random random(~plan.options.seed);
-  plan.options.rules = booking::kRulesOfSites;
   for (PlannedCommand& planned : plan.commands) {
     if (auto* const open = std::get_if<booking::Open>(&planned.command))
       *open = {"V", "A", 0, {"A-1", "A-2", "A-3", "A-7"}};

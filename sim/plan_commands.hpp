@@ -7,7 +7,7 @@ namespace breakwater::sim {
 
 inline constexpr std::uint64_t kSitesEvery = 3;  // one mixed seed in this many is a booking site
 
-// Runs under rules 3. The suites are few, so that waitlists form.
+// Plans the commands of a booking site. The suites are few, so that waitlists form.
 void plan_site(Plan& plan);
 void plan_own_service(Plan& plan, const OwnService& service);
 

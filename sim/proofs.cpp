@@ -46,6 +46,8 @@ std::optional<Violation> ProofJudge::run_across_borders() const {
   audit::Report report = audit::examine(group, exhibits, [](auto, auto) {}, former);
   report.accused.merge(report.accused_before);
   std::string problem = objection(report, std::nullopt);
+  if (problem.empty() && report.signatures.requests_forged != 0 && !plan_.is_beyond_budget)
+    problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
   // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.

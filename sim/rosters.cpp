@@ -36,7 +36,6 @@ Configuration first_configuration(const ClusterOptions& options) {
   first.protocol.log_window = options.log_window;
   first.protocol.max_batch_requests = options.max_batch_requests;
   first.protocol.operators_needed = options.operators_needed;
-  first.rules = options.rules;
   first.protocol.service = options.service;
   for (std::uint32_t id = 0; id < options.replicas; ++id) first.replicas[ReplicaId(id)] = member_at(ReplicaId(id), {});
   return first;

@@ -10,8 +10,6 @@ namespace breakwater {
 
 // Increase this when a record changes, and also when stored slots would execute differently.
 inline constexpr std::uint32_t kStoreFormat = 7;
-// Format 7 only added records, so the same code reads both (Store::bring_forward).
-inline constexpr std::uint32_t kPreviousStoreFormat = 6;
 std::string_view name_of(Table table);
 std::optional<Table> table_of(std::string_view name);
 

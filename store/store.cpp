@@ -55,20 +55,13 @@ std::string describe(const StoreIdentity& identity) {
          to_hex(identity.cluster.view()).substr(0, 16);
 }
 
-// Older stores keep only the first 16 of the 64 digits of each client's key.
-bool is_same_rule(const Rules::value_type& kept, const Rules::value_type& given) {
-  const bool is_shortened = kept.first.starts_with("client ") && kept.second.size() + 48 == given.second.size();
-  return kept.first == given.first && (is_shortened ? given.second.starts_with(kept.second) : kept == given);
-}
-
 // Lists the first few rules in which `kept` and `given` differ.
 std::string difference(const Rules& kept, const Rules& given) {
   constexpr std::size_t kShown = 5;
   std::vector<std::string> parts;
   for (const auto& [name, rule] : kept) {
     const auto other = given.find(name);
-    if (other == given.end() || !is_same_rule({name, rule}, *other))
-      parts.push_back(printable((name + " = ").append(rule)));
+    if (other == given.end() || other->second != rule) parts.push_back(printable((name + " = ").append(rule)));
   }
   for (const auto& [name, rule] : given) {
     if (!kept.contains(name)) parts.push_back("no " + name);
@@ -89,18 +82,14 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   }
   Reader in(**value);
   const std::uint32_t format = in.u32();
-  store.is_of_previous_format_ = format == kPreviousStoreFormat;
-  if (format != kStoreFormat && format != kPreviousStoreFormat) {
+  if (format != kStoreFormat) {
     return std::unexpected(StoreError{disk.where() + " has store format " + std::to_string(format) +
                                       ", this program knows format " + std::to_string(kStoreFormat) +
                                       "; use the program that wrote it"});
   }
   store.identity_.cluster = in.fixed<Digest>();
   store.identity_.replica = ReplicaId(in.u32());
-  if (in.u32() != 0) {
-    return std::unexpected(StoreError{disk.where() + " belongs to a replica that an older version of this program " +
-                                      "readmitted; this version cannot use it, so use the program that wrote it"});
-  }
+  if (in.u32() != 0) in.fail();
   while (!in.failed() && in.remaining() > 0) {
     const std::string name = in.text(kMaxRuleBytes);
     store.identity_.rules[name] = in.text(kMaxRuleBytes);
@@ -133,20 +122,16 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
     return store;
   }
   std::expected<Store, StoreError> store = open_any(disk);
-  StoreIdentity accepted = identity;
-  if (store &&
-      (store->identity_.rules.empty() || std::ranges::equal(store->identity_.rules, identity.rules, is_same_rule))) {
-    accepted.rules = store->identity_.rules;
-  }
-  if (store && store->identity_ != accepted) {
-    accepted.rules = store->identity_.rules;
-    if (store->identity_ == accepted) {
-      return std::unexpected(
-          StoreError{disk.where() + " was made under other rules, by which its slots must be " +
-                     "executed again; set back in cluster.toml: " + difference(accepted.rules, identity.rules)});
-    }
-    return std::unexpected(StoreError{disk.where() + " belongs to " + describe(store->identity_) + ", not to " +
+  if (!store) return store;
+  const StoreIdentity& kept = store->identity_;
+  if (kept.cluster != identity.cluster || kept.replica != identity.replica) {
+    return std::unexpected(StoreError{disk.where() + " belongs to " + describe(kept) + ", not to " +
                                       describe(identity) + "; give each replica its own store"});
+  }
+  if (!kept.rules.empty() && kept.rules != identity.rules) {
+    return std::unexpected(
+        StoreError{disk.where() + " was made under other rules, by which its slots must be " +
+                   "executed again; set back in cluster.toml: " + difference(kept.rules, identity.rules)});
   }
   return store;
 }
@@ -166,13 +151,6 @@ std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
   auto written = write_identity();
   if (!written) identity_.rules.clear();  // so that the next try writes them
   return written;
-}
-
-std::expected<bool, StoreError> Store::bring_forward() {
-  if (!is_of_previous_format_) return false;
-  if (auto written = write_identity(); !written) return std::unexpected(written.error());
-  is_of_previous_format_ = false;
-  return true;
 }
 
 std::expected<void, StoreError> Store::write_identity(std::vector<Record> besides) {

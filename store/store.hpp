@@ -55,8 +55,6 @@ class Store {
   std::expected<void, StoreError> claim(std::vector<Record> besides = {});
   // Saves the rules, once the group is known to use the same ones. Does nothing if the store already has rules.
   std::expected<void, StoreError> keep_rules(const Rules& rules);
-  // Marks a store of the previous format as one of the present format. Returns whether it was one.
-  std::expected<bool, StoreError> bring_forward();
   std::string where() const { return disk_->where(); }
 
   // Seals the records, commits them with the updated head, and syncs. If several records have the same key, the last
@@ -88,7 +86,6 @@ class Store {
   StoreIdentity identity_{};
   StoreHead head_;  // as of the last transaction
   bool was_empty_ = false;
-  bool is_of_previous_format_ = false;
 };
 
 }  // namespace breakwater

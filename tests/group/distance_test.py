@@ -43,21 +43,6 @@ class Distance(HarborTest):
         wait_until(lambda: {replica["view"] for replica in self.replicas().values()} == {1}, "all have moved, without a request")
         self.reserve(1)
 
-    def test_under_rules_1_a_primary_stores_first_and_need_not_resign(self):
-        self.run_words("init", "--desks", 4)
-        file = self.dir / "cluster.toml"
-        file.write_text(file.read_text().replace("rules = 3\n", ""))
-        self.run_words("start", "--detach")
-        self.run_words("book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", 5)
-        self.kill(0)
-        self.run_words("start", "--detach")
-        self.wait_for_votes(0)
-        self.reserve(1)
-        self.assertEqual(self.replicas()[0]["view"], 0)
-        self.assertEqual(self.change("--rules", "latest")["rules"], 3)
-        self.assertIn("know no later ones", "".join(self.run_words("group", "change", "--rules", "latest", expect=1)))
-        self.reserve(2)
-
     def test_the_ladder_counts_round_trips_and_checks_a_request_once(self):
         report = self.home / "ladder.html"
         rungs = self.ask("bench", "--round-trip-ms", "0,40", "--outstanding", 64, "--bundle", 1, "--windows", 2, "--report", report)["rungs"]

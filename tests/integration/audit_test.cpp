@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
   expect_safe(rig);
 
   // Looking up the stores' marks fails: one name is too long, and one link is a loop. The audit still gives a report.
-  const fs::path long_name = rig.replica_dir(0) / ("store.incarnation-" + std::string(230, '0'));
+  const fs::path long_name = rig.replica_dir(0) / ("store.former-" + std::string(235, '0'));
   fs::create_directory(long_name);
   fs::copy_file(rig.replica_dir(0) / "store/data.mdb", long_name / "data.mdb");
   fs::create_symlink("store.doubtful", rig.replica_dir(0) / "store.doubtful");

@@ -44,18 +44,15 @@ BOOST_AUTO_TEST_CASE(a_primary_proposes_and_sends_no_prepare) {
   BOOST_TEST(rig.sent.back().after.has_value());
 }
 
-// Under rules 1 a primary does not resign after a restart, so it must remember each proposal that left.
-BOOST_DATA_TEST_CASE(only_under_rules_2_a_proposal_leaves_before_its_transaction,
-                     boost::unit_test::data::make({false, true}), has_rules_2) {
+// That is safe, because a primary resigns after a restart.
+BOOST_AUTO_TEST_CASE(a_proposal_leaves_before_its_transaction) {
   EngineRig rig(0);
-  rig.config.proposes_early = has_rules_2;
-  rig.restart();
   rig.submit(rig.request(1, 1));  // the first one waits until the store says who leads
   const std::size_t records = rig.disk[Table::journal].size();
   rig.submit(rig.request(2, 1));
   BOOST_REQUIRE_EQUAL(rig.sent_of<PrePrepare>().size(), 2u);
-  BOOST_TEST(rig.sent.back().after.has_value() == !has_rules_2);
-  BOOST_TEST(rig.disk[Table::journal].size() == records + (has_rules_2 ? 0 : 2));  // the body and the proposal
+  BOOST_TEST(!rig.sent.back().after.has_value());
+  BOOST_TEST(rig.disk[Table::journal].size() == records);
 }
 
 // prepared(m, v, n) needs the pre-prepare and quorum-1 prepares of distinct backups.

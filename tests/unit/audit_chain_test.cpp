@@ -316,7 +316,9 @@ BOOST_AUTO_TEST_CASE(a_request_is_checked_under_the_key_that_it_names) {
     group.decide(signed_batch(group.keys, kDesk, 12, command, is_forged ? seed_of(9, 1) : new_seed, 1));
     group.decide(signed_batch(group.keys, kDesk, 13, command, seed_of(9, 2), 2));  // nobody knows this key
     const Report report = group.examine();
-    BOOST_TEST(objections(report) == (is_forged ? "violated; " : ""));  // under rules 1, no notice excuses it
+    BOOST_TEST(report.signatures.requests_forged == (is_forged ? 1u : 0u));
+    if (is_forged) BOOST_TEST(objections(report).starts_with("a decided request has no valid signature"));
+    else BOOST_TEST(objections(report) == "");
     BOOST_TEST(report.signatures.requests_checked == 4u);
     BOOST_TEST(report.signatures.requests_unchecked == 1u);
   }
@@ -391,7 +393,7 @@ BOOST_AUTO_TEST_CASE(a_request_that_one_store_leaves_unchecked_is_checked_by_the
   group.decide(signed_batch(group.keys, kDesk, 12, booking::encode(reserve_of_class(12)), seed_of(9, 1), 1));
   ChangingGroup::write(group[0], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
   const Report report = group.examine();
-  BOOST_TEST(report.violated());
+  BOOST_TEST(report.verdict == Verdict::indeterminate);  // its client may have vouched for it
   BOOST_TEST((report.signatures.requests_forged == 1 && report.signatures.requests_unchecked == 0));
 }
 

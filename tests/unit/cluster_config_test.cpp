@@ -270,7 +270,8 @@ const Fault kFaults[] = {
     {"id = 1\n", "id = 64\n", "replica[1].id must be"},
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
-    {"id = 1\n", "id = 1\nincarnation = 1\n", "replica[1].incarnation"},
+    {"rules = 3", "rules = 2", "has rules 2, and this program runs only rules 3 and later"},
+    {"rules = 3\n", "", "has rules 1, and this program runs only rules 3 and later"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},
 };
@@ -480,12 +481,6 @@ BOOST_AUTO_TEST_CASE(an_error_is_one_line_of_plain_text) {
     BOOST_REQUIRE(!parsed.has_value());
     BOOST_TEST(std::ranges::none_of(parsed.error().message, [](char c) { return c >= 0 && c < ' '; }));
   }
-}
-
-// Earlier versions wrote that line for every replica.
-BOOST_AUTO_TEST_CASE(the_first_incarnation_is_accepted_and_not_written) {
-  BOOST_TEST(!mentions(to_toml(sample()), "incarnation"));
-  BOOST_TEST(fault_of(sample_with("id = 1\n", "id = 1\nincarnation = 0\n")) == "accepted");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

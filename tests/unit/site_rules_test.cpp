@@ -1,4 +1,4 @@
-// The commands of rules 3, against the audit's own models, across checkpoints.
+// The commands of a booking site, against the audit's own models, across checkpoints.
 #include <boost/test/unit_test.hpp>
 
 #include "audit/occupancy.hpp"
@@ -42,16 +42,17 @@ struct Site {
   audit::Rights rights;
   std::map<Bytes, Bytes> leaves;
   AgreedTime now{1};
-  std::uint32_t rules = kRulesOfSites;
+  std::uint32_t rules = kOldestRules;
 };
 
 BOOST_AUTO_TEST_SUITE(site_rules)
 
-BOOST_FIXTURE_TEST_CASE(earlier_rules_do_not_know_the_new_commands, Site) {
-  rules = 2;
+BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
   tell(Open{"V", "C", 1, {}}, 0);
+  rules = Wait::kKind.since_rules - 1;
   BOOST_TEST((tell(Wait{"V", "C", 1}) == refused(Reason::malformed)));
-  BOOST_TEST((tell(CloseVoyage{"V"}, 0) == refused(Reason::malformed)));
+  ++rules;
+  BOOST_TEST((tell(Wait{"V", "C", 1}) != refused(Reason::malformed)));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_refused_change_or_party_changes_nothing, Site) {

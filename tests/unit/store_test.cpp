@@ -200,7 +200,7 @@ BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_rules_that_it_was_made_under) {
   strict.rules = {{"engine", "pbft"}, {"max_hold_seconds", "60"}, {"client 3", "desk"}};
   lenient.rules = {{"engine", "pbft"}, {"max_hold_seconds", "600"}, {"client 4", "desk"}};
   MemoryDisk disk;
-  BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());  // as an earlier version did
+  BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());  // without rules
   BOOST_REQUIRE(Store::open(disk, lenient).value().keep_rules(strict.rules).has_value());
   BOOST_REQUIRE(Store::open(disk, strict).value().keep_rules(lenient.rules).has_value());
   BOOST_TEST((Store::open_any(disk).value().identity() == strict));
@@ -218,29 +218,19 @@ BOOST_AUTO_TEST_CASE(data_without_an_identity_is_refused) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(an_unknown_format_is_refused) {
+BOOST_DATA_TEST_CASE(an_unknown_format_is_refused, boost::unit_test::data::make({kStoreFormat - 1, kStoreFormat + 1}),
+                     format) {
   Scratch scratch;
   const auto disk = open_lmdb(scratch.path());
   const Bytes key = to_bytes("identity");
   Writer value;
-  value.u32(kStoreFormat + 1).raw(Bytes(40));
+  value.u32(format).raw(Bytes(40));
   BOOST_REQUIRE(commit(*disk, {{Table::meta, key, seal_value(Table::meta, key, value.bytes())}}));
   for (const auto& opened : {Store::open(*disk, kOurs), Store::open_any(*disk)}) {
     BOOST_REQUIRE(!opened.has_value());
-    BOOST_TEST(mentions(opened.error().message,
-                        scratch.path().string() + " has store format " + std::to_string(kStoreFormat + 1)),
-               opened.error().message);
-  }
-}
-
-// Earlier versions kept an incarnation after the replica's id.
-BOOST_AUTO_TEST_CASE(a_store_of_a_later_incarnation_is_refused) {
-  for (const std::uint32_t incarnation : {0u, 1u}) {
-    MemoryDisk disk;
-    BOOST_REQUIRE(open_store(disk).claim().has_value());
-    const Bytes value = Writer().u32(kStoreFormat).fixed(kOurs.cluster).u32(2).u32(incarnation).take();
-    BOOST_REQUIRE(commit(disk, {sealed({Table::meta, to_bytes("identity"), value})}));
-    BOOST_TEST(Store::open(disk, kOurs).has_value() == (incarnation == 0));
+    BOOST_TEST(
+        mentions(opened.error().message, scratch.path().string() + " has store format " + std::to_string(format)),
+        opened.error().message);
   }
 }
 
