@@ -69,9 +69,9 @@ breakwater_library(replica bw_chain bw_store bw_crypto bw_replication)
 breakwater_library(adversary bw_pbft bw_raft bw_replica)
 breakwater_library(events bw_replica bw_booking bw_pbft bw_raft nlohmann_json::nlohmann_json)
 breakwater_library(net bw_chain bw_pbft bw_raft bw_crypto bw_replication PkgConfig::ZMQ)
-breakwater_library(node bw_events bw_net bw_store bw_replica bw_adversary bw_booking bw_pbft bw_raft spdlog::spdlog Threads::Threads
-                   tomlplusplus::tomlplusplus)
 breakwater_library(audit bw_replica bw_store bw_booking bw_pbft bw_raft bw_crypto)
+breakwater_library(node bw_audit bw_events bw_net bw_store bw_replica bw_adversary bw_booking bw_pbft bw_raft spdlog::spdlog Threads::Threads
+                   tomlplusplus::tomlplusplus)
 breakwater_library(client bw_net bw_crypto bw_replication)
 breakwater_library(sim bw_replica bw_adversary bw_audit bw_booking bw_pbft bw_raft bw_store)
 breakwater_library(bench bw_sim)

@@ -1,22 +1,16 @@
 #include "node/engine_config.hpp"
 
+#include "audit/group.hpp"
 #include "crypto/digest.hpp"
 
 namespace breakwater {
 
 pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
   const ProtocolSettings& p = era.configuration.protocol;
-  pbft::Config config;
-  config.quorums = era.configuration.quorums();
+  pbft::Config config = audit::judging_config(group, era);
   config.self = self;
-  config.cluster = era.name;
-  config.group = group;
-  config.base = era.base;
   config.lowest_request = RequestNumber(p.lowest_request);
-  config.checkpoint_interval = p.checkpoint_interval;
-  config.log_window = p.log_window;
   config.archive_retention = p.archive_retention;
-  config.max_batch_requests = p.max_batch_requests;
   config.pipeline = p.pipeline;
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
   config.recollection_ticks = p.ticks(1200);  // idle peers send their status every second
