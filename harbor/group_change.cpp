@@ -277,14 +277,11 @@ class Planner {
     for (const auto& [id, member] : plan_.next.replicas) {
       if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_rules < wanted)) behind.insert(id);
     }
-    if (plan_.absent.empty() && known.front() <= plan_.next.rules) {
-      throw refused("the group runs rules " + std::to_string(plan_.next.rules) +
-                    ", and its programs know no later ones. Nothing was changed");
-    }
     if (rules <= plan_.next.rules || rules == UINT32_MAX) {
+      const std::string fix = plan_.absent.empty() ? "; upgrade " : "; start or upgrade ";
       throw refused("the group runs rules " + std::to_string(plan_.next.rules) +
                     ", and too few programs know later ones" +
-                    (behind.empty() ? "" : "; upgrade " + replicas(behind) + " first") + ". Nothing was changed");
+                    (behind.empty() ? "" : fix + replicas(behind) + " first") + ". Nothing was changed");
     }
     plan_.next.rules = rules;
     plan_.absent.merge(behind);

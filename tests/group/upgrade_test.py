@@ -15,6 +15,7 @@ class Upgrade(HarborTest):
 
     def test_member_by_member_under_load(self):
         self.start()
+        self.assertIn("upgrade replicas 0, 1, 2, 3 first", self.change("--rules", "latest", expect=1)["reason"])
         self.start_load()
         self.upgrade(1)
         self.upgrade(2)

@@ -322,7 +322,7 @@ def upgrade(site):
     site.office.install()
     site.counter.install()
     said = site.change("--rules", "latest", expect=(0, 1))
-    assert "has begun" in said or "its programs know no later ones" in said, said
+    assert "has begun" in said or "too few programs know later ones" in said, said
 
 
 def interrupted_change(site):
