@@ -10,6 +10,7 @@
 
 #include "cli/commands.hpp"
 #include "crypto/keys.hpp"
+#include "node/cluster_config.hpp"
 #include "node/harbor_dir.hpp"
 #include "node/scheduling.hpp"
 #include "node/systemd.hpp"
@@ -107,7 +108,23 @@ void add_commands(Subcommand app, GlobalOptions& options) {
 
 std::filesystem::path GlobalOptions::harbor() const {
   const char* const variable = std::getenv(kHarborVariable);
-  return std::filesystem::absolute(harbor_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
+  std::filesystem::path path =
+      std::filesystem::absolute(harbor_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
+  const std::filesystem::path file = path / "cluster.toml";
+  std::error_code unreadable;
+  if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;
+  if (const auto config =
+          load_cluster_config(file)) {  // otherwise the command reports the fault when it reads the file
+    expect_own_service(*config, file);
+    is_service_checked_ = true;
+  }
+  return path;
+}
+
+void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const {
+  if (config.service == program.service) return;
+  throw UserError(file.string() + " belongs to the service '" + config.service + "', but this program runs '" +
+                  std::string(program.service) + "'; use the program that made that cluster, or name another cluster");
 }
 
 std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {

@@ -9,6 +9,10 @@
 #include "harbor/user_error.hpp"
 #include "node/program.hpp"
 
+namespace breakwater {
+struct ClusterConfig;
+}
+
 namespace breakwater::cli {
 
 enum ExitCode : int { kDone = 0, kRefused = 1, kUserError = 2, kUnknown = 3 };
@@ -19,8 +23,15 @@ struct GlobalOptions {
   std::optional<double> timeout_s;
   Program program = this_program();
 
-  std::filesystem::path harbor() const;  // absolute
+  // Returns the cluster's directory as an absolute path. Throws UserError if the cluster there has another service.
+  // Every command finds its cluster through this function, so none can change a cluster before that check.
+  std::filesystem::path harbor() const;
+  // Throws UserError if `config`, which came from `file`, names another service than the program's.
+  void expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const;
   std::chrono::milliseconds timeout_or(double seconds) const;
+
+ private:
+  mutable bool is_service_checked_ = false;  // a large cluster.toml is slow to read
 };
 
 int run(int argc, char** argv, const Program& program = this_program());

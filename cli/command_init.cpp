@@ -53,6 +53,7 @@ void add_init_options(Subcommand command, InitArguments& a) {
 void add_init_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("init", "create a harbor: keys and cluster.toml");
   const auto a = std::make_shared<InitArguments>();
+  a->service = options.program.service;
   add_init_options(command, *a);
   command.runs([&options, a] {
     const ClusterConfig made = init_harbor(options.harbor(), *a);

@@ -111,6 +111,7 @@ void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, c
 int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   const auto config = load_cluster_config(arguments.roster);
   if (!config) throw UserError(config.error().message);
+  options.expect_own_service(*config, arguments.roster);  // only its own service can decode the commands
   Chain chain = config->chain();
   const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, chain);
   std::string why_not = receipt ? "" : receipt.error();

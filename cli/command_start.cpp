@@ -117,6 +117,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
 void add_start_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("start", "start the harbor's local replicas; create the harbor if needed");
   const auto a = std::make_shared<StartArguments>();
+  a->init.service = options.program.service;
   add_init_options(command, a->init);
   command.add_flag("--detach", a->detach, "return when a quorum answers");
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: make this replica lie")

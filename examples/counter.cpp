@@ -10,6 +10,9 @@
 
 class Counters final : public breakwater::TextService {
  public:
+  // A cluster records this name, and other programs refuse that cluster.
+  static constexpr std::string_view kName = "counter";
+
   // The simulator sends these.
   static std::string sample_command(std::uint64_t random) {
     const std::string name = "c" + std::to_string(random / 4 % 5);

@@ -35,6 +35,7 @@ std::string host_of(const InitArguments& a, std::size_t id) {
 ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& dir) {
   ClusterConfig config;
   config.cluster = hash("cluster id", SigningKey::random_seed().view());
+  config.service = a.service;
   config.engine = a.engine;
   config.rules = this_program().latest_rules;
   config.fault_injection = a.fault_injection;

@@ -15,6 +15,7 @@ struct InitArguments {
   std::vector<std::string> hosts;
   std::optional<std::uint32_t> desks;  // absent: 64
   bool fault_injection = false;
+  std::string_view service = kBookingService;
 };
 
 // The keys of a replica or a client.

@@ -20,7 +20,10 @@ std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, c
   StoreIdentity identity = store_identity(harbor.config, id);
   auto store = Store::open(**disk, identity);
   if (!store) {
-    if (const auto any = Store::open_any(**disk)) identity.rules = any->identity().rules;
+    if (const auto any = Store::open_any(**disk)) {
+      identity.rules = any->identity().rules;
+      identity.service = any->identity().service;
+    }
     if (Store::open(**disk, identity)) throw OtherRules(store.error().message);
     throw UserError(store.error().message);
   }

@@ -14,7 +14,7 @@ struct UnreadableStore : UserError {
   using UserError::UserError;
 };
 
-// The store belongs to this group, but its rules differ from cluster.toml.
+// The store belongs to this group, but its rules or its service differ from cluster.toml.
 struct OtherRules : UserError {
   using UserError::UserError;
 };

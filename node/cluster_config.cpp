@@ -245,6 +245,9 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   {
     Section s(table("cluster"), "cluster", fault);
     config.cluster = s.hex<Digest>("id");
+    if (table("cluster").contains("service")) config.service = s.text("service");
+    if (!is_service_name(config.service))
+      s.complain("service", "must have 1 to 64 lowercase letters, digits or hyphens");
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
@@ -353,8 +356,8 @@ std::string to_toml(const ClusterConfig& config) {
   const ProtocolSettings& p = config.protocol;
   out << "# A Breakwater harbor: who belongs to the group, and the settings that all replicas must "
          "share.\n\n[cluster]\n"
-      << "id = \"" << to_hex(config.cluster.view()) << "\"\nengine = \"" << config.engine
-      << "\"\nreplicas = " << config.replicas.size() << "\n"
+      << "id = \"" << to_hex(config.cluster.view()) << "\"\nservice = \"" << config.service << "\"\nengine = \""
+      << config.engine << "\"\nreplicas = " << config.replicas.size() << "\n"
       << "# Allows `start --byzantine`: for experiments only.\nfault_injection = "
       << (config.fault_injection ? "true" : "false") << "\n";
   if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";

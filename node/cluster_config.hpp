@@ -10,6 +10,7 @@
 #include "chain/engine_kind.hpp"
 #include "crypto/keys.hpp"
 #include "net/transport.hpp"
+#include "node/program.hpp"
 #include "replica/application.hpp"
 
 namespace breakwater {
@@ -40,7 +41,8 @@ struct LogSettings {
 
 // The base class is the latest configuration that the file knows.
 struct ClusterConfig : Configuration {
-  Digest cluster;  // the group's id: random, fixed at init
+  Digest cluster;                        // the group's id: random, fixed at init
+  std::string service{kBookingService};  // Program::service of the program that made the cluster
   bool fault_injection = false;
   LogSettings log;
   BenchSettings bench;

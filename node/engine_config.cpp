@@ -51,11 +51,12 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                  {"max_batch_requests", std::to_string(p.max_batch_requests)},
                  {"max_hold_seconds", std::to_string(p.service.max_hold_seconds)},
                  {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
+  if (cluster.service != kBookingService) rules["service"] = cluster.service;  // so that peers compare it too
   if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
   for (const auto& [id, client] : founders_among(cluster.clients)) {
     rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
   }
-  return {cluster.cluster, self, std::move(rules)};
+  return {cluster.cluster, self, std::move(rules), cluster.service};
 }
 
 std::uint32_t mark_of(const Rules& rules) {

@@ -6,7 +6,7 @@ namespace breakwater {
 
 // This program runs one version of the rules, so its oldest is also its latest.
 Program this_program() {
-  return {kOldestRules, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
+  return {kBookingService, kOldestRules, [](std::uint64_t seed) -> std::unique_ptr<StateMachine> {
             return std::make_unique<booking::BookingMachine>(seed);
           }};
 }

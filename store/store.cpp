@@ -11,7 +11,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxRuleBytes = 256;
-const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, zero u32, rules: name, value
+const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, service, rules: name, value
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
   return {where + ": the value of " + std::string(name_of(table)) + "/" + to_hex(key) +
@@ -89,7 +89,7 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   }
   store.identity_.cluster = in.fixed<Digest>();
   store.identity_.replica = ReplicaId(in.u32());
-  if (in.u32() != 0) in.fail();
+  store.identity_.service = in.text(kMaxRuleBytes);
   while (!in.failed() && in.remaining() > 0) {
     const std::string name = in.text(kMaxRuleBytes);
     store.identity_.rules[name] = in.text(kMaxRuleBytes);
@@ -128,6 +128,11 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
     return std::unexpected(StoreError{disk.where() + " belongs to " + describe(kept) + ", not to " +
                                       describe(identity) + "; give each replica its own store"});
   }
+  if (!kept.service.empty() && kept.service != identity.service) {
+    return std::unexpected(StoreError{disk.where() + " belongs to the service '" + printable(kept.service) +
+                                      "', not to '" + identity.service +
+                                      "'; set service back in cluster.toml, and use the program that made it"});
+  }
   if (!kept.rules.empty() && kept.rules != identity.rules) {
     return std::unexpected(
         StoreError{disk.where() + " was made under other rules, by which its slots must be " +
@@ -155,7 +160,7 @@ std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
 
 std::expected<void, StoreError> Store::write_identity(std::vector<Record> besides) {
   Writer value;
-  value.u32(kStoreFormat).fixed(identity_.cluster).u32(identity_.replica.value).u32(0);
+  value.u32(kStoreFormat).fixed(identity_.cluster).u32(identity_.replica.value).text(identity_.service);
   for (const auto& [name, rule] : identity_.rules) value.text(name).text(rule);
   besides.push_back({Table::meta, kIdentityKey, value.take()});
   return commit(besides);

@@ -19,7 +19,8 @@ using Rules = std::map<std::string, std::string>;
 struct StoreIdentity {
   Digest cluster;
   ReplicaId replica;
-  Rules rules = {};  // empty: not known
+  Rules rules = {};          // empty: not known
+  std::string service = {};  // the name of the service that executes the slots; empty: not known
   auto operator<=>(const StoreIdentity&) const = default;
 };
 

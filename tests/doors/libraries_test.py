@@ -16,6 +16,28 @@ def run(*words):
 
 
 class Libraries(DoorsTest):
+    def expect_refusals(self, recorded, own, commands, **program):
+        """A program with the service `own` refuses the stopped cluster of the service `recorded`."""
+        def expect_refusal(*words):
+            lines = self.run_words(*words, expect=2, **program)[1].splitlines()
+            self.assertEqual(len(lines), 1, lines)
+            self.assertRegex(lines[0], f"belongs to the service '{recorded}'.*'{own}'.*use the program that made")
+
+        def files():
+            return {path: (path.stat().st_size, path.stat().st_mtime_ns) for path in self.dir.rglob("*")}
+
+        before = files()
+        for words in (["start", "--detach"], ["replica", "--id", 0], ["replica", "--learn"], ["status"], ["audit"],
+                      ["log", "--replica", 0], ["gateway"], ["store", "check", "--replica", 0], ["group", "show"],
+                      ["group", "change", "--rotate", 0], ["client", "add", "night", "--role", "desk"], ["stop"], *commands):
+            expect_refusal(*words)
+        self.assertEqual(files(), before)
+        file = self.dir / "cluster.toml"
+        text = file.read_text()
+        file.write_text(text.replace(f'service = "{recorded}"', f'service = "{own}"'))
+        expect_refusal("replica", "--id", 0)  # the store knows its service too
+        file.write_text(text)
+
     def test_the_examples_build_and_run(self):
         for name, most in (("reserve.cpp", 40), ("counter.cpp", 120)):
             self.assertLessEqual(len((ROOT / "examples" / name).read_text().splitlines()), most)
@@ -29,6 +51,7 @@ class Libraries(DoorsTest):
         self.run_words("stop")
 
         counter = {"program": self.home / "b/counter"}
+        self.expect_refusals("booking", "counter", [["send", "add visits 1"]], **counter)
         self.dir = self.home / "counters"
         self.run_words("start", "--detach", "--engine", "raft", "--desks", 1, **counter)
         self.assertEqual(self.ask("send", "add visits 5", **counter)["result"], "5")
@@ -38,6 +61,10 @@ class Libraries(DoorsTest):
         self.assertEqual((proved["commands"][0]["text"], proved["results"][0]["result"]["text"]), ("add visits 2", "7"))
         self.assertIn("add visits 5", self.run_words("log", "--replica", 0, **counter)[0])
         self.expect_sound(**counter)
+        self.run_words("stop", **counter)
+        self.expect_refusals("counter", "booking", [["book", "confirm", "--booking", 1], ["changes"]])
+        refusal = self.run_words("receipt", "verify", self.home / "r", "--roster", self.dir / "cluster.toml", expect=2)[1]
+        self.assertIn("belongs to the service 'counter'", refusal)
         for engine in ("pbft", "raft"):
             self.assertEqual(self.ask("sim", "--engine", engine, "--seeds", "1..16", "--jobs", 1, **counter)["violations"], [])
 

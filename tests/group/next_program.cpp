@@ -37,4 +37,4 @@ std::unique_ptr<StateMachine> make_service(std::uint64_t seed) { return std::mak
 
 }  // namespace
 
-int main(int argc, char** argv) { return cli::run(argc, argv, {4, make_service}); }
+int main(int argc, char** argv) { return cli::run(argc, argv, {kBookingService, 4, make_service}); }

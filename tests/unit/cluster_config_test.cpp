@@ -149,6 +149,13 @@ BOOST_AUTO_TEST_CASE(settings_left_out_have_their_defaults) {
   BOOST_TEST(to_toml(*parsed) == to_toml(expected));
 }
 
+BOOST_AUTO_TEST_CASE(the_service_is_written_and_is_booking_when_absent) {
+  ClusterConfig written = sample();
+  written.service = "counter";
+  BOOST_TEST(parse_cluster_config(to_toml(written), "f").value().service == "counter");
+  BOOST_TEST(parse_cluster_config(sample_with("service = \"booking\"", ""), "f").value().service == "booking");
+}
+
 BOOST_AUTO_TEST_CASE(fault_injection_is_off_unless_it_is_asked_for) {
   const auto parsed = parse_cluster_config(sample_with("fault_injection = true", ""), "f");
   BOOST_REQUIRE(parsed.has_value());
@@ -270,6 +277,7 @@ const Fault kFaults[] = {
     {"id = 1\n", "id = 64\n", "replica[1].id must be"},
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
+    {"service = \"booking\"", "service = \"Two words\"", "cluster.service must have"},
     {"rules = 3", "rules = 2", "has rules 2, and this program runs only rules 3 and later"},
     {"rules = 3\n", "", "has rules 1, and this program runs only rules 3 and later"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},

@@ -210,6 +210,18 @@ BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_rules_that_it_was_made_under) {
   BOOST_TEST(told.ends_with("set back in cluster.toml: client 3 = desk, max_hold_seconds = 60, no client 4"), told);
 }
 
+BOOST_AUTO_TEST_CASE(a_store_of_another_service_is_refused_even_before_it_keeps_rules) {
+  StoreIdentity made = kOurs, other = kOurs;
+  made.service = "counter";
+  other.service = "booking";
+  MemoryDisk disk;
+  BOOST_REQUIRE(Store::open(disk, made).value().claim().has_value());
+  BOOST_TEST(Store::open(disk, made).has_value());
+  const auto refused = Store::open(disk, other);
+  BOOST_REQUIRE(!refused.has_value());
+  BOOST_TEST(mentions(refused.error().message, "service 'counter', not to 'booking'"), refused.error().message);
+}
+
 BOOST_AUTO_TEST_CASE(data_without_an_identity_is_refused) {
   for (const Table table : kTables) {
     MemoryDisk disk;
