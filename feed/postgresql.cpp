@@ -1,4 +1,6 @@
+#if BREAKWATER_HAS_LIBPQ
 #include <libpq-fe.h>
+#endif
 
 #include <map>
 
@@ -6,6 +8,8 @@
 #include "harbor/user_error.hpp"
 
 namespace breakwater::feed {
+
+#if BREAKWATER_HAS_LIBPQ
 
 namespace {
 
@@ -62,5 +66,13 @@ std::unique_ptr<Database> open_postgresql(const std::string& address) {
   PQconninfoFree(parsed);
   return std::make_unique<Postgresql>(address);
 }
+
+#else
+
+std::unique_ptr<Database> open_postgresql(const std::string&) {
+  throw UserError("--to: this program was built without PostgreSQL; give sqlite:FILE, or install libpq and rebuild");
+}
+
+#endif
 
 }  // namespace breakwater::feed

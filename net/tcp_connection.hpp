@@ -1,12 +1,19 @@
 // Direct access to the TCP socket of a ZeroMQ connection, for operations that ZeroMQ lacks. Internal to net/.
 #pragma once
 
+#include <sys/socket.h>
+
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
+
+// The headers of kernels before Linux 5.15 lack this option. On such a kernel, receive buffers keep their fixed size.
+#ifndef SO_BUF_LOCK
+#define SO_BUF_LOCK 72
+#endif
 
 namespace breakwater {
 

@@ -1,11 +1,14 @@
 """The gateway's contract, and what it does with callers that mean harm."""
 import concurrent.futures
+import contextlib
 import http.client
 import json
+import os
 import re
 import resource
 import signal
 import socket
+import sqlite3
 import subprocess
 
 from doors_rig import ROOT, Books, DoorsTest, wait_until
@@ -78,8 +81,9 @@ class Bookings(DoorsTest):
                          " suite_closed changed suite_reopened reserved cancelled reserved closed")
         self.assertEqual(self.changes(), events)
         self.run_words("changes", "--to", f"sqlite:{self.home}/books")
-        rows = subprocess.check_output([self.need("sqlite3"), self.home / "books", "SELECT booking, suite, state FROM bookings ORDER BY 1"], text=True)
-        self.assertEqual(rows.split(), ["1|C-1|reserved", "2|C-2|cancelled", "3|C-3|reserved", "4|C-2|reserved", "5|C-1|reserved", "6||waiting"])
+        with contextlib.closing(sqlite3.connect(self.home / "books")) as books:
+            rows = [row for row, in books.execute("SELECT printf('%s|%s|%s', booking, suite, state) FROM bookings ORDER BY booking")]
+        self.assertEqual(rows, ["1|C-1|reserved", "2|C-2|cancelled", "3|C-3|reserved", "4|C-2|reserved", "5|C-1|reserved", "6||waiting"])
         self.expect_sound()
 
     def test_what_may_have_happened_gets_504_and_what_was_not_sent_503(self):
@@ -87,11 +91,13 @@ class Bookings(DoorsTest):
         self.start_gateway("--timeout", 2)
         wait_until(lambda: self.exchange("PUT", "/v1/bookings/1", {"voyage": "V", "class": "C"})[0] < 300, "it books")
         paused = [self.pid(2), self.pid(3)]
-        subprocess.run(["kill", "-STOP", *map(str, paused)], check=True)
+        for pid in paused:
+            os.kill(pid, signal.SIGSTOP)
         try:
             self.assertEqual(self.put(504, 2), "unknown")
         finally:
-            subprocess.run(["kill", "-CONT", *map(str, paused)], check=True)
+            for pid in paused:
+                os.kill(pid, signal.SIGCONT)
         wait_until(lambda: self.exchange("GET", "/v1/bookings/2")[0] == 200, "it has happened")
         self.kill(2)
         self.kill(3)
@@ -301,7 +307,7 @@ class Attacks(DoorsTest):
 
     def test_ten_thousand_idle_streams_keep_nobody_out(self):
         if resource.getrlimit(resource.RLIMIT_NOFILE)[0] < 16384:
-            self.skipTest("too few open files are allowed")
+            self.skipTest("the limit on open files is below 16384 (ulimit -Hn)")
         self.start()
         self.start_gateway("--timeout", 60)
         self.put(201, 1)

@@ -18,6 +18,8 @@ from doors_rig import ROOT, Books, DoorsTest, free_port, wait_until
 import booking_oracle
 import breakwater
 
+HAS_LIBPQ = os.environ.get("BREAKWATER_HAS_LIBPQ") != "0"
+
 
 class Feed(DoorsTest):
     def test_a_stream_resumes_after_an_id_and_tells_of_an_expired_hold(self):
@@ -252,11 +254,18 @@ class Feed(DoorsTest):
 
 
 class Trace(DoorsTest):
+    def test_postgresql_out_of_reach_gets_one_line(self):
+        self.start()
+        said = self.run_words("changes", "--to", f"postgresql:///site?host={self.home}", expect=2)[1]
+        self.assertRegex(said, r"\A.*PostgreSQL: .*\n\Z" if HAS_LIBPQ else r"\A.*built without PostgreSQL.*libpq.*\n\Z")
+
     def start_postgresql(self):
-        """The server refuses to run as root. Returns the address, or None if it is not installed."""
-        found = glob.glob("/usr/lib/postgresql/*/bin/initdb")
+        """The server refuses to run as root. Returns the address, or None if the test must do without it."""
+        if not HAS_LIBPQ:
+            return print("\nskipped: PostgreSQL, because the program was built without libpq", file=sys.stderr)
+        found = glob.glob("/usr/lib/postgresql/*/bin/initdb") or [os.path.realpath(path) for path in [shutil.which("initdb")] if path]
         if not found:
-            return print("\nPostgreSQL is not checked; run scripts/setup --test-tools", file=sys.stderr)
+            return print("\nskipped: PostgreSQL, because its server is not installed (Debian: scripts/setup --test-tools)", file=sys.stderr)
         self.programs, home = os.path.dirname(found[0]), tempfile.mkdtemp(prefix="breakwater-postgresql-")
         self.addCleanup(shutil.rmtree, home)
         user = {"user": "nobody"} if os.getuid() == 0 else {}

@@ -1,8 +1,11 @@
 """Builds the examples against the installed package, and installs the Python library with pip."""
+import importlib.util
 import json
 import os
+import signal
 import subprocess
 import sys
+import unittest
 
 from doors_rig import ROOT, DoorsTest, free_port
 
@@ -68,6 +71,7 @@ class Libraries(DoorsTest):
         for engine in ("pbft", "raft"):
             self.assertEqual(self.ask("sim", "--engine", engine, "--seeds", "1..16", "--jobs", 1, **counter)["violations"], [])
 
+    @unittest.skipUnless(importlib.util.find_spec("pip"), "pip is not installed")
     def test_pip_installs_the_python_library(self):
         run(sys.executable, "-B", "-m", "pip", "install", "--no-index", "--target", self.home / "site", ROOT / "python")
         self.assertTrue((self.home / "site/breakwater/py.typed").exists())
@@ -80,6 +84,6 @@ class Libraries(DoorsTest):
         self.assertEqual(json.loads(run(sys.executable, "-c", script)), ["C-9", ["opened", "held", "changed", "confirmed"]])
         with self.assertRaises(breakwater.NotSent):
             breakwater.Client(f"http://127.0.0.1:{free_port()}", timeout_s=0.2).confirm(1)
-        subprocess.run(["kill", "-STOP", str(self.gateway.pid)], check=True)
+        self.gateway.send_signal(signal.SIGSTOP)
         with self.assertRaises(breakwater.Unknown):
             breakwater.Client(self.url, timeout_s=0.2).confirm(1)

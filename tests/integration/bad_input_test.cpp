@@ -10,6 +10,7 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
+#include <cstdio>
 #include <fstream>
 #include <ostream>
 
@@ -261,7 +262,10 @@ BOOST_AUTO_TEST_CASE(init_chooses_no_port_that_a_connection_could_take) {
   BOOST_REQUIRE(Process({BREAKWATER_PROGRAM, "init", "--dir", dir.string()}).finish().exit_code == 0);
   int low = 0, high = 0;
   BOOST_REQUIRE(std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high);
-  if (low < 20'000 && high > 64'000) return;  // this machine leaves too few other ports
+  if (low < 20'000 && high > 64'000) {
+    std::puts("skipped: the choice of ports, because nearly all ports of this machine are ephemeral");
+    return;
+  }
   const auto config = breakwater::load_cluster_config(dir / "cluster.toml");
   BOOST_REQUIRE(config.has_value());
   for (const auto& [id, replica] : config->replicas) {

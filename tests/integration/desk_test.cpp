@@ -2,6 +2,7 @@
 #include <signal.h>
 
 #include <boost/test/unit_test.hpp>
+#include <cstdio>
 
 #include "tests/integration/expectations.hpp"
 
@@ -107,7 +108,10 @@ BOOST_AUTO_TEST_CASE(a_missing_class_is_answered_with_those_that_exist) {
 }
 
 BOOST_AUTO_TEST_CASE(a_group_on_ipv6) {
-  if (!read_file("/proc/net/if_inet6").contains("00000000000000000000000000000001")) return;  // this machine has none
+  if (!read_file("/proc/net/if_inet6").contains("00000000000000000000000000000001")) {
+    std::puts("skipped: IPv6, because this machine has no address ::1");
+    return;
+  }
   const HarborRig rig({"--hosts", "::1"});
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", "2"});

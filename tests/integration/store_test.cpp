@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 
@@ -76,6 +77,7 @@ uid_t owner_of(const fs::path& file) {
 // As on a host, where an administrator works beside the service's user. Returns the harbor's owner.
 uid_t give_to_a_service(const HarborRig& rig) {
   const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
+  if (::geteuid() != 0) std::puts("skipped: working on another user's files, because that needs root");
   fs::permissions(rig.dir().parent_path(), fs::perms::others_exec, fs::perm_options::add);
   BOOST_REQUIRE(::chown(rig.dir().c_str(), owner, static_cast<gid_t>(-1)) == 0);
   for (const auto& entry : fs::recursive_directory_iterator(rig.dir())) {

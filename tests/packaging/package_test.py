@@ -3,7 +3,7 @@
 
     package_test.py BUILD_DIRECTORY CPACK
 
-If the tools are missing, prints the reason on stdout and exits with code 77.
+If the tools are missing, or the build does not use Debian's libraries, prints the reason on stdout and exits with code 77.
 """
 import pathlib
 import re
@@ -125,4 +125,7 @@ if __name__ == "__main__":
         if shutil.which(tool) is None:
             print(f"skipped: there is no '{tool}' (Debian: {package})")
             sys.exit(SKIPPED)
-    sys.exit(unittest.main(argv=sys.argv[:1], verbosity=1))
+    if re.search(r"=> /(?!lib|usr/lib)", run("ldd", BUILD / "breakwater")) or not pathlib.Path("/etc/debian_version").exists():
+        print("skipped: the package needs a build with Debian's libraries")
+        sys.exit(SKIPPED)
+    sys.exit(unittest.main(argv=sys.argv[:1], verbosity=2))

@@ -2,10 +2,12 @@
 #include "net/answer_pace.hpp"
 
 #include <boost/test/unit_test.hpp>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "net/tcp_connection.hpp"
 #include "replication/shares.hpp"
 #include "tests/support/transport_rig.hpp"
 
@@ -123,6 +125,13 @@ BOOST_AUTO_TEST_CASE(the_kernel_keeps_little_for_a_client_and_nothing_after_the_
 
 // Left to itself, the kernel lets a receive buffer grow to many megabytes.
 BOOST_AUTO_TEST_CASE(only_the_kernel_buffers_of_peers_may_grow) {
+  const int probe = ::socket(AF_INET, SOCK_STREAM, 0);
+  const HeldSocket closes_it(probe);
+  const int none_fixed = 0;
+  if (::setsockopt(probe, SOL_SOCKET, SO_BUF_LOCK, &none_fixed, sizeof none_fixed) != 0 && errno == ENOPROTOOPT) {
+    std::puts("skipped: the growth of receive buffers, because this kernel lacks SO_BUF_LOCK");
+    return;
+  }
   Group group;
   group.check_still_works();
   const Node& zero = group.nodes[0];

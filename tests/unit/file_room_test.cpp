@@ -26,7 +26,10 @@ BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
   BOOST_REQUIRE(file != nullptr);
   const int fd = ::fileno(file.get());
   BOOST_REQUIRE(::ftruncate(fd, kBytes) == 0);
-  if (taken(fd) >= kBytes) return;  // this file system leaves no holes
+  if (taken(fd) >= kBytes) {
+    std::puts("skipped: filling the holes of a file, because this file system leaves none");
+    return;
+  }
   BOOST_REQUIRE(::pwrite(fd, "kept", 4, 100) == 4);
   FileRoom room(fd);
   BOOST_TEST(room.bytes() == kBytes);

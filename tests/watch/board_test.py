@@ -4,7 +4,6 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import unittest
 import urllib.error
 import urllib.request
@@ -84,7 +83,7 @@ class Routes(BoardTest):
             self.assertRegex(self.run_words("gateway", "--play", self.home / "bad", expect=2)[1], r"^[^\n]*--play[^\n]*--trace FILE[^\n]*\n$")
 
 
-@unittest.skipUnless(tool("chromedriver"), "chromium is not installed; run scripts/setup --test-tools")
+@unittest.skipUnless(tool("chromedriver"), "chromium is not installed (Debian: scripts/setup --test-tools)")
 class InBrowser(BoardTest):
     def setUp(self):
         super().setUp()
@@ -279,7 +278,3 @@ class InBrowser(BoardTest):
         self.open_export(self.home / "log")
         self.see("#lies", "^Nobody has been caught")
         self.assertEqual(self.browser.complaints(), [])
-
-
-if not tool("chromedriver"):
-    print("the browser's tests are skipped: chromium is not installed; run scripts/setup --test-tools", file=sys.stderr)

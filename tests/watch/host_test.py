@@ -115,7 +115,7 @@ class Host(WatchTest):
         self.assertEqual(subprocess.run([groff, "-man", "-ww", "-z", *(self.home / "man").iterdir()], capture_output=True).stderr, b"")
 
     def completes_in(self, shell, *words):
-        environment = {"PATH": f"{pathlib.Path(PROGRAM).parent}:/usr/bin:/bin", "HOME": str(self.home), "TERM": "xterm"}
+        environment = {"PATH": f"{pathlib.Path(PROGRAM).parent}:{os.environ['PATH']}", "HOME": str(self.home), "TERM": "xterm"}
         (self.home / "script").write_text(self.run_words("completion", shell)[0])
         (self.home / "a-trace.csv").touch()
         terminal = Terminal(self, "setsid", "--ctty", self.need(shell), *words, env=environment, cwd=self.home)

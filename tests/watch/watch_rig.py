@@ -43,7 +43,7 @@ class WatchTest(HarborTest):
     prometheus = None
 
     def need(self, name):
-        return tool(name) or self.skipTest(f"{name} is not installed; run scripts/setup --test-tools")
+        return tool(name) or self.skipTest(f"{name} is not installed (Debian: scripts/setup --test-tools)")
 
     def edit_cluster_file(self, old, new, harbor=None):
         file = (harbor or self.dir) / "cluster.toml"
@@ -82,7 +82,7 @@ class WatchTest(HarborTest):
         """The rules are the published ones, but they fire at once."""
         self.start_gateway()
         if not tool("prometheus"):
-            return print("\nalerts are not checked: prometheus is not installed; run scripts/setup --test-tools", file=sys.stderr)
+            return print("\nskipped: the alerts, because prometheus is not installed (Debian: scripts/setup --test-tools)", file=sys.stderr)
         (self.home / "alerts.yml").write_text(re.sub(r"for: \w+", "for: 0s", (MONITORING / "alerts.yml").read_text()))
         target = {"targets": [self.url.removeprefix("http://")]}
         (self.home / "prometheus.yml").write_text(json.dumps({
