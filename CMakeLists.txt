@@ -84,15 +84,15 @@ breakwater_library(cli bw_bench_live bw_gateway CLI11::CLI11 nlohmann_json::nloh
 # Smaller groups for the engines, so that a change there is quick to try.
 set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
 # The codecs use the same names for different schemas, and CLI11 and Beast stay behind their walls.
-file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp cli/command_line.cpp gateway/http.cpp events/event.cpp)
+file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp app/cli/parser/command_line.cpp app/gateway/http/server.cpp app/events/event.cpp)
 set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Code that only parses, prints or tests is optimized less, because that compiles much faster.
 target_compile_options(bw_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_compile_options(bw_gateway PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_compile_options(bw_feed PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-set_source_files_properties(gateway/http.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O2>)  # it serves the reads
-set_source_files_properties(cli/command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)
+set_source_files_properties(app/gateway/http/server.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O2>)  # it serves the reads
+set_source_files_properties(app/cli/parser/command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)
 # The linker keeps the first copy of an inline function. So the optimized libraries must come before all other code.
 function(breakwater_link_all program)
   list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
@@ -100,14 +100,14 @@ function(breakwater_link_all program)
   target_link_libraries(${program} PRIVATE bw_cli)
 endfunction()
 
-# The wire schema. Generated headers are included as "net/schema/<name>_generated.h".
-file(GLOB schemas CONFIGURE_DEPENDS net/schema/*.fbs)
+# The wire schema. Generated headers are included as "net/codec/schema/<name>_generated.h".
+file(GLOB schemas CONFIGURE_DEPENDS net/codec/schema/*.fbs)
 set(generated_dir ${CMAKE_BINARY_DIR}/generated)
 set(generated)
 foreach(schema ${schemas})
   get_filename_component(stem ${schema} NAME_WE)
-  set(header ${generated_dir}/net/schema/${stem}_generated.h)
-  add_custom_command(OUTPUT ${header} COMMAND ${FLATC} --cpp --scoped-enums -o ${generated_dir}/net/schema ${schema}
+  set(header ${generated_dir}/net/codec/schema/${stem}_generated.h)
+  add_custom_command(OUTPUT ${header} COMMAND ${FLATC} --cpp --scoped-enums -o ${generated_dir}/net/codec/schema ${schema}
                      DEPENDS ${schemas} VERBATIM)
   list(APPEND generated ${header})
 endforeach()
@@ -120,13 +120,13 @@ file(GLOB board CONFIGURE_DEPENDS board/* gateway/*.html gateway/*.json)
 list(APPEND board ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
 add_custom_command(OUTPUT ${generated_dir}/board_files.cpp
                    COMMAND ${CMAKE_COMMAND} "-DFILES=${board}" -DOUT=${generated_dir}/board_files.cpp
-                           -P ${CMAKE_SOURCE_DIR}/gateway/embed.cmake
-                   DEPENDS ${board} gateway/embed.cmake VERBATIM)
+                           -P ${CMAKE_SOURCE_DIR}/app/gateway/embed.cmake
+                   DEPENDS ${board} app/gateway/embed.cmake VERBATIM)
 target_sources(bw_gateway PRIVATE ${generated_dir}/board_files.cpp)
 set_source_files_properties(${generated_dir}/board_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
                             COMPILE_OPTIONS -Wno-overlength-strings)
 
-add_executable(breakwater cli/main/main.cpp)
+add_executable(breakwater app/cli/main.cpp)
 breakwater_link_all(breakwater)
 
 # Measurements by hand: docs/performance.md.
@@ -146,5 +146,5 @@ target_link_libraries(bench_smoke PRIVATE bw_bench)
 
 enable_testing()
 add_subdirectory(tests)
-include(packaging/library.cmake)
-include(packaging/package.cmake)
+include(scripts/packaging/library.cmake)
+include(scripts/packaging/package.cmake)

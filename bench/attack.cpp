@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "bench/figure.hpp"
+#include "bench/report/figure.hpp"
 
 namespace breakwater::bench {
 

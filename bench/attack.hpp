@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "bench/rung.hpp"
+#include "bench/bench_case.hpp"
 #include "bench/timeline.hpp"
 
 namespace breakwater::bench {
@@ -12,7 +12,7 @@ namespace breakwater::bench {
 enum class Attacker {
   primary,    // the first primary lies; the group is judged after it has replaced the liar
   backup,     // the last replica lies, and never leads; the group is judged from the start of the attack
-  stand_in,   // a process (bench/live/attacker.hpp) takes the last replica's place; judged like `backup`
+  stand_in,   // a process (bench/live/attacks/attacker.hpp) takes the last replica's place; judged like `backup`
   desks,      // clients attack from such a process; judged like `backup`
   strangers,  // such a process attacks without a known key; judged like `backup`
 };
@@ -21,7 +21,7 @@ struct Attack {
   std::string_view name;
   std::string_view what;  // in a few words
   Attacker attacker;
-  std::string_view strategy = {};  // the lying replica's strategy (adversary/strategies.cpp)
+  std::string_view strategy = {};  // the lying replica's strategy (faults/adversary/strategies.cpp)
   std::string_view options = {};   // the strategy's own options
   std::uint32_t desks = 0;         // how many desks attack, or are favoured by a lying primary
   double delay_share = 0;          // for `slow`: the delay, as a share of the timeout that replaces a primary

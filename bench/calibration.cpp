@@ -11,8 +11,8 @@
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
-#include "replication/assert.hpp"
-#include "store/lmdb_disk.hpp"
+#include "core/assert.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
 
 namespace breakwater::bench {

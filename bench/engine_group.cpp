@@ -5,8 +5,8 @@
 
 #include "booking/commands.hpp"
 #include "crypto/batch.hpp"
-#include "replication/assert.hpp"
-#include "sim/rosters.hpp"
+#include "core/assert.hpp"
+#include "faults/sim/cluster/rosters.hpp"
 
 namespace breakwater::bench {
 

@@ -3,7 +3,7 @@
 
 #include <deque>
 
-#include "sim/protocol.hpp"
+#include "faults/sim/cluster/protocol.hpp"
 
 namespace breakwater::bench {
 

@@ -2,7 +2,7 @@
 // docs/performance.md explains the counts.
 #pragma once
 
-#include "bench/rung.hpp"
+#include "bench/bench_case.hpp"
 
 namespace breakwater::bench {
 

@@ -1,7 +1,7 @@
 #include "bench/normal_case.hpp"
 
-#include "replication/assert.hpp"
-#include "sim/cluster.hpp"
+#include "core/assert.hpp"
+#include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::bench {
 

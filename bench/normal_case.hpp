@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "sim/options.hpp"
+#include "faults/sim/cluster/options.hpp"
 
 namespace breakwater::bench {
 

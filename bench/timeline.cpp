@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "bench/window.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::bench {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bench/figure.hpp"
+#include "bench/report/figure.hpp"
 
 namespace breakwater::bench {
 

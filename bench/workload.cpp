@@ -1,7 +1,7 @@
 #include "bench/workload.hpp"
 
-#include "replication/assert.hpp"
-#include "replication/request.hpp"
+#include "core/assert.hpp"
+#include "core/request.hpp"
 
 namespace breakwater::bench {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
-#include "replication/request.hpp"
-#include "replication/sessions.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
+#include "core/request.hpp"
+#include "core/sessions.hpp"
 
 namespace breakwater::booking {
 

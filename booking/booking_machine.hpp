@@ -13,9 +13,9 @@
 #include "booking/event.hpp"
 #include "booking/inventory.hpp"
 #include "booking/names.hpp"
-#include "booking/spread.hpp"
-#include "replication/look_up.hpp"
-#include "replication/state_machine.hpp"
+#include "booking/bucket_quota.hpp"
+#include "core/hash_map.hpp"
+#include "core/state_machine.hpp"
 
 namespace breakwater::booking {
 

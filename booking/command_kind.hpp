@@ -5,7 +5,7 @@
 #include <string_view>
 #include <type_traits>
 
-#include "replication/state_machine.hpp"
+#include "core/state_machine.hpp"
 
 namespace breakwater::booking {
 

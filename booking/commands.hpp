@@ -11,7 +11,7 @@
 #include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
 #include "booking/results.hpp"
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::booking {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "booking/names.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::booking {
 

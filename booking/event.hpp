@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "booking/limits.hpp"
-#include "replication/ids.hpp"
+#include "core/ids.hpp"
 
 namespace breakwater::booking {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::booking {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "booking/names.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::booking {
 

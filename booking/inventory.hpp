@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "booking/free_places.hpp"
+#include "booking/free_suites.hpp"
 #include "booking/limits.hpp"
-#include "replication/look_up.hpp"
+#include "core/hash_map.hpp"
 
 namespace breakwater::booking {
 

@@ -22,7 +22,7 @@ inline constexpr std::uint64_t kMaxTtlSeconds = 366ull * 24 * 3600;  // for leas
 inline constexpr std::size_t kMaxJobs = 10000;
 inline constexpr std::size_t kMaxShards = 10000;
 
-// Costs in addition to kWorkPerCommand. replication/state_machine.hpp defines the unit and the limit per request.
+// Costs in addition to kWorkPerCommand. core/state_machine.hpp defines the unit and the limit per request.
 inline constexpr std::uint64_t kWorkPerSuiteListed = 1;
 inline constexpr std::uint64_t kWorkPerSuiteOpened = 2;  // named, looked up and sorted
 

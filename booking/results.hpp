@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "booking/limits.hpp"
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::booking {
 

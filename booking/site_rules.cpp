@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::booking {
 

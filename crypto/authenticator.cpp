@@ -2,8 +2,8 @@
 
 #include <span>
 
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater {
 

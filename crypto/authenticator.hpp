@@ -6,7 +6,7 @@
 
 #include "crypto/signed_message.hpp"
 #include "crypto/signer.hpp"
-#include "replication/verified.hpp"
+#include "core/verified.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "crypto/digest.hpp"
-#include "replication/request.hpp"
+#include "core/request.hpp"
 
 namespace breakwater {
 
@@ -16,7 +16,7 @@ Notice notice_of(const Request& request);
 // zero (the crash fault model signs nothing), they are omitted, and the highest bit of the count is set.
 // The digest covers everything, including the signatures, so that a batch with a forged request convicts its primary.
 BatchPtr make_batch(AgreedTime time, std::vector<RequestPtr> requests);
-// Null for bytes that are not exactly one canonical batch within the limits of replication/request.hpp. Empty batches
+// Null for bytes that are not exactly one canonical batch within the limits of core/request.hpp. Empty batches
 // are refused too.
 BatchPtr decode_batch(ByteView bytes);
 

@@ -2,8 +2,8 @@
 
 #include <sodium.h>
 
-#include "crypto/recall.hpp"
-#include "replication/assert.hpp"
+#include "crypto/memoization.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 

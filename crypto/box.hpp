@@ -1,7 +1,7 @@
 // Authenticated encryption between two X25519 keys: libsodium's crypto_box. Any thread.
 #pragma once
 
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater {
 

@@ -5,7 +5,7 @@
 
 #include "crypto/signed_message.hpp"
 #include "crypto/statement.hpp"
-#include "replication/quorum.hpp"
+#include "core/quorum.hpp"
 
 namespace breakwater {
 

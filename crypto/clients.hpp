@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "crypto/box.hpp"
-#include "replication/state_machine.hpp"
+#include "core/state_machine.hpp"
 
 namespace breakwater {
 

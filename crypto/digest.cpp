@@ -2,7 +2,7 @@
 
 #include <sodium.h>
 
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 

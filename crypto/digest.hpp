@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater {
 

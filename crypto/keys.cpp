@@ -6,9 +6,9 @@
 #include <atomic>
 
 #include "crypto/digest.hpp"
-#include "crypto/memo.hpp"
-#include "crypto/recall.hpp"
-#include "replication/assert.hpp"
+#include "crypto/digest_cache.hpp"
+#include "crypto/memoization.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 

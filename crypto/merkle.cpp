@@ -4,7 +4,7 @@
 #include <bit>
 
 #include "crypto/digest.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 

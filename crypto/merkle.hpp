@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater {
 

@@ -1,7 +1,7 @@
 #include "crypto/receipt.hpp"
 
 #include "crypto/batch.hpp"
-#include "replication/quorum.hpp"
+#include "core/quorum.hpp"
 
 namespace breakwater {
 

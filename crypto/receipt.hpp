@@ -8,7 +8,7 @@
 #include "crypto/digest.hpp"
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
-#include "replication/request.hpp"
+#include "core/request.hpp"
 
 namespace breakwater {
 
@@ -33,7 +33,7 @@ inline Statement reply_statement(const Digest& cluster, const Signatory& signer,
 struct Receipt {
   ClientId client;
   RequestNumber number;
-  Bytes body;                  // the request's commands (replication/request.hpp)
+  Bytes body;                  // the request's commands (core/request.hpp)
   std::vector<Bytes> results;  // one per command
   MerklePath path;             // from this request's leaf to the root that `replies` signs
   Certificate replies;         // the slot's reply statement; exactly f+1 distinct replicas

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "crypto/statement.hpp"
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater {
 

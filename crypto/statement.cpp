@@ -1,6 +1,6 @@
 #include "crypto/statement.hpp"
 
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <string_view>
 
-#include "replication/bytes.hpp"
-#include "replication/ids.hpp"
-#include "replication/request.hpp"
+#include "core/bytes.hpp"
+#include "core/ids.hpp"
+#include "core/request.hpp"
 
 namespace breakwater {
 
@@ -19,7 +19,7 @@ enum class StatementKind : std::uint8_t {
   view_change = 6,
   new_view = 7,
   reply = 8,
-  // Only the signatures of these two are sent or stored (chain/). No decoder accepts the statements.
+  // Only the signatures of these two are sent or stored (replica/reconfig/). No decoder accepts the statements.
   end_vote = 9,
   ready = 10,
 };

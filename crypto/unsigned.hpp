@@ -1,5 +1,5 @@
 // Skips signatures, so that their cost can be measured. Only harbors that are configured for benchmarks use this, and
-// they are unfit for anything else (node/cluster_config.hpp: BenchSettings).
+// they are unfit for anything else (sdk/config/cluster_config.hpp: BenchSettings).
 #pragma once
 
 #include "crypto/signer.hpp"

@@ -2,7 +2,7 @@
 // dropped, or nothing; step() asks again, since the state may move between gate and engine.
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "pbft/engine.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::pbft {
 

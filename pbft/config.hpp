@@ -2,8 +2,8 @@
 #pragma once
 
 #include "crypto/statement.hpp"
-#include "replication/assert.hpp"
-#include "replication/quorum.hpp"
+#include "core/assert.hpp"
+#include "core/quorum.hpp"
 
 namespace breakwater::pbft {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "pbft/limits.hpp"
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 

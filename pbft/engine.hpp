@@ -1,4 +1,4 @@
-// The PBFT engine: Castro & Liskov, OSDI '99, with signatures throughout. Sans-I/O: see replication/engine.hpp.
+// The PBFT engine: Castro & Liskov, OSDI '99, with signatures throughout. Sans-I/O: see core/engine.hpp.
 #pragma once
 
 #include <array>
@@ -9,21 +9,21 @@
 #include <vector>
 
 #include "crypto/signer.hpp"
-#include "pbft/back_off.hpp"
+#include "pbft/liveness/back_off.hpp"
 #include "pbft/config.hpp"
-#include "pbft/hearsay.hpp"
+#include "pbft/deferred_verification.hpp"
 #include "pbft/invariants.hpp"
-#include "pbft/kept_evidence.hpp"
+#include "pbft/evidence/evidence_pool.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/messages.hpp"
-#include "pbft/primary_judge.hpp"
-#include "pbft/request_clock.hpp"
-#include "pbft/rules.hpp"
+#include "pbft/liveness/primary_monitor.hpp"
+#include "pbft/liveness/request_clock.hpp"
+#include "pbft/validation.hpp"
 #include "pbft/slot.hpp"
-#include "replication/engine.hpp"
-#include "replication/outbox.hpp"
-#include "replication/proposer.hpp"
-#include "replication/recess.hpp"
+#include "core/engine.hpp"
+#include "core/outbox.hpp"
+#include "core/admission/batcher.hpp"
+#include "core/admission/cooldown.hpp"
 
 namespace breakwater::pbft {
 

@@ -1,6 +1,6 @@
 #include "pbft/factory.hpp"
 
-#include "pbft/rules.hpp"
+#include "pbft/validation.hpp"
 
 namespace breakwater::pbft {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "pbft/messages.hpp"
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater::pbft {
 

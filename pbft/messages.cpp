@@ -1,7 +1,7 @@
 #include "pbft/messages.hpp"
 
 #include "pbft/limits.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 

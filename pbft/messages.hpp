@@ -30,7 +30,7 @@ inline constexpr auto kMessageKinds = static_cast<std::size_t>(MessageKind::stab
 
 inline constexpr std::size_t kMaxSlotsInStatus = 1024;  // at least the log window
 inline constexpr std::size_t kMaxWantedBatches = 1024;
-// Nearly the largest frame (net/frame.hpp): what arrives can be kept as evidence, read back and passed on.
+// Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.
 inline constexpr std::size_t kMaxProofBodyBytes = 15 * 1024 * 1024;
 
 class PbftMessage : public SignedMessage {

@@ -14,8 +14,8 @@
 #include "pbft/engine.hpp"
 #include "pbft/journal_records.hpp"
 #include "pbft/limits.hpp"
-#include "replication/mutant.hpp"
-#include "replication/retention.hpp"
+#include "core/mutant.hpp"
+#include "core/retention.hpp"
 
 namespace breakwater::pbft {
 

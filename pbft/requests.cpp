@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "pbft/engine.hpp"
-#include "replication/mutant.hpp"
-#include "replication/shares.hpp"
+#include "core/mutant.hpp"
+#include "core/admission/shares.hpp"
 
 namespace breakwater::pbft {
 

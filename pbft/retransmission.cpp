@@ -5,7 +5,7 @@
 
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 

@@ -1,6 +1,6 @@
 #include "pbft/slot.hpp"
 
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 namespace breakwater::pbft {
 
 namespace {

@@ -20,7 +20,7 @@
 #include <utility>
 
 #include "raft/engine.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::raft {
 

@@ -1,9 +1,9 @@
 // The settings of one Raft replica, fixed at start.
 #pragma once
 
-#include "replication/assert.hpp"
-#include "replication/ids.hpp"
-#include "replication/quorum.hpp"
+#include "core/assert.hpp"
+#include "core/ids.hpp"
+#include "core/quorum.hpp"
 
 namespace breakwater::raft {
 

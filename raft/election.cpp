@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "raft/engine.hpp"
-#include "replication/mutant.hpp"
-#include "replication/random.hpp"
+#include "core/mutant.hpp"
+#include "core/random.hpp"
 
 namespace breakwater::raft {
 
@@ -84,7 +84,7 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 }
 
 // Normally a majority, but a new group begins with all of its members. A member with an empty store asks the others
-// before it takes part (node/history_probe.hpp). It is refused if one of them has been in a term, because it may have
+// before it takes part (app/node/startup/history_probe.hpp). It is refused if one of them has been in a term, because it may have
 // lost its store, and with it a vote. So that a new member is never refused, no term may begin before every store is
 // claimed:
 //
@@ -96,7 +96,7 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 //    late it is and however often it crashed. And if a store is empty although a term has begun, it was claimed and
 //    then lost.
 std::size_t RaftEngine::votes_needed() const {
-  // A later configuration has new keys, and each of them votes from one store only (replica/key_ring.hpp).
+  // A later configuration has new keys, and each of them votes from one store only (replica/reconfig/key_ring.hpp).
   const bool begins_the_group =
       config_.begins_with_all && config_.base.value == 0 && !has_been_in_a_term_ && first_term_needs_all_members();
   return begins_the_group ? config_.quorums.n : config_.quorums.quorum;

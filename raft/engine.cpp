@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::raft {
 

@@ -15,10 +15,10 @@
 #include "raft/invariants.hpp"
 #include "raft/log.hpp"
 #include "raft/messages.hpp"
-#include "replication/engine.hpp"
-#include "replication/outbox.hpp"
-#include "replication/proposer.hpp"
-#include "replication/recess.hpp"
+#include "core/engine.hpp"
+#include "core/outbox.hpp"
+#include "core/admission/batcher.hpp"
+#include "core/admission/cooldown.hpp"
 
 namespace breakwater::raft {
 

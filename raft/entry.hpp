@@ -1,9 +1,9 @@
 // The entries of the log, and their canonical layouts. A term is a ViewNumber and an index is a SequenceNumber, because
-// replication/ uses these types for both fault models.
+// core/ uses these types for both fault models.
 #pragma once
 
 #include "crypto/batch.hpp"
-#include "replication/ids.hpp"
+#include "core/ids.hpp"
 
 namespace breakwater::raft {
 

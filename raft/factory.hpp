@@ -3,7 +3,7 @@
 
 #include "raft/config.hpp"
 #include "raft/messages.hpp"
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater::raft {
 

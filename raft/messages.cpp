@@ -1,6 +1,6 @@
 #include "raft/messages.hpp"
 
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::raft {
 

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "raft/entry.hpp"
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater::raft {
 
@@ -112,7 +112,7 @@ class AppendEntriesResult final : public RaftMessage {
 };
 
 // Offers a snapshot to a follower that needs entries which the leader's log no longer holds. Deviation: the message
-// only names the state by its root. The parts come by state transfer (replication/transfer.hpp), from all members and
+// only names the state by its root. The parts come by state transfer (core/transfer_messages.hpp), from all members and
 // not only from the leader.
 class InstallSnapshot final : public RaftMessage {
  public:

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "raft/engine.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::raft {
 

@@ -5,7 +5,7 @@
 //   'b'           the base of the log: sequence u64, term u64 (absent: the base of the configuration, 0)
 //   'e' sequence  an entry
 #include "raft/engine.hpp"
-#include "replication/mutant.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::raft {
 

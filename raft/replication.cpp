@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "raft/engine.hpp"
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
-#include "replication/retention.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
+#include "core/retention.hpp"
 
 namespace breakwater::raft {
 

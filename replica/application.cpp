@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "replica/leaf_keys.hpp"
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
-#include "replication/shares.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
+#include "core/admission/shares.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {

@@ -5,13 +5,13 @@
 #include <map>
 #include <optional>
 
-#include "chain/group_state.hpp"
+#include "replica/reconfig/group_state.hpp"
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
-#include "replication/engine.hpp"
-#include "replication/reply.hpp"
-#include "replication/sessions.hpp"
-#include "replication/state_machine.hpp"
+#include "core/engine.hpp"
+#include "core/reply.hpp"
+#include "core/sessions.hpp"
+#include "core/state_machine.hpp"
 
 namespace breakwater {
 
@@ -44,7 +44,7 @@ class Application {
     SessionVerdict verdict;
     SequenceNumber sequence;  // the slot that executed it
     Results results;
-    std::uint64_t work = 0;  // the work done just now, in the units of replication/state_machine.hpp
+    std::uint64_t work = 0;  // the work done just now, in the units of core/state_machine.hpp
   };
   // The caller guarantees that slots come in order, each once.
   std::vector<Answer> apply(const Committed& slot);

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "crypto/digest.hpp"
-#include "replication/mutant.hpp"
-#include "replication/retention.hpp"
+#include "core/mutant.hpp"
+#include "core/retention.hpp"
 
 namespace breakwater {
 

@@ -5,9 +5,9 @@
 #include <deque>
 #include <functional>
 
-#include "chain/messages.hpp"
-#include "replica/seat.hpp"
-#include "replication/outbox.hpp"
+#include "replica/reconfig/messages.hpp"
+#include "replica/membership/membership_record.hpp"
+#include "core/outbox.hpp"
 
 namespace breakwater {
 

@@ -1,7 +1,7 @@
 #include "replica/peer_service.hpp"
 
-#include "replication/mutant.hpp"
-#include "replication/transfer.hpp"
+#include "core/mutant.hpp"
+#include "core/transfer_messages.hpp"
 
 namespace breakwater {
 

@@ -4,9 +4,9 @@
 #include <map>
 #include <variant>
 
-#include "replication/engine.hpp"
-#include "replication/fair_queue.hpp"
-#include "replication/shares.hpp"
+#include "core/engine.hpp"
+#include "core/admission/fair_queue.hpp"
+#include "core/admission/shares.hpp"
 
 namespace breakwater {
 

@@ -3,9 +3,9 @@
 
 #include <set>
 
-#include "replication/fair_queue.hpp"
-#include "replication/request.hpp"
-#include "replication/shares.hpp"
+#include "core/admission/fair_queue.hpp"
+#include "core/request.hpp"
+#include "core/admission/shares.hpp"
 
 namespace breakwater {
 

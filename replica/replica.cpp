@@ -4,9 +4,9 @@
 
 #include "crypto/receipt.hpp"
 #include "replica/past_history.hpp"
-#include "replica/past_seats.hpp"
-#include "replication/assert.hpp"
-#include "replication/mutant.hpp"
+#include "replica/membership/past_memberships.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater {
 

@@ -1,5 +1,5 @@
-// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (node/) and
-// the simulator (sim/) can run it.
+// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (app/node/) and
+// the simulator (faults/sim/) can run it.
 #pragma once
 
 #include <array>
@@ -7,17 +7,17 @@
 #include <map>
 #include <memory>
 
-#include "chain/messages.hpp"
+#include "replica/reconfig/messages.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/signer.hpp"
 #include "replica/application.hpp"
-#include "replica/archive_room.hpp"
+#include "replica/archive_quota.hpp"
 #include "replica/peer_service.hpp"
 #include "replica/repeated_requests.hpp"
-#include "replica/state_transfer.hpp"
-#include "replication/engine.hpp"
-#include "replication/loop.hpp"
-#include "replication/reply.hpp"
+#include "replica/transfer/state_transfer.hpp"
+#include "core/engine.hpp"
+#include "core/loop.hpp"
+#include "core/reply.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {
@@ -86,7 +86,7 @@ class Replica final : private World {
   // Takes the authenticator's verdict on a peer's message, good or bad. Returns whether the message was useful.
   bool step(Authenticated message);
   // Answers from the session table, passes the request to the engine, or redirects the client.
-  // Returns whether it was useful (replication/waste.hpp).
+  // Returns whether it was useful (core/admission/penalty_meter.hpp).
   bool request(Verified<RequestPtr> request);
   // `key` is the version of the key whose channel the notice came over. Returns whether the notice was useful.
   bool notice(ClientId client, KeyVersion key, const Notice& notice);
@@ -101,7 +101,7 @@ class Replica final : private World {
   // error: it pauses the replica. A paused replica neither votes nor answers. Every kRetryTicks, it retries its
   // transaction if there is more room. Once the transaction is durable, it continues as if the disk had been slow.
   std::expected<void, StoreError> run();
-  // A change of the engine takes three calls (replica/succession.hpp). The replica must not be paused. After close(),
+  // A change of the engine takes three calls (replica/membership/reconfigurator.hpp). The replica must not be paused. After close(),
   // run() saves what the engine has executed, together with `records`. Once that is done, leave() destroys the engine,
   // and enter() must come next. The state, and the receipts of recent slots, stay in memory.
   void close(std::vector<Record> records);

@@ -1,4 +1,4 @@
-// The interface of a durable disk: ordered tables and synced transactions. Production uses LMDB (store/lmdb_disk.hpp);
+// The interface of a durable disk: ordered tables and synced transactions. Production uses LMDB (store/lmdb/lmdb_disk.hpp);
 // the simulator uses memory.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <span>
 #include <string>
 
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater {
 

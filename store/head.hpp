@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater {
 

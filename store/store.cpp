@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "replication/printable.hpp"
+#include "core/printable.hpp"
 
 namespace breakwater {
 

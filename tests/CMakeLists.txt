@@ -53,7 +53,7 @@ set_tests_properties(group PROPERTIES TIMEOUT 900 ENVIRONMENT
 # What is fuzzed. Three files come as sources, not with their libraries: a fuzzing build stays small.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)
 add_library(bw_fuzz STATIC ${fuzz_targets} codec/fuzz/seeds.cpp codec/samples.cpp codec/raft_samples.cpp
-            codec/transfer_samples.cpp ${CMAKE_SOURCE_DIR}/bench/live/trace_file.cpp ${CMAKE_SOURCE_DIR}/node/cluster_config.cpp)
+            codec/transfer_samples.cpp ${CMAKE_SOURCE_DIR}/bench/live/trace_file.cpp ${CMAKE_SOURCE_DIR}/sdk/config/cluster_config.cpp)
 if(NOT BREAKWATER_FUZZERS)
   target_compile_options(bw_fuzz PRIVATE -O0)
 endif()

@@ -4,16 +4,16 @@
 #include <future>
 #include <sstream>
 
-#include "audit/sales.hpp"
+#include "replica/audit/models/sales.hpp"
 #include "bench/live/contrast_load.hpp"
 #include "crypto/keys.hpp"
-#include "harbor/group_change.hpp"
-#include "harbor/harbor_audit.hpp"
-#include "harbor/link_orders.hpp"
-#include "harbor/live_group.hpp"
-#include "harbor/process.hpp"
-#include "harbor/store_files.hpp"
-#include "node/process_table.hpp"
+#include "app/admin/reconfig/group_change.hpp"
+#include "app/admin/stores/cluster_audit.hpp"
+#include "app/admin/process/link_faults.hpp"
+#include "app/admin/process/live_group.hpp"
+#include "app/admin/process/process.hpp"
+#include "app/admin/stores/store_files.hpp"
+#include "app/node/os/process_table.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "harbor/harbor_audit.hpp"
+#include "app/admin/stores/cluster_audit.hpp"
 
 namespace breakwater {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "harbor/interrupts.hpp"
-#include "harbor/live_group.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/live_group.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "booking/commands.hpp"
-#include "harbor/harbor.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 

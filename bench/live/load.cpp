@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
-#include "harbor/interrupts.hpp"
-#include "harbor/live_group.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/live_group.hpp"
 
 namespace breakwater {
 

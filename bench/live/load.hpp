@@ -1,8 +1,8 @@
 // The load of a measurement: a few clients in one thread, over real sockets.
 #pragma once
 
-#include "bench/live/watch.hpp"
-#include "bench/rung.hpp"
+#include "bench/live/status_sampler.hpp"
+#include "bench/bench_case.hpp"
 #include "bench/window.hpp"
 #include "bench/workload.hpp"
 
@@ -15,7 +15,7 @@ class BenchLoad {
  public:
   using Clock = Client::Clock;
   // Limits a client's requests in flight, and the distance between their oldest and newest number. The group remembers
-  // a window of twice this size per client (replication/sessions.hpp, node/client_routes.hpp).
+  // a window of twice this size per client (core/sessions.hpp, app/node/client_routes.hpp).
   static constexpr std::uint32_t kMostPerClient = 128;
   static constexpr std::uint32_t kClients = 4;  // more are used if needed
 

@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "harbor/interrupts.hpp"
-#include "harbor/progress.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/progress.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "bench/live/trace_queue.hpp"
-#include "harbor/harbor.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 

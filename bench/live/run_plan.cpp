@@ -1,10 +1,10 @@
 #include "bench/live/run_plan.hpp"
 
-#include "harbor/interrupts.hpp"
-#include "harbor/live_group.hpp"
-#include "harbor/progress.hpp"
-#include "harbor/temporary_directory.hpp"
-#include "node/scheduling.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/live_group.hpp"
+#include "app/admin/progress.hpp"
+#include "app/admin/temporary_directory.hpp"
+#include "app/node/os/scheduling.hpp"
 
 namespace breakwater {
 

@@ -3,8 +3,8 @@
 
 #include <functional>
 
-#include "bench/live/run_attack.hpp"
-#include "bench/live/run_rung.hpp"
+#include "bench/live/attacks/run_attack.hpp"
+#include "bench/live/run_case.hpp"
 
 namespace breakwater {
 

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "booking/names.hpp"
-#include "harbor/user_error.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 

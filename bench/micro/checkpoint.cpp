@@ -8,8 +8,8 @@
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
-#include "replication/assert.hpp"
-#include "store/lmdb_disk.hpp"
+#include "core/assert.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
 
 namespace breakwater::bench {

@@ -3,7 +3,7 @@
 
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::bench {
 namespace {

@@ -2,8 +2,8 @@
 #include <benchmark/benchmark.h>
 
 #include "bench/micro/scratch.hpp"
-#include "replication/assert.hpp"
-#include "store/lmdb_disk.hpp"
+#include "core/assert.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
 #include "store/store.hpp"
 

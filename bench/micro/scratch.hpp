@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string>
 
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::bench {
 

@@ -3,8 +3,8 @@
 
 #include "booking/booking_machine.hpp"
 #include "crypto/merkle.hpp"
-#include "replication/assert.hpp"
-#include "replication/sessions.hpp"
+#include "core/assert.hpp"
+#include "core/sessions.hpp"
 
 namespace breakwater::bench {
 namespace {

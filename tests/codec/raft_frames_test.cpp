@@ -3,8 +3,8 @@
 #include <random>
 #include <set>
 
-#include "net/frame.hpp"
-#include "net/schema/raft_generated.h"
+#include "net/codec/frame.hpp"
+#include "net/codec/schema/raft_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::raft_frames_test {

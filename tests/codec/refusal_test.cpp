@@ -4,9 +4,9 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "net/frame.hpp"
-#include "net/schema/client_generated.h"
-#include "net/schema/replica_generated.h"
+#include "net/codec/frame.hpp"
+#include "net/codec/schema/client_generated.h"
+#include "net/codec/schema/replica_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::refusal_test {

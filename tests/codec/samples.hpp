@@ -6,7 +6,7 @@
 
 #include "crypto/authenticator.hpp"
 #include "crypto/keys.hpp"
-#include "net/codec.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater::samples {
 

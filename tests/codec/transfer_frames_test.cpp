@@ -1,8 +1,8 @@
 // State transfer frames: valid frames survive a round trip, and hostile frames are refused with a reason.
 #include <boost/test/unit_test.hpp>
 
-#include "net/frame.hpp"
-#include "net/schema/transfer_generated.h"
+#include "net/codec/frame.hpp"
+#include "net/codec/schema/transfer_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::transfer_frames_test {

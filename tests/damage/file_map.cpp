@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "replication/assert.hpp"
-#include "store/lmdb_pages.hpp"
+#include "core/assert.hpp"
+#include "store/lmdb/lmdb_pages.hpp"
 
 namespace breakwater::damage {
 

@@ -9,10 +9,10 @@
 #include <fstream>
 #include <random>
 
-#include "store/lmdb_check.hpp"
+#include "store/lmdb/lmdb_check.hpp"
 #include "tests/damage/file_map.hpp"
 #include "tests/damage/flips.hpp"
-#include "tests/integration/harbor_rig.hpp"
+#include "tests/integration/cluster_rig.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::damage {

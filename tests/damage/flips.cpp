@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <cstring>
 
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::damage {
 

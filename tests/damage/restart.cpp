@@ -8,10 +8,10 @@
 
 #include "booking/booking_machine.hpp"
 #include "crypto/digest.hpp"
-#include "node/engine_config.hpp"
-#include "node/store_guard.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "store/lmdb/store_guard.hpp"
 #include "replica/replica.hpp"
-#include "store/lmdb_disk.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::damage {

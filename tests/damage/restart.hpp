@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "node/cluster_config.hpp"
-#include "node/engine_kit.hpp"
-#include "store/lmdb_check.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "app/node/engines/engine_adapter.hpp"
+#include "store/lmdb/lmdb_check.hpp"
 
 namespace breakwater::damage {
 

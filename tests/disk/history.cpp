@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "crypto/digest.hpp"
-#include "sim/run.hpp"
+#include "faults/sim/run.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::disk_tests {

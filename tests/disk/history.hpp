@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/store_guard.hpp"
+#include "store/lmdb/store_guard.hpp"
 
 namespace breakwater::disk_tests {
 

@@ -1,8 +1,8 @@
-// A process does not grow with its store (store/mapped_pages.hpp).
+// A process does not grow with its store (store/lmdb/mapped_pages.hpp).
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "store/lmdb_disk.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "tests/disk/history.hpp"
 
 using namespace breakwater;

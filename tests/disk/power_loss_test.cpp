@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "replication/random.hpp"
+#include "core/random.hpp"
 #include "tests/disk/calls.hpp"
 #include "tests/disk/history.hpp"
 

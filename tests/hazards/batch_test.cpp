@@ -1,8 +1,8 @@
 // Batches that no honest primary proposes (rows 7 to 9).
 #include <boost/test/unit_test.hpp>
 
-#include "net/codec.hpp"
-#include "tests/hazards/stage.hpp"
+#include "net/codec/codec.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

@@ -1,7 +1,7 @@
 // Clients: their mistakes, and lies told to them (rows 35 to 38).
 #include <boost/test/unit_test.hpp>
 
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

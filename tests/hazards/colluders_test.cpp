@@ -4,9 +4,9 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "audit/audit.hpp"
+#include "replica/audit/audit.hpp"
 #include "replica/past_history.hpp"
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

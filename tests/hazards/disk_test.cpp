@@ -7,8 +7,8 @@
 #include "store/content_check.hpp"
 #include "store/layout.hpp"
 #include "store/store.hpp"
-#include "tests/hazards/raft_stage.hpp"
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/raft_fixture.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

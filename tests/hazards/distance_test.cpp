@@ -1,8 +1,8 @@
 // A group whose replicas and clients are far from each other.
 #include <boost/test/unit_test.hpp>
 
-#include "replication/round_trips.hpp"
-#include "tests/hazards/stage.hpp"
+#include "core/round_trip_estimator.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

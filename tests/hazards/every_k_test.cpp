@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <tuple>
 
-#include "sim/run.hpp"
+#include "faults/sim/run.hpp"
 
 using namespace breakwater;
 using sim::Engines;

@@ -1,8 +1,8 @@
 // Who says what, and when: signatures out of place, clocks, borrowed names (rows 31 to 33).
 #include <boost/test/unit_test.hpp>
 
-#include "net/codec.hpp"
-#include "tests/hazards/stage.hpp"
+#include "net/codec/codec.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

@@ -2,13 +2,13 @@
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 
-#include "replication/random.hpp"
-#include "tests/hazards/stage.hpp"
+#include "core/random.hpp"
+#include "tests/hazards/fixture.hpp"
 
 namespace breakwater::hazards {
 namespace {
 
-// Uses the shortest archives that replica/archive_room.cpp allows.
+// Uses the shortest archives that replica/archive_quota.cpp allows.
 sim::ClusterOptions with_short_archives(sim::ClusterOptions options) {
   options.archive_retention = 2 * options.log_window + options.checkpoint_interval;
   options.recollection_ticks = 120;

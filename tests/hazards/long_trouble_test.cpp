@@ -4,7 +4,7 @@
 #include "pbft/limits.hpp"
 #include "pbft/slot.hpp"
 #include "raft/engine.hpp"
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 namespace breakwater::hazards {
 namespace {

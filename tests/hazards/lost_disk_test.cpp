@@ -1,7 +1,7 @@
 // A replica loses its disk (row 19), or checks after a restart whether it did.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

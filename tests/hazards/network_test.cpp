@@ -1,7 +1,7 @@
 // Faults of the network alone (rows 28 to 30, 39, 40).
 #include <boost/test/unit_test.hpp>
 
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

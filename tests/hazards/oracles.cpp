@@ -1,7 +1,7 @@
 // What must hold whatever the liars do, judged from stores and from what was seen on the network.
 #include <algorithm>
 
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 namespace breakwater::hazards {
 

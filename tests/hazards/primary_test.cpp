@@ -3,7 +3,7 @@
 
 #include "pbft/messages.hpp"
 #include "tests/hazards/lenient.hpp"
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 #include "tests/support/engine_rig.hpp"
 
 using namespace breakwater;

@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
-#include "tests/hazards/raft_stage.hpp"
+#include "tests/hazards/raft_fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/factory.hpp"
-#include "tests/hazards/stage.hpp"
+#include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;

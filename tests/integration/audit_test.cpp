@@ -3,8 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "node/engine_config.hpp"
-#include "store/lmdb_disk.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
 #include "tests/integration/expectations.hpp"
 

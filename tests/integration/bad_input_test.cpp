@@ -14,7 +14,7 @@
 #include <fstream>
 #include <ostream>
 
-#include "node/cluster_config.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "tests/integration/expectations.hpp"
 
 namespace bad_input_test {

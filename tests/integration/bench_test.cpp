@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-#include "tests/integration/harbor_rig.hpp"
+#include "tests/integration/cluster_rig.hpp"
 
 namespace bench_test {
 

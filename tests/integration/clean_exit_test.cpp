@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(stop_leaves_nothing) {
 BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_harbor_of_a_checkout) {
   const TemporaryDirectory checkout;
   std::filesystem::create_directory(checkout.path() / "harbor");
-  write_file(checkout.path() / "harbor/harbor.hpp", "");
+  write_file(checkout.path() / "sdk/config/cluster_dir.hpp", "");
   const auto begin = [&](Words words) {
     words.insert(words.begin(), {"env", "-u", "BREAKWATER_DIR", "-C", checkout.path().string(), BREAKWATER_PROGRAM});
     return Process(words);

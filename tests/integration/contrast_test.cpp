@@ -5,9 +5,9 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "harbor/harbor.hpp"
-#include "net/codec.hpp"
-#include "tests/integration/harbor_rig.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "net/codec/codec.hpp"
+#include "tests/integration/cluster_rig.hpp"
 
 namespace contrast_test {
 

@@ -1,7 +1,7 @@
 // What must hold after every run, no matter which replicas lied or died.
 #pragma once
 
-#include "tests/integration/harbor_rig.hpp"
+#include "tests/integration/cluster_rig.hpp"
 
 namespace breakwater::testing {
 

@@ -9,7 +9,7 @@
 #include <random>
 #include <thread>
 
-#include "node/cluster_config.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "tests/integration/expectations.hpp"
 
 namespace garbage_test {

@@ -1,7 +1,7 @@
 // The simulator's command line. Its findings are tested in tests/sim/.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/integration/harbor_rig.hpp"
+#include "tests/integration/cluster_rig.hpp"
 
 namespace sim_test {
 

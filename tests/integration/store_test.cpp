@@ -8,12 +8,12 @@
 #include <filesystem>
 #include <fstream>
 
-#include "harbor/harbor.hpp"
-#include "harbor/link_orders.hpp"
-#include "node/cluster_config.hpp"
-#include "replication/engine.hpp"
-#include "store/lmdb_check.hpp"
-#include "store/salvage.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "app/admin/process/link_faults.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "core/engine.hpp"
+#include "store/lmdb/lmdb_check.hpp"
+#include "store/lmdb/salvage.hpp"
 #include "tests/integration/expectations.hpp"
 #include "tests/support/scratch.hpp"
 

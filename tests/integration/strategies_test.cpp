@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <ostream>
 
-#include "adversary/strategies.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "tests/integration/expectations.hpp"
 
 namespace strategies_test {

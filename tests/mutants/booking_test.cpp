@@ -1,8 +1,8 @@
 // Directed scenarios for mutants of the booking rules that no seed catches.
 #include <boost/test/unit_test.hpp>
 
-#include "sim/pbft_oracles.hpp"
-#include "tests/mutants/stage.hpp"
+#include "faults/sim/oracles/pbft_oracles.hpp"
+#include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::booking_test {
 

@@ -1,5 +1,5 @@
 // The directed scenarios for the mutants of configurations.
-#include "sim/rosters.hpp"
+#include "faults/sim/cluster/rosters.hpp"
 #include "tests/support/changing_world.hpp"
 
 namespace breakwater::testing::chain_test {

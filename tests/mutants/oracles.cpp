@@ -1,8 +1,8 @@
-// The checks that Stage adds to the oracles of sim/. They work from first principles, not with the engine's own rules.
+// The checks that Stage adds to the oracles of faults/sim/. They work from first principles, not with the engine's own rules.
 #include <algorithm>
 
 #include "store/layout.hpp"
-#include "tests/mutants/stage.hpp"
+#include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing {
 

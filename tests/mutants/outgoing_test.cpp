@@ -1,14 +1,14 @@
 // The directed scenarios for the mutants of shares: one greedy peer or client, and what is left for the others.
 #include <boost/test/unit_test.hpp>
 
-#include "net/read_pace.hpp"
-#include "net/unread.hpp"
-#include "replica/archive_room.hpp"
-#include "replication/connections.hpp"
-#include "replication/transfer.hpp"
+#include "net/transport/read_rate_limiter.hpp"
+#include "net/transport/send_budget.hpp"
+#include "replica/archive_quota.hpp"
+#include "net/transport/connection_table.hpp"
+#include "core/transfer_messages.hpp"
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
-#include "tests/mutants/stage.hpp"
+#include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::outgoing_test {
 

@@ -4,9 +4,9 @@
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
-#include "node/beginning.hpp"
+#include "app/node/startup/bootstrap.hpp"
 #include "pbft/messages.hpp"
-#include "replication/random.hpp"
+#include "core/random.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::testing::pbft_begin_test {

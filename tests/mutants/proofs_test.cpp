@@ -1,8 +1,8 @@
 // Directed scenarios for mutants of what proofs prove.
 #include <boost/test/unit_test.hpp>
 
-#include "sim/run.hpp"
-#include "tests/mutants/stage.hpp"
+#include "faults/sim/run.hpp"
+#include "tests/mutants/fixture.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::testing::proofs_test {

@@ -1,12 +1,12 @@
-// How a Raft group begins: members with empty stores ask each other whether there is a history, as node/ does, while
+// How a Raft group begins: members with empty stores ask each other whether there is a history, as app/node/ does, while
 // any of them dies at any moment and the last one comes late. Nobody lost a store, so nobody may be refused.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
 #include "crypto/authenticator.hpp"
-#include "node/history_probe.hpp"
+#include "app/node/startup/history_probe.hpp"
 #include "raft/engine.hpp"
-#include "replication/random.hpp"
+#include "core/random.hpp"
 
 namespace breakwater::testing::raft_begin_test {
 namespace {

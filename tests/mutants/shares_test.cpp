@@ -1,7 +1,7 @@
 // Directed scenarios for the mutants of fair sharing in a replica.
 #include <boost/test/unit_test.hpp>
 
-#include "replication/intake.hpp"
+#include "core/admission/admission_queue.hpp"
 #include "tests/support/busy.hpp"
 
 namespace breakwater::testing::shares_test {

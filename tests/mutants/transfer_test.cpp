@@ -1,7 +1,7 @@
 // The directed scenario for the mutant of state transfer.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/mutants/stage.hpp"
+#include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::transfer_test {
 

@@ -1,7 +1,7 @@
 // Directed scenarios for mutants of the view change.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/mutants/stage.hpp"
+#include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::view_change_test {
 

@@ -2,7 +2,7 @@
 // a mutant. With its mutant, an oracle objects.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/mutants/stage.hpp"
+#include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::vote_test {
 

@@ -8,7 +8,7 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "sim/cluster.hpp"
+#include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::testing {
 

@@ -1,7 +1,7 @@
 // Seeded worlds whose group changes. More of them: breakwater sim --profile changes --replicas mixed --seeds A..B
 #include <boost/test/unit_test.hpp>
 
-#include "sim/run.hpp"
+#include "faults/sim/run.hpp"
 
 namespace breakwater::sim::changes_test {
 namespace {

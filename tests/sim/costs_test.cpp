@@ -1,6 +1,6 @@
-// Checks that the simulated processor costs (sim/costs.hpp) match this code. Absolute times vary between machines and
+// Checks that the simulated processor costs (faults/sim/cluster/costs.hpp) match this code. Absolute times vary between machines and
 // from hour to hour, but their ratios hardly do.
-#include "sim/costs.hpp"
+#include "faults/sim/cluster/costs.hpp"
 
 #include <time.h>
 
@@ -9,9 +9,9 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
-#include "net/codec.hpp"
+#include "net/codec/codec.hpp"
 #include "pbft/messages.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::sim::costs_test {
 namespace {

@@ -3,8 +3,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "raft/messages.hpp"
-#include "sim/raft_oracles.hpp"
-#include "sim/run.hpp"
+#include "faults/sim/oracles/raft_oracles.hpp"
+#include "faults/sim/run.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::sim::raft_test {

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "crypto/keys.hpp"
-#include "sim/run.hpp"
+#include "faults/sim/run.hpp"
 
 namespace breakwater::sim::swarm_test {
 namespace {

@@ -8,7 +8,7 @@ PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|jso
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 COMMAND = re.compile(r"(?:\bbreakwater|\$B)[ \t]+([a-z][a-z-]*)\b")
 CODE_SPAN = re.compile(r"`([^`\n]+)`|^(?: {4}|```)(.*)$", re.MULTILINE)
-# Other names have fewer words, or are in the code too. tests/watch checks the metrics against a live gateway.
+# Other names have fewer words, or are in the code too. tests/observability checks the metrics against a live gateway.
 TEST_NAME = re.compile(r"`(?!breakwater_)([a-z0-9]+(?:_[a-z0-9]+){3,})`")
 DOCUMENT_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b")
 
@@ -36,8 +36,8 @@ def missing(root):
     known = subcommands(root)
     sources = [file for folder in re.findall(r"[a-z]+", TOP[3:-1])
                for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
-    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/group/*.py"), *root.glob("tests/watch/*.py"),
-                  *root.glob("tests/doors/*.py")]
+    code_files = [*sources, *root.glob("scripts/check"), *root.glob("tests/reconfig/*.py"), *root.glob("tests/observability/*.py"),
+                  *root.glob("tests/api/*.py")]
     words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):
         text = document.read_text(encoding="utf-8")

@@ -33,7 +33,7 @@ ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
 ONLY_USER = {"sodium.h": "crypto", "sodium/": "crypto", "lmdb.h": "store", "zmq.hpp": "net", "zmq.h": "net",
              "boost/": "gateway", "sqlite3.h": "feed", "libpq-fe.h": "feed"}
 JSON_USERS = {"events", "feed", "gateway", "cli"}
-CLI11_USER = "cli/command_line.cpp"
+CLI11_USER = "app/cli/parser/command_line.cpp"
 # node/ gets its clocks from outside.
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
 # An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
@@ -41,9 +41,9 @@ NO_WORLD = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostrea
             "unordered_map", "unordered_set"}
 PURE = {"replication", "chain", "booking", "pbft", "raft"}
 # The exception is the map that cannot be iterated.
-UNORDERED = ("replication/look_up.hpp", "unordered_map")
+UNORDERED = ("core/hash_map.hpp", "unordered_map")
 # This file changes often. If a header included it, each change would recompile everything.
-NOT_IN_HEADERS = "replication/mutant.hpp"
+NOT_IN_HEADERS = "core/mutant.hpp"
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
 
@@ -64,7 +64,7 @@ def violations(root):
                 continue
             text = file.read_text(encoding="utf-8")
             if folder in {"node", "replica", *PURE} and file.name != "clocks.hpp" and READS_CLOCK.search(text):
-                found.append(f"{name} reads a clock: use node/clocks.hpp")
+                found.append(f"{name} reads a clock: use app/node/os/clocks.hpp")
             for included in INCLUDE.findall(text):
                 top = room_of(included)
                 if included.startswith((".", "tests/")) or "/../" in included:

@@ -7,7 +7,7 @@
 #include <ostream>
 #include <set>
 
-#include "audit/audit.hpp"
+#include "replica/audit/audit.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"

@@ -6,7 +6,7 @@
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/past_history.hpp"
-#include "replica/past_seats.hpp"
+#include "replica/membership/past_memberships.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::testing {

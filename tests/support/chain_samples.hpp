@@ -1,9 +1,9 @@
 // A group that has changed twice, and one chain message of every kind. The keys are fixed, and so are the bytes.
 #pragma once
 
-#include "chain/messages.hpp"
+#include "replica/reconfig/messages.hpp"
 #include "crypto/keys.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater::samples {
 

@@ -1,10 +1,10 @@
-// A simulated group that may change, with the oracles of sim/ and the usual steps of a change.
+// A simulated group that may change, with the oracles of faults/sim/ and the usual steps of a change.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/messages.hpp"
-#include "sim/chain_oracles.hpp"
+#include "faults/sim/oracles/reconfig_oracles.hpp"
 
 namespace breakwater::testing {
 

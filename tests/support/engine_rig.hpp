@@ -11,8 +11,8 @@
 
 #include "crypto/authenticator.hpp"
 #include "pbft/engine.hpp"
-#include "replication/assert.hpp"
-#include "sim/stand_in_crypto.hpp"
+#include "core/assert.hpp"
+#include "faults/sim/crypto/fake_crypto.hpp"
 
 namespace breakwater::testing {
 

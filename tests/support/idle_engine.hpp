@@ -1,7 +1,7 @@
 // An engine that accepts everything and does nothing. Tests override the methods that they need.
 #pragma once
 
-#include "replication/engine.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater::testing {
 

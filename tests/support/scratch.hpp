@@ -8,8 +8,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "replication/assert.hpp"
-#include "replication/bytes.hpp"
+#include "core/assert.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::testing {
 

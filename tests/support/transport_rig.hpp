@@ -9,8 +9,8 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-#include "net/frame_pack.hpp"
-#include "net/transport.hpp"
+#include "net/codec/frame_pack.hpp"
+#include "net/transport/transport.hpp"
 
 namespace breakwater::testing {
 

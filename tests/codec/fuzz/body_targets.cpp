@@ -4,10 +4,10 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/receipt.hpp"
-#include "pbft/evidence.hpp"
-#include "pbft/rules.hpp"
+#include "pbft/evidence/evidence.hpp"
+#include "pbft/validation.hpp"
 #include "raft/entry.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

@@ -1,8 +1,8 @@
 // A peer that follows the handshake for some steps, and then sends the fuzzer's bytes.
 #include <algorithm>
 
-#include "net/channel.hpp"
-#include "replication/assert.hpp"
+#include "net/transport/channel.hpp"
+#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

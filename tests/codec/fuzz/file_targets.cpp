@@ -1,10 +1,10 @@
 // Fuzz targets for files: a store file, page by page, and a checkpoint file.
 #include <algorithm>
 
-#include "audit/checkpoint_file.hpp"
+#include "replica/audit/checkpoint_file.hpp"
 #include "crypto/digest.hpp"
-#include "replication/assert.hpp"
-#include "store/lmdb_check.hpp"
+#include "core/assert.hpp"
+#include "store/lmdb/lmdb_check.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

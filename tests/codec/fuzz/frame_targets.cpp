@@ -1,9 +1,9 @@
 // Fuzz targets for wire frames. A frame that decodes must encode, and decode again to the same bytes.
 #include <algorithm>
 
-#include "net/codec.hpp"
-#include "net/frame_pack.hpp"
-#include "replication/assert.hpp"
+#include "net/codec/codec.hpp"
+#include "net/codec/frame_pack.hpp"
+#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/support/chain_samples.hpp"
 

@@ -1,6 +1,6 @@
 // libFuzzer's entry, once per target: BREAKWATER_FUZZ_TARGET names it.
 #include "crypto/keys.hpp"
-#include "replication/assert.hpp"
+#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -5,7 +5,7 @@
 #include <cstdio>
 
 #include "booking/booking_machine.hpp"
-#include "net/codec.hpp"
+#include "net/codec/codec.hpp"
 #include "pbft/factory.hpp"
 #include "replica/replica.hpp"
 #include "store/memory_disk.hpp"

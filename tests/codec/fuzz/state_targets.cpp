@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
-#include "replication/assert.hpp"
-#include "replication/sessions.hpp"
+#include "core/assert.hpp"
+#include "core/sessions.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "replication/bytes.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater::fuzz {
 

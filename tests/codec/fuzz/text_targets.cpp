@@ -2,9 +2,9 @@
 #include <sstream>
 
 #include "bench/live/trace_file.hpp"
-#include "harbor/user_error.hpp"
-#include "node/cluster_config.hpp"
-#include "replication/assert.hpp"
+#include "sdk/config/user_error.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

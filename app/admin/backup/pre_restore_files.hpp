@@ -1,0 +1,13 @@
+// The copies of cluster.toml that operators keep when they sign a restore: cluster.toml.given-up-at-N, -N-1 and so on.
+#pragma once
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// Those of this group that can be read, for a restore from `checkpoint`; the latest comes last.
+std::vector<ClusterConfig> given_up_files(const Harbor& harbor, SequenceNumber checkpoint);
+// Copies the harbor's file, unless the latest copy is the same. Throws.
+void keep_given_up_file(const Harbor& harbor, SequenceNumber checkpoint);
+
+}  // namespace breakwater

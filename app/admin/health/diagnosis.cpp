@@ -1,0 +1,291 @@
+#include "app/admin/health/diagnosis.hpp"
+
+#include <algorithm>
+
+#include "app/admin/process/hosts.hpp"
+
+namespace breakwater {
+
+namespace {
+
+std::string named(ReplicaId id) { return "replica " + std::to_string(id.value); }
+
+// A replica's own words must not look like the doctor's, or like a command.
+std::string as_its_words(std::string text) {
+  std::erase_if(text, [](unsigned char c) { return std::isalnum(c) == 0 && c != ' ' && c != ','; });
+  return "'" + text + "'";
+}
+
+class Doctor {
+ public:
+  explicit Doctor(const Checkup& checkup)
+      : checkup_(checkup), harbor_(checkup.harbor), group_(checkup.group), quorums_(harbor_.quorums()) {}
+
+  Diagnosis run() {
+    look_at_this_machine();
+    for (const auto& [id, member] : harbor_.config.replicas) {
+      const auto report = group_.reports.find(id);
+      if (report == group_.reports.end()) look_at_silent(member);
+      else look_at_report(member, report->second);
+      look_at_accusations(member);
+    }
+    look_at_links();
+    look_at_injected(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
+    look_at_injected(&StatusReport::cut_off, "link", "has cut");
+    const std::uint32_t slow = look_at_laggards();
+    if (checkup_.trial == Trial::answered) {
+      const std::optional<std::uint32_t> spare = group_.spare(quorums_);
+      const bool is_whole = findings_.empty() && spare == quorums_.n - quorums_.quorum;
+      if (!is_whole && findings_.empty()) {
+        find("changing", {}, "the replicas were not all in one view just now", "run this command again");
+      }
+      return {is_whole ? Verdict::healthy : Verdict::degraded,
+              spare.value_or(0) - std::min(spare.value_or(0), slow),
+              {},
+              findings_};
+    }
+    if (is_stuck()) {
+      look_at_the_rest();
+      return {Verdict::stuck, {}, open_slot(), findings_};
+    }
+    if (checkup_.has_moved_on) {
+      find("busy", {}, "the group decides, but did not answer " + checkup_.client + " in time",
+           "run this with a longer --timeout");
+    }
+    return {Verdict::cannot_tell, {}, {}, findings_};
+  }
+
+ private:
+  using Verdict = Diagnosis::Verdict;
+
+  void find(std::string cause, std::optional<ReplicaId> id, std::string what, std::string mend) {
+    findings_.push_back({std::move(cause), id, std::move(what), std::move(mend)});
+  }
+  std::size_t count(const auto& says) const {
+    return std::ranges::count_if(group_.reports, [&](const auto& report) { return says(report.second); });
+  }
+  bool misses(const StatusReport& report, ReplicaId id) const {
+    return breakwater::misses(harbor_.config.kind(), report, id);
+  }
+  bool is_missed(ReplicaId id) const {
+    return count([&](const StatusReport& report) { return misses(report, id); }) >= quorums_.weak;
+  }
+  bool is_here(const Member& member) const {
+    return std::filesystem::exists(harbor_.replica_dir(member.id)) && is_known_to_be_local(member.host);
+  }
+  std::string log_of(const Member& member) const {
+    if (is_here(member)) return "read " + (harbor_.replica_dir(member.id) / "log").string();
+    return "on " + member.host + ": journalctl -u breakwater-replica@" + std::to_string(member.id.value);
+  }
+  std::string replacement_of(const Member& member) const {
+    if (is_here(member)) return command_for(harbor_.dir, "group change --replace " + std::to_string(member.id.value));
+    return "on " + member.host + ": breakwater " + lost_store_request(member.id);
+  }
+
+  void look_at_this_machine() {
+    const std::string mend = "copy cluster.toml from a replica's host to " + harbor_.dir.string();
+    const bool has_open_ports = group_.reports.empty() && std::ranges::any_of(checkup_.listening, [&](ReplicaId id) {
+                                  const ReplicaProcess process = checkup_.processes.at(id);
+                                  return process == ReplicaProcess::elsewhere || process == ReplicaProcess::hidden;
+                                });
+    if (checkup_.trial == Trial::key_refused) {
+      find("key", {}, "the group no longer takes the key of " + checkup_.client,
+           mend + "; see 'breakwater client list'");
+    } else if (has_open_ports) {
+      find("old_cluster_file", {},
+           "replicas listen, but none answers: this cluster.toml or the key of " + checkup_.client + " may be old",
+           mend);
+    }
+  }
+
+  void look_at_silent(const Member& member) {
+    const ReplicaId id = member.id;
+    const ReplicaProcess process = checkup_.processes.at(id);
+    if (member.is_vacant()) {
+      find("no_keys", id, named(id) + " has no keys of this configuration", replacement_of(member));
+    } else if (process == ReplicaProcess::gone) {
+      find("down", id, named(id) + " does not run", start_command(harbor_));
+    } else if (process == ReplicaProcess::suspended) {
+      find("suspended", id, named(id) + " is suspended",
+           "kill -CONT $(cat " + shell_word((harbor_.replica_dir(id) / "pid").string()) + ")");
+    } else if (process == ReplicaProcess::runs) {
+      find("no_answer", id, named(id) + " runs, but does not answer", log_of(member));
+    } else if (is_missed(id)) {
+      find("down", id, named(id) + " does not answer, and the others do not hear it",
+           log_of(member) + "; systemctl start breakwater-replica@" + std::to_string(id.value));
+    } else {
+      find("no_answer", id, named(id) + " does not answer this machine",
+           "check that " + member.host + " port " + std::to_string(member.client_port) +
+               " is open from here; there, run: breakwater health");
+    }
+  }
+
+  void look_at_report(const Member& member, const StatusReport& report) {
+    const ReplicaId id = member.id;
+    const std::string host = "on " + member.host + ": ",
+                      waits = report.waiting_for.empty()
+                                  ? ""
+                                  : "; it says that it waits for " + as_its_words(report.waiting_for);
+    if (report.role == "paused") {
+      find("full_disk", id, "the disk of " + named(id) + " is full",
+           host + "free space; the replica then goes on by itself");
+    } else if (report.role == "quarantined") {
+      find("wrong_state", id, "the state of " + named(id) + " is wrong" + waits,
+           "if that lasts, " + replacement_of(member));
+    } else if (counter(report, "fetches_state") != 0) {
+      find("fetches_state", id, named(id) + " fetches the others' state" + waits,
+           command_for(harbor_.dir, "status --wait"));
+    } else if (report.role == "joining" || report.role == "silent" || report.role == "learner" ||
+               report.role == "left") {
+      find("not_voting", id, named(id) + " does not vote (" + report.role + ")" + waits,
+           "if that lasts, " + log_of(member));
+    } else if (group_.behind(quorums_).contains(id)) {
+      find("behind", id, named(id) + " is far behind, at slot " + std::to_string(report.executed.value),
+           command_for(harbor_.dir, "status --wait"));
+    }
+    if (const std::uint64_t ms = counter(report, "store_sync_lately_us") / 1000; ms >= kSlowSyncMs) {
+      find("slow_disk", id, "the disk of " + named(id) + " needs " + std::to_string(ms) + " ms for a write",
+           host + "see what else uses it (iostat -x 1), or move the replica");
+    }
+    if (const auto astray = group_.astray.find(id); astray != group_.astray.end()) {
+      const auto s = std::chrono::duration_cast<std::chrono::seconds>(astray->second).count();
+      find("clock", id,
+           "the clock of " + named(id) + " is " + std::to_string(std::abs(s)) + " s " +
+               (s > 0 ? "ahead of" : "behind") + " the others'",
+           host + "timedatectl set-ntp true");
+    }
+  }
+
+  void look_at_accusations(const Member& member) {
+    const ReplicaId id = member.id;
+    const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
+    const std::string audit = command_for(harbor_.dir, "audit");
+    if (accusers >= quorums_.weak) {
+      find("liar", id, named(id) + " was proved to lie",
+           audit + " writes the proof; then move the replica to a host that you trust");
+    } else if (accusers > 0) {
+      find("accusation", {}, "too few replicas to be sure say that " + named(id) + " lied", audit);
+    }
+    if (has_other_rules(id)) {
+      find("old_cluster_file", id, named(id) + " has other rules than the group: its cluster.toml differs",
+           "on " + member.host + ": take the group's cluster.toml, and restart the replica");
+    }
+  }
+  bool has_other_rules(ReplicaId id) const {
+    const std::string name = "other_rules_at_" + std::to_string(id.value);
+    return count([&](const StatusReport& report) { return counter(report, name) != 0; }) >= quorums_.weak;
+  }
+
+  void look_at_links() {
+    for (const auto& [id, report] : group_.reports) {
+      const Member& member = harbor_.config.replicas.at(id);
+      if (has_other_rules(id) || report.role == "paused" || report.role == "learner") continue;  // found above
+      if (is_missed(id)) {
+        const bool leads = report.role == harbor_.config.kind().leading_role;
+        find("silent", id,
+             named(id) + (leads ? ", which thinks that it leads," : "") +
+                 " answers here, but the others hear nothing from it",
+             "check that " + member.host + " can reach the others' replica ports; " + log_of(member));
+        continue;
+      }
+      for (const auto& [other, theirs] : group_.reports) {
+        const bool is_mutual = misses(report, other);
+        if (!misses(theirs, id) || is_missed(other) || has_other_rules(other) || (is_mutual && other < id)) continue;
+        const Member& to = harbor_.config.replicas.at(other);
+        find(is_mutual ? "link" : "one_way_link", is_mutual ? std::nullopt : std::optional(other),
+             is_mutual ? named(id) + " and " + named(other) + " hear nothing from each other"
+                       : named(other) + " says that it hears nothing from " + named(id) + ", which hears it",
+             "check that " + member.host + " can reach " + to.host + " port " + std::to_string(to.replica_port) +
+                 (is_mutual ? ", and the way back" : ""));
+      }
+    }
+  }
+
+  bool has_finding(ReplicaId id) const {
+    return std::ranges::any_of(findings_, [&](const Finding& finding) { return finding.replica == id; });
+  }
+
+  // Both ends must say so.
+  void look_at_injected(std::set<ReplicaId> StatusReport::* peers, const std::string& cause, const std::string& deed) {
+    std::set<ReplicaId> ends;
+    for (const auto& [id, report] : group_.reports) {
+      for (const ReplicaId peer : report.*peers) {
+        if (group_.reports.contains(peer) && (group_.reports.at(peer).*peers).contains(id)) ends.insert(id);
+      }
+    }
+    if (ends.size() < 2 || !harbor_.config.fault_injection) return;
+    find(cause, {}, "fault injection " + deed + " links among replicas " + listed(ends),
+         command_for(harbor_.dir, "links"));
+  }
+
+  // Returns how many there are. The group would be as slow as they are, if it needed them.
+  std::uint32_t look_at_laggards() {
+    std::uint32_t count = 0;
+    for (const ReplicaId id : checkup_.laggards) {
+      if (has_finding(id)) continue;
+      const Member& member = harbor_.config.replicas.at(id);
+      find("slow_link", id, named(id) + " learns of decisions more than a second after the others",
+           "check delay and loss between " + member.host + " and the others (ping), and the load on that host");
+      ++count;
+    }
+    return count;
+  }
+
+  // The group is stuck, although a quorum shows no fault.
+  void look_at_the_rest() {
+    const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
+    if (sound < quorums_.quorum) return;
+    const bool is_cut =
+        harbor_.config.fault_injection && count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
+    find("no_agreement", {}, "enough replicas run, but their votes do not reach each other in time",
+         is_cut ? "some links were cut on purpose: " + command_for(harbor_.dir, "links")
+                : "check the links between the replicas' hosts; over slow links, run this with a longer --timeout");
+  }
+
+  // Silence alone proves nothing: this machine may be the one that is cut off.
+  bool is_stuck() const {
+    if (checkup_.trial == Trial::key_refused || checkup_.has_moved_on) return false;
+    std::uint32_t lost = 0;
+    for (const auto& [id, process] : checkup_.processes) {
+      lost += process == ReplicaProcess::gone || process == ReplicaProcess::suspended || is_missed(id) ||
+              harbor_.config.replicas.at(id).is_vacant();
+    }
+    const bool are_all_known = lost == checkup_.processes.size();
+    lost += static_cast<std::uint32_t>(group_.reports.size() - group_.voting().size());
+    if (lost > quorums_.n - quorums_.quorum) return true;
+    // A command that was never sent may wait for another process of this client.
+    return are_all_known && (checkup_.trial == Trial::unanswered || !group_.quorum_healthy);
+  }
+
+  // A member is missing if a weak quorum of those that wait in this phase say so.
+  std::optional<OpenSlot> open_slot() const {
+    std::optional<OpenSlot> oldest;
+    for (const auto& [id, report] : group_.reports) {
+      if (!report.open || (oldest && oldest->slot <= report.open->slot)) continue;
+      const auto agrees = [&](const StatusReport& other) {
+        return other.open && other.open->slot == report.open->slot && other.open->phase == report.open->phase;
+      };
+      if (count(agrees) < quorums_.weak) continue;
+      oldest = {report.open->slot, report.open->phase, {}};
+      for (const ReplicaId member : quorums_.ids()) {
+        const auto lacks = [&](const StatusReport& other) {
+          return agrees(other) && other.open->missing.contains(member);
+        };
+        if (count(lacks) >= quorums_.weak) oldest->missing.insert(member);
+      }
+    }
+    return oldest;
+  }
+
+  const Checkup& checkup_;
+  const Harbor& harbor_;
+  const GroupStatus& group_;
+  const Quorums quorums_;
+  std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+Diagnosis diagnose(const Checkup& checkup) { return Doctor(checkup).run(); }
+
+}  // namespace breakwater

@@ -1,0 +1,268 @@
+#include "app/admin/health/group_status.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "app/admin/process/hosts.hpp"
+#include "app/admin/interrupts.hpp"
+#include "sdk/config/key_files.hpp"
+#include "app/node/os/process_table.hpp"
+
+namespace breakwater {
+
+namespace {
+
+bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
+  const EngineKind& kind = harbor.config.kind();
+  std::map<ViewNumber, std::set<ReplicaId>> leading, working;
+  for (const ReplicaId id : group.voting()) {
+    const StatusReport& report = group.reports.at(id);
+    if (report.role == kind.leading_role) leading[report.view].insert(id);
+    if (report.role == kind.leading_role || report.role == kind.following_role) working[report.view].insert(id);
+  }
+  return std::ranges::any_of(working, [&](const auto& view) {
+    const auto& [number, ids] = view;
+    return group.in_touch(ids, harbor.quorums()).size() >= harbor.quorums().quorum &&
+           (leading.contains(number) || !kind.needs_a_leader);
+  });
+}
+
+// Under Raft only the leader talks to all. An earlier term's leader may not know yet that it was replaced.
+std::set<ReplicaId> unheard_by_leader(const EngineKind& kind, const GroupStatus& group) {
+  if (group.reports.empty()) return {};
+  const ViewNumber latest =
+      std::ranges::max_element(group.reports, {}, [](const auto& r) { return r.second.view; })->second.view;
+  for (const auto& [id, report] : group.reports) {
+    if (report.role == kind.leading_role && report.view == latest) return report.unheard;
+  }
+  return {};
+}
+
+// Whether the replica votes, according to its own report.
+bool votes(const StatusReport& report) {
+  constexpr std::string_view kWithoutVote[] = {"joining",   "silent",  "quarantined", "paused",
+                                               "candidate", "learner", "left"};
+  return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote);
+}
+
+// A liar must not write lines of its own into a table, not even by making the terminal wrap a line.
+std::string on_one_line(std::string text) {
+  constexpr std::size_t kLongest = 160;
+  const auto repeats = std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == ' '; });
+  text.erase(repeats.begin(), repeats.end());
+  if (text.size() > kLongest) text.resize(kLongest);
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+std::chrono::milliseconds now_ms() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+}
+
+}  // namespace
+
+std::string asking_client(const Harbor& harbor) {
+  if (const auto name = client_here(harbor.dir, harbor.config.clients)) return *name;
+  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
+}
+
+std::uint64_t counter(const StatusReport& report, std::string_view name) {
+  const auto found = std::ranges::find(report.counters, name, &std::pair<std::string, std::uint64_t>::first);
+  return found == report.counters.end() ? 0 : found->second;
+}
+
+bool is_listening(const Member& replica) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const std::string port = std::to_string(replica.client_port);
+  if (::getaddrinfo(replica.host.c_str(), port.c_str(), &hints, &found) != 0) return false;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> places(found, &::freeaddrinfo);
+  for (const addrinfo* place = found; place != nullptr; place = place->ai_next) {
+    const int fd = ::socket(place->ai_family, place->ai_socktype | SOCK_CLOEXEC, place->ai_protocol);
+    const bool connected =
+        fd >= 0 && ::connect(fd, place->ai_addr, place->ai_addrlen) == 0;  // a local connect returns at once
+    if (fd >= 0) ::close(fd);
+    if (connected) return true;
+  }
+  return false;
+}
+
+// We cannot tell whether a replica runs if it lives in another directory.
+ReplicaProcess process_of(const Harbor& harbor, const Member& replica) {
+  if (!std::filesystem::exists(harbor.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
+  const std::optional<pid_t> pid = running_replica(harbor.dir, replica.id.value);
+  if (pid) return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
+  if (!is_known_to_be_local(replica.host)) return ReplicaProcess::elsewhere;
+  return is_listening(replica) ? ReplicaProcess::hidden : ReplicaProcess::gone;
+}
+
+bool is_stopped(const Harbor& harbor) {
+  return std::ranges::all_of(harbor.config.replicas, [&](const auto& replica) {
+    return process_of(harbor, replica.second) == ReplicaProcess::gone;
+  });
+}
+
+// A clock is astray if it is far from more than f other clocks, because at least one of those is correct.
+void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds most) {
+  std::vector<std::chrono::milliseconds> clocks;
+  clocks.reserve(clocks_ahead.size());
+  for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
+  std::ranges::sort(clocks);
+  for (const auto& [id, ahead] : clocks_ahead) {
+    const auto far = std::ranges::count_if(clocks, [&](auto other) { return std::chrono::abs(other - ahead) > most; });
+    if (far > quorums.f) astray.emplace(id, ahead - clocks[clocks.size() / 2]);
+  }
+}
+
+void GroupStatus::find_apart(const Quorums& quorums) {
+  const std::set<ReplicaId> ids = voting();
+  std::map<ReplicaId, std::set<ReplicaId>> hearing_nothing_of;
+  for (const ReplicaId id : ids) {
+    std::uint32_t missed = 0;
+    for (const ReplicaId other : reports.at(id).unheard) {
+      if (!ids.contains(other)) continue;
+      if (++missed > quorums.f) deaf.insert(id);
+      hearing_nothing_of[other].insert(id);
+      if (reports.at(other).unheard.contains(id)) out_of_touch[id].insert(other);
+    }
+  }
+  for (const auto& [id, others] : hearing_nothing_of) {
+    if (others.size() > quorums.f) unheard.insert(id);
+  }
+}
+
+// If two replicas cannot hear each other, one must be left out. Tries both choices, as long as a quorum remains.
+std::set<ReplicaId> GroupStatus::in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const {
+  if (ids.size() < quorums.quorum) return ids;
+  for (const ReplicaId id : ids) {
+    const auto others = out_of_touch.find(id);
+    if (others == out_of_touch.end()) continue;
+    const auto other = std::ranges::find_if(others->second, [&](ReplicaId o) { return ids.contains(o); });
+    if (other == others->second.end()) continue;
+    std::set<ReplicaId> without_one = ids, without_other = ids;
+    without_one.erase(id);
+    without_other.erase(*other);
+    without_one = in_touch(without_one, quorums);
+    without_other = in_touch(without_other, quorums);
+    return without_one.size() > without_other.size() ? without_one : without_other;
+  }
+  return ids;
+}
+
+std::set<ReplicaId> GroupStatus::voting() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : reports) {
+    const bool refuses_time = astray.contains(id) && !follows_any_clock;
+    if (votes(report) && !unheard.contains(id) && !deaf.contains(id) && !refuses_time) ids.insert(id);
+  }
+  return ids;
+}
+
+std::set<ReplicaId> GroupStatus::liars(const Quorums& quorums) const {
+  std::map<ReplicaId, std::uint32_t> accusers;
+  for (const auto& [id, report] : reports) {
+    for (const ReplicaId suspect : report.suspects) ++accusers[suspect];
+  }
+  std::set<ReplicaId> ids;
+  for (const auto& [id, count] : accusers) {
+    if (count >= quorums.weak) ids.insert(id);
+  }
+  return ids;
+}
+
+SequenceNumber GroupStatus::reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
+                                    std::optional<ReplicaId> but) const {
+  std::vector<SequenceNumber> told;
+  for (const auto& [id, report] : reports) {
+    if (id != but) told.push_back(report.*by);
+  }
+  if (told.size() < quorums.weak) return {};
+  std::ranges::sort(told, std::greater{});
+  return told[quorums.weak - 1];
+}
+
+std::set<ReplicaId> GroupStatus::behind(const Quorums& quorums) const {
+  constexpr std::uint64_t kFarBehind = 1024;  // slots; a few seconds of work
+  const SequenceNumber furthest = reached(quorums, &StatusReport::executed);
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : reports) {
+    if (report.executed.plus(kFarBehind) < furthest) ids.insert(id);
+  }
+  return ids;
+}
+
+std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums) const {
+  const std::set<ReplicaId> here = voting(), lying = liars(quorums), lagging = behind(quorums);
+  if (!quorum_healthy || here.size() < quorums.quorum) return std::nullopt;
+  std::set<ReplicaId> sound = here;
+  std::erase_if(sound, [&](ReplicaId id) { return lying.contains(id) || lagging.contains(id) || astray.contains(id); });
+  const auto reliable = static_cast<std::uint32_t>(in_touch(sound, quorums).size());
+  return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
+}
+
+std::set<ReplicaId> GroupStatus::joined() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : reports) {
+    if (report.role != "joining") ids.insert(id);
+  }
+  return ids;
+}
+
+GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest) {
+  HarborClient client(harbor, asking_client(harbor));
+  // Asks for silence: the desk's other processes need the answers to their requests.
+  const Bytes question = encode_frame(StatusQuery{with_state_digest, true});
+  GroupStatus group;
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    client.transport().send(id, question);
+    const ReplicaProcess process = process_of(harbor, replica);
+    if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended && !replica.is_vacant())
+      group.late.insert(id);
+  }
+  const auto deadline = Client::Clock::now() + timeout;
+  while (!group.late.empty() && Client::Clock::now() < deadline && !was_interrupted()) {
+    client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
+      if (is_chain_frame(frame)) return client.client().take_about_chain(from, frame);
+      auto answer = decode_answer_frame(frame);
+      if (!answer) return;
+      auto* report = std::get_if<StatusReport>(&*answer);
+      if (report == nullptr || report->replica != from) return;
+      if (const std::uint64_t clock = counter(*report, "clock_ms"); clock != 0) {
+        group.clocks_ahead[from] = std::chrono::milliseconds(clock) - now_ms();
+      }
+      for (std::string* text : {&report->role, &report->byzantine, &report->waiting_for, &report->version}) {
+        *text = on_one_line(std::move(*text));
+      }
+      if (report->open) report->open->phase = on_one_line(std::move(report->open->phase));
+      for (auto& [name, value] : report->counters) name = on_one_line(std::move(name));
+      group.late.erase(from);
+      group.reports[from] = std::move(*report);
+    });
+    client.drive(Client::Clock::now());
+    if (client.chain().latest().configuration.number == harbor.config.number) continue;
+    Harbor moved = harbor;
+    moved.config.move_to(client.chain());
+    group = ask_group(moved, timeout, with_state_digest);
+    if (!group.later) group.later = client.chain();
+    return group;
+  }
+  group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
+  group.follows_any_clock = harbor.config.kind().needs_a_leader;
+  if (harbor.config.kind().needs_a_leader) group.unheard = unheard_by_leader(harbor.config.kind(), group);
+  else group.find_apart(harbor.quorums());
+  group.quorum_healthy = is_healthy(harbor, group);
+  return group;
+}
+
+GroupStatus GroupWatch::look() {
+  GroupStatus group = ask_group(harbor_, patience_, false);
+  if (group.voting().size() < harbor_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
+  return group;
+}
+
+}  // namespace breakwater

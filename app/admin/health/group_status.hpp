@@ -1,0 +1,97 @@
+// Collects the status reports of a harbor's replicas, and what this machine knows about the silent ones.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <string_view>
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// The state of a replica's process, as seen from this machine. `hidden` means that the replica lives here and its port
+// is open, but its process is not visible.
+enum class ReplicaProcess { runs, suspended, hidden, gone, elsewhere };
+ReplicaProcess process_of(const Harbor& harbor, const Member& replica);
+
+// Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
+// another container, or have started before the harbor was moved.
+bool is_listening(const Member& replica);
+
+// True if every replica lives on this machine and none of them runs.
+bool is_stopped(const Harbor& harbor);
+
+// Returns 0 if the report does not have this counter.
+std::uint64_t counter(const StatusReport& report, std::string_view name);
+
+// Whether the replica expects to hear `peer`, and does not. Under Raft only the leader hears everybody.
+inline bool misses(const EngineKind& kind, const StatusReport& report, ReplicaId peer) {
+  return report.unheard.contains(peer) && (!kind.needs_a_leader || report.role == kind.leading_role);
+}
+
+struct GroupStatus {
+  std::optional<Chain> later;  // set if the group has moved on; all else is then about its latest configuration
+  std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
+  std::set<ReplicaId> late;                   // may be running, but did not answer in time
+  bool quorum_healthy = false;                // a quorum is up, in one view, neither changing it nor quarantined
+  // `unheard`: replicas that answered and vote, but that more than f others, or Raft's leader, have not heard for some
+  // seconds. `deaf`: replicas that report that they have not heard more than f of those. `out_of_touch`: pairs in which
+  // each replica reports that it does not hear the other. A liar cannot put a correct replica that hears it on any of
+  // these lists.
+  std::set<ReplicaId> unheard, deaf;
+  std::map<ReplicaId, std::set<ReplicaId>> out_of_touch;
+  // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `astray`: replicas whose clocks are so far
+  // from most others that they cannot vote for a primary's proposal, or lead.
+  std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
+  std::map<ReplicaId, std::chrono::milliseconds> astray;  // how far ahead of most other clocks
+  bool follows_any_clock = false;                         // a replica that is astray votes, but does not lead
+
+  // Fills `astray` from `clocks_ahead`. Two clocks may differ by up to `most`.
+  void find_astray(const Quorums& quorums, std::chrono::milliseconds most);
+
+  // Fills `unheard`, `deaf` and `out_of_touch`.
+  void find_apart(const Quorums& quorums);
+  // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
+  std::set<ReplicaId> in_touch(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
+
+  // Returns the replicas that answered and have finished asking whether the group has a history.
+  std::set<ReplicaId> joined() const;
+  // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, unheard,
+  // deaf, astray, or out of disk space.
+  std::set<ReplicaId> voting() const;
+  // How many of the group do not vote.
+  std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
+  // Returns the replicas that a weak quorum reports as proven liars. They may stop voting at any time.
+  std::set<ReplicaId> liars(const Quorums& quorums) const;
+  // Returns the highest slot that a weak quorum, and so at least one correct replica, has reached. Ignores `but`.
+  SequenceNumber reached(const Quorums& quorums, SequenceNumber StatusReport::* by,
+                         std::optional<ReplicaId> but = std::nullopt) const;
+  // Returns the replicas that are far behind a weak quorum. They vote, but the group would have to wait for them.
+  std::set<ReplicaId> behind(const Quorums& quorums) const;
+  // Returns how many more replicas may stop while the group still decides, without relying on liars or on replicas that
+  // are behind. Returns nothing if the group already cannot decide.
+  std::optional<std::uint32_t> spare(const Quorums& quorums) const;
+};
+
+// Returns the name of a client whose key is on this machine. Throws UserError.
+std::string asking_client(const Harbor& harbor);
+
+// Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
+// process is known to be gone (local, no pid) or suspended.
+GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest);
+
+// Polls the group. Each poll connects again, which takes four round trips, so the wait grows after a poll that no
+// quorum answered. `harbor` must outlive this object.
+class GroupWatch {
+ public:
+  explicit GroupWatch(const Harbor& harbor) : harbor_(harbor) {}
+  GroupStatus look();
+
+ private:
+  static constexpr std::chrono::milliseconds kLongest{2000};
+  const Harbor& harbor_;
+  std::chrono::milliseconds patience_{250};
+};
+
+}  // namespace breakwater

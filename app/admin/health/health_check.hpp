@@ -1,0 +1,30 @@
+// Examines a running group: sends it a harmless command, and collects what its replicas say.
+#pragma once
+
+#include "app/admin/health/group_status.hpp"
+
+namespace breakwater {
+
+// What became of a command that the group always refuses: it releases a lease that nobody can hold. It needs a slot and
+// the disks like a booking. A read would not, under Raft.
+enum class Trial { answered, unanswered, not_sent, key_refused };
+
+// Throws UserError.
+Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience);
+
+struct Checkup {
+  Harbor harbor;                        // in the latest configuration
+  std::uint32_t configuration_on_file;  // what cluster.toml said before
+  std::string client;
+  Trial trial;
+  bool has_moved_on = false;                      // a weak quorum executed more slots during the trial
+  GroupStatus group;                              // after the trial, which may still wait in the replicas
+  std::map<ReplicaId, ReplicaProcess> processes;  // of those that did not answer
+  std::set<ReplicaId> listening;                  // those of them whose port is known to be open
+  std::set<ReplicaId> laggards = {};              // more than a second after the trial, they still lacked its slot
+};
+
+// Throws UserError.
+Checkup check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+
+}  // namespace breakwater

@@ -1,0 +1,38 @@
+// Making a harbor.
+#pragma once
+
+#include "sdk/config/user_error.hpp"
+#include "sdk/config/cluster_config.hpp"
+
+namespace breakwater {
+
+inline constexpr std::uint32_t kDefaultDesks = 64;
+
+struct InitArguments {
+  std::string engine;                     // empty: pbft
+  std::optional<std::uint32_t> replicas;  // absent: as many as the engine needs to survive one fault
+  std::uint32_t base_port = 0;            // 0: free ports
+  std::vector<std::string> hosts;
+  std::optional<std::uint32_t> desks;  // absent: 64
+  bool fault_injection = false;
+  std::string_view service = kBookingService;
+};
+
+// The keys of a replica or a client.
+struct NewKeys {
+  SecretKeys secret;
+  PublicKey key;
+  CurvePublicKey curve_key;
+};
+NewKeys new_keys();
+
+// Returns ports that are free on this machine now. Throws UserError.
+std::vector<std::uint16_t> free_ports(std::size_t count);
+
+// Returns the options that contradict the existing harbor, such as "--desks, --hosts".
+std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);
+// Creates the keys, cluster.toml and the directories atomically, and returns the configuration. Refuses to overwrite a
+// harbor. Throws UserError.
+ClusterConfig init_harbor(const std::filesystem::path& dir, InitArguments arguments);
+
+}  // namespace breakwater

@@ -1,0 +1,58 @@
+// A harbor of real processes that a command creates, breaks and inspects.
+#pragma once
+
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/init.hpp"
+
+namespace breakwater {
+
+// An experiment timed out while waiting for a condition, or the user interrupted it. The message is one line.
+struct ExperimentFailed : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+// The harbor of an experiment. Throws UserError, ExperimentFailed.
+Harbor make_harbor(const std::filesystem::path& dir, const InitArguments& init);
+
+// Owns the processes: none outlives it. One thread.
+class LiveGroup {
+ public:
+  // Starts all replicas of a fresh harbor, and waits until each has joined and a quorum works. `most_files` is each
+  // replica's open-file limit; 0 keeps this process's limit. Throws UserError, ExperimentFailed.
+  explicit LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine = {},
+                     std::size_t most_files = 0);
+  // The same, but first creates the harbor, with fault injection.
+  LiveGroup(const std::filesystem::path& dir, const std::string& engine,
+            const std::map<ReplicaId, std::string>& byzantine);
+  ~LiveGroup();
+  LiveGroup(const LiveGroup&) = delete;
+  LiveGroup& operator=(const LiveGroup&) = delete;
+
+  const Harbor& harbor() const { return harbor_; }
+  std::set<ReplicaId> running() const;
+  const std::map<ReplicaId, pid_t>& processes() const { return pids_; }
+
+  GroupStatus status() const;
+  // Waits for a replica that reports that it orders requests. Of several, returns the one in the latest view or term.
+  ReplicaId leader() const;
+  // Waits until all running replicas except `but` are in the same view or term and have executed the same slots.
+  void wait_until_level(const std::set<ReplicaId>& but = {}) const;
+
+  // kill -9; returns when the process is gone.
+  void kill(ReplicaId id);
+  void start(ReplicaId id, const std::string& byzantine = "");
+  void stop_all();
+
+ private:
+  struct Idle {};
+  LiveGroup(Harbor harbor, std::size_t most_files, Idle) : harbor_(std::move(harbor)), most_files_(most_files) {}
+
+  Harbor harbor_;
+  const std::size_t most_files_;
+  std::map<ReplicaId, pid_t> pids_;
+};
+
+// Polls `condition` until it holds. On timeout, throws ExperimentFailed with `what` in the message.
+void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds timeout, const std::string& what);
+
+}  // namespace breakwater

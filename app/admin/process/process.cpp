@@ -1,0 +1,126 @@
+#include "app/admin/process/process.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <fstream>
+
+#include "app/node/os/process_table.hpp"
+
+namespace breakwater {
+
+namespace {
+
+[[noreturn]] void become(const std::vector<std::string>& words, const std::string& log, int input,
+                         std::size_t most_files) noexcept {
+  ::setsid();
+  const rlimit files{most_files, most_files};
+  if (most_files != 0 && ::setrlimit(RLIMIT_NOFILE, &files) != 0) ::_exit(127);
+  const int in = input >= 0 ? input : ::open("/dev/null", O_RDONLY);
+  const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+  if (in < 0 || out < 0) ::_exit(127);
+  ::dup2(in, 0);
+  ::dup2(out, 1);
+  ::dup2(out, 2);
+  ::close_range(3, ~0u, 0);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) {
+    if (::signal(number, SIG_DFL) == SIG_IGN) ::signal(number, SIG_IGN);
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  std::vector<char*> argv;
+  argv.reserve(words.size() + 1);
+  for (const std::string& word : words) argv.push_back(const_cast<char*>(word.c_str()));
+  argv.push_back(nullptr);
+  ::execv(words[0].c_str(), argv.data());
+  ::_exit(127);
+}
+
+// Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
+bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
+  const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
+  if (fd < 0) {  // it is gone, or a sandbox forbids that call
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    while (!is_ending(pid)) {
+      if (std::chrono::steady_clock::now() >= deadline) return false;
+      ::poll(nullptr, 0, 10);
+    }
+    return true;
+  }
+  pollfd item{fd, POLLIN, 0};
+  const bool ended = ::poll(&item, 1, static_cast<int>(std::max<std::int64_t>(0, patience.count()))) > 0;
+  ::close(fd);
+  return ended;
+}
+
+}  // namespace
+
+pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input,
+                    std::size_t most_files) {
+  constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
+  std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
+  if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
+  words.insert(words.begin(), std::move(program));
+  // Until exec, the child has our signal handlers, which would swallow a request to stop. So block signals for now.
+  sigset_t all, before;
+  sigfillset(&all);
+  ::sigprocmask(SIG_SETMASK, &all, &before);
+  const pid_t pid = ::fork();
+  if (pid != 0) ::sigprocmask(SIG_SETMASK, &before, nullptr);
+  if (pid < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
+  if (pid == 0) become(words, log.string(), input, most_files);
+  return pid;
+}
+
+pid_t spawn_replica(const Harbor& harbor, ReplicaId id, const std::string& byzantine, std::size_t most_files) {
+  std::vector<std::string> words = {"replica", "--dir", harbor.dir.string(), "--id", std::to_string(id.value)};
+  if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
+  std::filesystem::create_directories(harbor.replica_dir(id));
+  return spawn_program(std::move(words), harbor.replica_dir(id) / "log", -1, most_files);
+}
+
+bool has_ended(pid_t pid) {
+  const bool ended = wait_for_end(pid, std::chrono::milliseconds(0));
+  if (ended) ::waitpid(pid, nullptr, WNOHANG);  // reap it if it is our child
+  return ended;
+}
+
+std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds patience) {
+  using Clock = std::chrono::steady_clock;
+  for (const pid_t pid : pids) {
+    if (::kill(pid, SIGTERM) != 0 && errno == EPERM) {
+      throw UserError("process " + std::to_string(pid) + " is another user's; stop it as that user");
+    }
+    ::kill(pid, SIGCONT);  // a suspended process could not stop cleanly
+  }
+  const auto deadline = Clock::now() + patience;
+  for (const pid_t pid : pids) {
+    wait_for_end(pid, std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()));
+  }
+  std::erase_if(pids, has_ended);
+  for (const pid_t pid : pids) {
+    ::kill(pid, SIGKILL);
+    wait_for_end(pid, std::chrono::seconds(5));
+    has_ended(pid);
+  }
+  return pids;
+}
+
+std::string last_log_line(const Harbor& harbor, ReplicaId id) {
+  std::ifstream in(harbor.replica_dir(id) / "log");
+  std::string last;
+  for (std::string line; std::getline(in, line);) {
+    if (!line.empty()) last = line;
+  }
+  return last;
+}
+
+}  // namespace breakwater

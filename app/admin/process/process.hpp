@@ -1,0 +1,30 @@
+// Replica processes of a harbor: starting, watching and stopping them.
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// Runs this program in a new session with the arguments `words`. Appends its output to `log` and uses `input` as its
+// stdin (-1 for none). The child inherits no other descriptor. `most_files` is its hard open-file limit; 0 keeps this
+// process's limit. Throws UserError.
+pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input = -1,
+                    std::size_t most_files = 0);
+
+// Runs `replica --dir D --id N ...`, logging to replica-N/log. Throws UserError.
+pid_t spawn_replica(const Harbor& harbor, ReplicaId id, const std::string& byzantine, std::size_t most_files = 0);
+
+// True when the process has ended (a child is reaped).
+bool has_ended(pid_t pid);
+
+// Sends SIGTERM, then SIGKILL to the processes that still run after `patience`. Returns those that it had to kill.
+std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds patience);
+
+// The last line of a replica's log; empty without one.
+std::string last_log_line(const Harbor& harbor, ReplicaId id);
+
+}  // namespace breakwater

@@ -1,0 +1,54 @@
+// Starts a harbor's local replicas, and waits until they work.
+#pragma once
+
+#include <set>
+
+#include "app/admin/health/group_status.hpp"
+
+namespace breakwater {
+
+class StartedReplicas {
+ public:
+  // Also starts the members that left at the last border and still have their keys: they may be the only ones that hold
+  // its slot. Throws UserError when no replica lives on this machine.
+  StartedReplicas(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine);
+  // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
+  void restart_exited();
+  // The replicas that ended since the last call.
+  std::vector<ReplicaId> fallen();
+  bool has_failure() const { return !failed_.empty(); }  // a child was killed or ended with an error, and is not back
+  // Takes over the replicas that another command, such as `group change`, has started.
+  void adopt_restarted();
+  void stop();
+  std::string describe_fall(ReplicaId id) const;
+  std::size_t count() const { return pids_.size() + leavers_.size(); }
+  // What to do when the group does not come up.
+  std::string advice() const;
+  std::optional<ReplicaId> hidden() const { return hidden_; }
+  // True if this command started the replica or found it running.
+  bool runs(ReplicaId id) const { return pids_.contains(id) || ran_.contains(id); }
+
+ private:
+  static bool is_absent(ReplicaProcess process);
+
+  const Harbor& harbor_;
+  std::set<ReplicaId> local_, ran_, failed_;
+  std::map<ReplicaId, pid_t> pids_;
+  std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is no fall
+  std::optional<ReplicaId> hidden_;     // an unknown process listens on this replica's port
+};
+
+// Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A
+// replica needs a moment to learn that it must refuse to start. A new Raft group needs all its members until its first
+// election.
+void wait_for_the_rest(const Harbor& harbor, StartedReplicas& started, std::vector<std::string>& falls);
+
+// Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `falls`. If there are
+// too many, it stops everything that it started and throws UserError.
+bool wait_for_quorum(const Harbor& harbor, StartedReplicas& started, std::chrono::milliseconds timeout,
+                     std::vector<std::string>& falls);
+
+// A replica reads its whole store before it works. All do so at once, perhaps from one slow disk.
+std::uint32_t seconds_to_read_stores(const Harbor& harbor);
+
+}  // namespace breakwater

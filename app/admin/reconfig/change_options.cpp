@@ -1,0 +1,215 @@
+#include "app/admin/reconfig/change_options.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "crypto/digest.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
+#include "app/admin/process/hosts.hpp"
+#include "app/admin/init.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+#include "app/admin/stores/proof_file.hpp"
+#include "sdk/config/key_files.hpp"
+#include "app/node/os/process_table.hpp"
+
+namespace breakwater {
+
+namespace {
+
+std::optional<std::uint64_t> whole_number(std::string_view text) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
+}
+
+class Sketcher {
+ public:
+  explicit Sketcher(const Harbor& harbor)
+      : harbor_(harbor), sketch_{harbor.config.chain().latest().name, harbor.config.present(), {}} {
+    ++next_.number;
+    for (auto& [id, member] : next_.replicas)
+      member = {id, member.host, member.replica_port, member.client_port, {}, {}};
+  }
+
+  Sketch draw(const Wishes& wishes) {
+    for (const std::uint32_t id : wishes.remove) next_.replicas.erase(once("--remove", id));
+    for (const std::uint32_t id : wishes.rotate) once("--rotate", id);  // every change gives all members new keys
+    for (const std::string& file : wishes.requests) take_request(file);
+    for (const std::string& text : wishes.move) move(text);
+    for (const std::uint32_t id : wishes.replace) replace(member("--replace", id));
+    for (const std::string& text : wishes.add) add(text);
+    if (!wishes.engine.empty()) change_engine(wishes.engine);
+    for (const std::string& text : wishes.set) set(text);
+    for (const std::uint32_t id : wishes.absent) {
+      if (!next_.replicas.contains(ReplicaId(id)))
+        throw UserError("--absent " + std::to_string(id) + ": it will not be a member");
+    }
+    if (wishes.lead) next_.first = member("lead", *wishes.lead);
+    else if (!next_.replicas.empty()) next_.first = next_.replicas.begin()->first;
+    constexpr std::uint32_t kTicksOfSkew = 4;  // a replica reads its clock once a tick
+    if (!wishes.set.empty() && next_.protocol.max_clock_skew_ms < kTicksOfSkew * next_.protocol.tick_ms) {
+      throw refused("max_clock_skew_ms must be at least four times tick_ms; nothing was changed");
+    }
+    if (const auto fault = fault_in(next_)) throw refused(*fault + "; nothing was changed");
+    if (const std::string why = misfit(next_, harbor_.config.limits); !why.empty()) throw refused(why);
+    return sketch_;
+  }
+
+ private:
+  ReplicaId member(const std::string& option, std::uint64_t id) const {
+    const ReplicaId named(static_cast<std::uint32_t>(std::min<std::uint64_t>(id, kMostReplicas)));
+    if (harbor_.config.member(named) != nullptr) return named;
+    throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(harbor_.config) +
+                    "; name one of them");
+  }
+  ReplicaId once(const std::string& option, std::uint64_t id) {
+    if (!named_.insert(member(option, id)).second) {
+      throw UserError(option + " " + std::to_string(id) + ": this command names that replica twice");
+    }
+    return member(option, id);
+  }
+
+  void take_request(const std::string& file) {
+    const Member asking = read_member_request(file, harbor_);
+    if (!named_.insert(asking.id).second)
+      throw UserError(file + ": this command names replica " + std::to_string(asking.id.value) + " twice");
+    next_.replicas[asking.id] = asking;
+  }
+
+  void replace(ReplicaId id) {
+    if (!next_.replicas.contains(id))
+      throw UserError("--replace " + std::to_string(id.value) + ": this command removes that replica");
+    if (next_.replicas.at(id).is_vacant()) sketch_.fresh.insert(id);  // otherwise its request brought the keys
+  }
+
+  // A replica that stays on its machine keeps its store.
+  void move(const std::string& text) {
+    const std::size_t equals = text.find('=');
+    const auto number = equals == std::string::npos ? std::nullopt : whole_number(text.substr(0, equals));
+    if (!number) throw UserError("--move '" + text + "': write it as ID=HOST[:PORT]");
+    const ReplicaId id = once("--move", *number);
+    const Member from = next_.replicas.at(id), to = address(id, text.substr(equals + 1), "--move");
+    const bool stays = from.host == to.host || (is_local(from.host) && is_local(to.host));
+    if (!stays) sketch_.fresh.insert(id);
+    next_.replicas[id] = to;
+  }
+
+  void add(const std::string& text) {
+    const ReplicaId id = unused_id();
+    next_.replicas[id] = address(id, text, "--add");
+    sketch_.fresh.insert(id);
+  }
+
+  Member address(ReplicaId id, const std::string& text, const std::string& option) const {
+    Harbor with_next = harbor_;
+    for (const auto& [other, entry] : next_.replicas) with_next.config.replicas[other] = entry;
+    return address_of(with_next, id, text, option);
+  }
+
+  // It prefers an id that no replica has had, so that an id in an old log means one machine.
+  ReplicaId unused_id() const {
+    const Chain chain = harbor_.config.chain();
+    std::optional<ReplicaId> used_before;
+    for (ReplicaId id; id.value < kMostReplicas; id = id.next()) {
+      const bool is_a_reader =
+          running_replica(harbor_.dir, id.value) && KeyFiles(harbor_.replica_dir(id)).spares().empty();
+      if (next_.replicas.contains(id) || harbor_.config.member(id) != nullptr || is_a_reader) continue;
+      if (std::ranges::none_of(chain.eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; }))
+        return id;
+      if (!used_before) used_before = id;
+    }
+    if (!used_before) throw refused("a group has at most " + std::to_string(kMostReplicas) + " replicas");
+    return *used_before;
+  }
+
+  void change_engine(const std::string& engine) {
+    if (engine_kind(engine) == nullptr) throw UserError("--engine " + engine + ": it must be " + engine_names());
+    next_.engine = engine;
+    for (const Setting& setting : all_settings()) {
+      if (!setting.is_for(engine)) setting.set(next_.protocol, setting.get({}));
+    }
+  }
+
+  void set(const std::string& text) {
+    const std::size_t equals = text.find('=');
+    const std::string name = text.substr(0, equals);
+    const auto may_be_set = [&](const Setting& s) { return s.is_for(next_.engine) && s.name != "lowest_request"; };
+    const auto setting = std::ranges::find(all_settings(), name, &Setting::name);
+    if (equals == std::string::npos || setting == all_settings().end() || !may_be_set(*setting)) {
+      std::string names;
+      for (const Setting& s : all_settings()) names += may_be_set(s) ? " " + std::string(s.name) : "";
+      throw UserError("--set '" + text + "': write NAME=VALUE; a " + next_.engine + " group has these names:" + names);
+    }
+    const auto value = whole_number(text.substr(equals + 1));
+    if (!value || *value < setting->low || *value > setting->high)
+      throw UserError("--set " + name + " " + setting->range());
+    setting->set(next_.protocol, *value);
+  }
+
+  const Harbor& harbor_;
+  Sketch sketch_;
+  Configuration& next_ = sketch_.next;
+  std::set<ReplicaId> named_;
+};
+
+}  // namespace
+
+Digest Wishes::digest() const {
+  Writer out;
+  for (const auto* texts : {&add, &move, &set}) {
+    out.u64(texts->size());
+    for (const std::string& text : *texts) out.text(text);
+  }
+  // By content: a host's next request may come under the same name, and another operator may keep it under another.
+  constexpr std::size_t kLongestRequest = 1024;
+  out.u64(requests.size());
+  for (const std::string& file : requests)
+    out.fixed(hash("request", read_proof_file(file, kLongestRequest).value_or(Bytes())));
+  for (const auto* ids : {&remove, &replace, &rotate}) {
+    out.u64(ids->size());
+    for (const std::uint32_t id : *ids) out.u32(id);
+  }
+  return hash("wishes", out.text(engine).text(rules).u32(lead.value_or(kMostReplicas)).take());
+}
+
+Sketch sketch_of(const Harbor& harbor, const Wishes& wishes) { return Sketcher(harbor).draw(wishes); }
+
+Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, const std::string& option) {
+  const std::size_t colon = is_host(text) ? std::string::npos : text.rfind(':');
+  std::string host = text.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const auto port = colon == std::string::npos ? std::nullopt : whole_number(text.substr(colon + 1));
+  if (!is_host(host) || (colon != std::string::npos && (!port || *port == 0 || *port >= UINT16_MAX))) {
+    throw UserError(option + " '" + text + "': write HOST or HOST:PORT, with a port from 1 to 65534");
+  }
+  const auto at = [&](std::uint64_t first, std::uint64_t second) {
+    return Member{id, host, static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(second), {}, {}};
+  };
+  if (port) return at(*port, *port + 1);
+  const auto is_taken = [&](const Member& m) {
+    return std::ranges::any_of(harbor.config.replicas, [&](const auto& entry) {
+      const Member& other = entry.second;
+      const std::set ports{other.replica_port, other.client_port};
+      return other.host == host && (ports.contains(m.replica_port) || ports.contains(m.client_port));
+    });
+  };
+  const Member& like =
+      harbor.config.member(id) != nullptr ? *harbor.config.member(id) : harbor.config.replicas.begin()->second;
+  Member member = at(like.replica_port, like.client_port);
+  const bool shares_machine = is_local(host) && std::ranges::any_of(harbor.config.replicas, [](const auto& entry) {
+                                return is_local(entry.second.host);
+                              });
+  const std::string taken = option + " " + text + ": that host has a replica already; write HOST:PORT";
+  for (bool is_first = shares_machine; is_first || is_taken(member); is_first = false) {
+    if (!is_local(host)) throw UserError(taken);
+    const std::vector<std::uint16_t> ports = free_ports(2);
+    member = at(ports[0], ports[1]);
+  }
+  return member;
+}
+
+bool lives_here(const Harbor& harbor, const Member& member) {
+  return is_local(member.host) && std::filesystem::exists(harbor.replica_dir(member.id));
+}
+
+}  // namespace breakwater

@@ -1,0 +1,36 @@
+// Turns what an operator asks for into a sketch of the next configuration. It changes nothing.
+#pragma once
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// The options of `group change`.
+struct Wishes {
+  std::vector<std::string> add, move, set, requests;
+  std::vector<std::uint32_t> remove, replace, rotate, absent;
+  std::string engine, rules;
+  std::optional<std::uint32_t> lead;
+
+  bool operator==(const Wishes&) const = default;
+  // Equal for the same command. It leaves out `absent`, which an operator may add to go on.
+  Digest digest() const;
+};
+
+struct Sketch {
+  Digest ends;                // the name of the present configuration
+  Configuration next;         // with keys only for the members that sent a request
+  std::set<ReplicaId> fresh;  // members that begin in a new directory, with keys that this machine makes
+};
+
+// Throws UserError for a wrong option, and NotDone for a configuration that cannot run.
+Sketch sketch_of(const Harbor& harbor, const Wishes& wishes);
+
+// Parses HOST[:PORT]. The clients' port follows the replicas' port. Without a port, it takes free ones on this machine,
+// and those of a present member on another. `option` is for the error.
+Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, const std::string& option);
+
+// Whether this machine holds the directory that the member runs from.
+bool lives_here(const Harbor& harbor, const Member& member);
+
+}  // namespace breakwater

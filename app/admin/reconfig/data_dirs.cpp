@@ -1,0 +1,102 @@
+#include "app/admin/reconfig/data_dirs.hpp"
+
+#include <cstring>
+
+#include "app/admin/reconfig/operator_session.hpp"
+#include "app/admin/ownership.hpp"
+#include "app/admin/process/process.hpp"
+#include "app/admin/reconfig/change_options.hpp"
+#include "app/node/startup/former_stores.hpp"
+#include "sdk/config/key_files.hpp"
+#include "app/node/os/process_table.hpp"
+#include "store/lmdb/salvage.hpp"
+
+namespace breakwater {
+
+namespace {
+// A command may have waited long for its group. Meanwhile the harbor may have been moved, and another put in its place.
+KeyFiles keys_to_change(const Harbor& harbor, const std::filesystem::path& directory) {
+  open_again(harbor);
+  return KeyFiles(directory);
+}
+}  // namespace
+
+PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& directory) {
+  const auto keys = keys_to_change(harbor, directory).next_or_new(harbor.config.chain());
+  if (!keys) throw UserError(keys.error());
+  return keys->public_keys();
+}
+
+PublicKeys new_keys_in(const Harbor& harbor, const std::filesystem::path& directory) {
+  const auto keys = keys_to_change(harbor, directory).make_spare();
+  if (!keys) throw UserError(keys.error());
+  return keys->public_keys();
+}
+
+// The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
+std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place) {
+  const std::filesystem::path home = harbor.replica_dir(id);
+  KeyFiles keys = keys_to_change(harbor, home);
+  if (const auto pid = running_replica(harbor.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
+  wait_for_predecessor(harbor.dir, id.value);
+  if (!std::filesystem::exists(home)) return std::nullopt;
+  for (const SecretKeys& spare : keys.spares()) {
+    if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
+  }
+  if (const auto erased = keys.erase_current(); !erased) throw UserError(erased.error());
+  const std::filesystem::path store = home / "store";
+  if (!std::filesystem::exists(store) || std::filesystem::is_empty(store)) {
+    end_doubt(store);
+    return std::nullopt;
+  }
+  if (place.empty()) place = place_for_former_store(home);
+  std::error_code error;
+  std::filesystem::rename(store, place, error);
+  if (error)
+    throw UserError(store.string() + " cannot be put aside: " + error.message() + "; empty it, and run this again");
+  sync_directory(home);
+  end_doubt(store);
+  return place;
+}
+
+Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost) {
+  const std::string name = "replica " + std::to_string(id.value);
+  const Member* const present = harbor.config.member(id);
+  if (address.empty() && present == nullptr)
+    throw UserError(name + " is no member yet; say where it will listen, with --host");
+  Member member = address.empty() ? *present : address_of(harbor, id, address, "--host");
+  if (is_lost) clear_home(harbor, id);
+  KeyFiles files(harbor.replica_dir(id));
+  if (const std::optional<SecretKeys> current = files.current()) {
+    if (running_replica(harbor.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
+      throw UserError(name +
+                      " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
+    }
+    if (harbor.config.chain().era_with(current->public_keys().curve_key) == nullptr) {
+      throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
+    }
+    for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
+      if (present != nullptr && present->keys() == spare.public_keys()) continue;
+      if (const auto erased = files.erase(spare); !erased) throw UserError(erased.error());
+    }
+    if (const auto erased = files.erase_current(); !erased)
+      throw UserError(erased.error());  // of an ended configuration
+  }
+  const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
+  member.key = keys.key;
+  member.curve_key = keys.curve_key;
+  return member;
+}
+
+HarborLock::HarborLock(const std::filesystem::path& dir) {
+  open_harbor(dir);
+  if (const int error = become_owner_of(dir); error != 0) {
+    throw UserError("cannot act as the owner of " + dir.string() + ": " + std::strerror(error) +
+                    "; run this as that user, as with 'runuser -u'");
+  }
+  if (!lock_.emplace(dir / kKeysLock).take()) {
+    throw refused("another command is changing this harbor; see 'breakwater group show' when it has ended");
+  }
+}
+
+}  // namespace breakwater

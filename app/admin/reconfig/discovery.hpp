@@ -1,0 +1,15 @@
+// Asks the group as a guest, because a running group may no longer take the keys that are on this machine.
+#pragma once
+
+#include "app/admin/reconfig/operator_session.hpp"
+
+namespace breakwater {
+
+// Whether a quorum votes, or the group has gone on to a later configuration. That one is written to cluster.toml.
+bool answers_a_guest(const Harbor& harbor, std::chrono::milliseconds patience);
+
+// Replicas are silent towards keys that no longer count. If that is why the console hears nothing, this says what to
+// do.
+std::optional<std::string> why_unheard(Console& console);
+
+}  // namespace breakwater

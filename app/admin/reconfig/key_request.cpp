@@ -1,0 +1,104 @@
+#include "app/admin/reconfig/key_request.hpp"
+
+#include <charconv>
+#include <sstream>
+
+#include "crypto/digest.hpp"
+#include "app/admin/stores/proof_file.hpp"
+
+namespace breakwater {
+
+namespace {
+
+void write_lines(const std::filesystem::path& file, const Harbor& harbor, const std::string& who,
+                 const PublicKeys& keys) {
+  const std::string text = "breakwater-request 1\ncluster " + to_hex(harbor.config.cluster.view()) + "\n" + who +
+                           "\nkey " + to_hex(keys.key.view()) + "\ncurve_key " + to_hex(keys.curve_key.view()) + "\n";
+  if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
+}
+
+// The file comes from a host that may lie. So it must be exactly what write_lines() makes.
+class RequestLines {
+ public:
+  RequestLines(const std::filesystem::path& file, const Harbor& harbor, std::string maker)
+      : file_(file.string()), maker_(std::move(maker)) {
+    constexpr std::size_t kLongest = 1024;
+    const auto bytes = read_proof_file(file, kLongest);
+    if (!bytes) throw UserError(file_ + ": " + bytes.error());
+    in_.str(std::string(bytes->begin(), bytes->end()));
+    if (text("breakwater-request") != "1") fail();
+    if (text("cluster") != to_hex(harbor.config.cluster.view())) {
+      throw UserError(file_ + " is a request to another group; give its host this group's cluster.toml");
+    }
+  }
+
+  std::string text(const std::string& name) {
+    std::string line;
+    const auto is_plain = [](char c) { return c >= ' ' && c <= '~'; };
+    if (!std::getline(in_, line) || !line.starts_with(name + " ") || !std::ranges::all_of(line, is_plain)) fail();
+    return line.substr(name.size() + 1);
+  }
+  std::uint16_t number(const std::string& name) {
+    const std::string digits = text(name);
+    std::uint16_t value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    if (std::to_string(value) != digits) fail();
+    return value;
+  }
+  PublicKeys last_lines() {
+    const std::optional<Bytes> key = from_hex(text("key")), curve_key = from_hex(text("curve_key"));
+    if (!key || !curve_key || key->size() != curve_key->size() || in_.peek() != EOF) fail();
+    const Bytes both = Writer().raw(*key).raw(*curve_key).take();
+    Reader in(both);
+    const PublicKeys keys = decode_public_keys(in);
+    if (!in.finished() || keys.key.is_zero() || keys.curve_key.is_zero()) fail();
+    return keys;
+  }
+
+ private:
+  [[noreturn]] void fail() const {
+    throw UserError(file_ + " is not a file that 'breakwater " + maker_ + " request' made");
+  }
+
+  std::string file_, maker_;
+  std::istringstream in_;
+};
+
+}  // namespace
+
+void write_request(const std::filesystem::path& file, const Harbor& harbor, const Member& m) {
+  write_lines(file, harbor,
+              "replica " + std::to_string(m.id.value) + "\nhost " + m.host + "\nreplica_port " +
+                  std::to_string(m.replica_port) + "\nclient_port " + std::to_string(m.client_port),
+              m.keys());
+}
+
+void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client,
+                   const PublicKeys& keys) {
+  write_lines(file, harbor, "client " + client, keys);
+}
+
+Member read_member_request(const std::filesystem::path& file, const Harbor& harbor) {
+  RequestLines in(file, harbor, "group");
+  Member member{
+      ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
+  const PublicKeys keys = in.last_lines();
+  member.key = keys.key;
+  member.curve_key = keys.curve_key;
+  return member;
+}
+
+PublicKeys read_client_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client) {
+  RequestLines in(file, harbor, "client");
+  const std::string name = in.text("client");
+  if (name != client) throw UserError(file.string() + " is a request for the client " + name + ", not for " + client);
+  return in.last_lines();
+}
+
+std::string fingerprint(const PublicKeys& keys) {
+  Writer out;
+  encode(out, keys);
+  return to_hex(hash("fingerprint", out.take()).view().first(12));
+}
+
+}  // namespace breakwater

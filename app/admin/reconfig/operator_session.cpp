@@ -1,0 +1,147 @@
+#include "app/admin/reconfig/operator_session.hpp"
+
+#include <algorithm>
+
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+
+namespace breakwater {
+
+namespace {
+
+std::string in_words(GroupReason reason) {
+  switch (reason) {
+    case GroupReason::not_permitted: return "only an operator may do that; name one with --as";
+    case GroupReason::superseded: return kAnotherCameFirst;
+    case GroupReason::cannot_start: return "that configuration cannot start";
+    case GroupReason::key_taken: return "a replica or a client has these keys already; make new ones";
+    case GroupReason::name_taken: return "a client has or had this name; choose another";
+    case GroupReason::unknown_client: return "no client of this name is in use";
+    case GroupReason::too_many_clients: return "the group has as many clients or keys as it can hold";
+    case GroupReason::too_few_operators: return "fewer operators would be left than operators_needed; add one first";
+    default: return std::string(name_of(reason));
+  }
+}
+
+}  // namespace
+
+std::string short_name(const Proposal& proposal) { return to_hex(digest_of(proposal).view().first(16)); }
+
+std::optional<PublicKeys> client_keys_in(const Proposal& proposal) {
+  if (const auto* add = std::get_if<AddClient>(&proposal)) return add->keys;
+  if (const auto* rotate = std::get_if<RotateClient>(&proposal)) return rotate->keys;
+  return std::nullopt;
+}
+
+std::string describe_with_keys(const Proposal& proposal) {
+  const std::optional<PublicKeys> keys = client_keys_in(proposal);
+  return describe(proposal) + (keys ? " (fingerprint " + fingerprint(*keys) + ")" : "");
+}
+
+Console::Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress)
+    : harbor_(std::move(harbor)),
+      client_(harbor_, client, nullptr, HarborClient::kOne),
+      timeout_(timeout),
+      progress_(progress) {
+  client_.client().on_report = [this](ReplicaId from, const GroupReport& report) {
+    if (on_report) on_report(from, report);
+  };
+}
+
+void Console::wait(std::chrono::milliseconds time) {
+  pump({&client_}, time);
+  if (chain().latest().configuration.number != harbor_.config.number) harbor_.config.move_to(chain());
+}
+
+Console::Ordered Console::order(const GroupCommand& command) {
+  std::optional<Outcome> outcome;
+  client_.submit({encode(command)}, timeout_, [&](const Outcome& answer) { outcome = answer; });
+  while (!outcome) wait(std::chrono::milliseconds(2));
+  if (outcome->status == ReplyStatus::key_refused) throw refused("the group no longer takes the key of " + name());
+  const bool has_run = outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
+  const std::optional<GroupResult> result = has_run ? decode_group_result(outcome->results[0]) : std::nullopt;
+  if (result) return {*result, outcome->sequence};
+  throw NotDone(NotDone::Because::no_quorum,
+                "no quorum answered in time, so the outcome is unknown; see 'breakwater status', "
+                "and run the same command again");
+}
+
+void Console::approve(const Proposal& proposal) {
+  if (!approve_unless_ended(proposal)) throw refused(describe(proposal) + ": " + kAnotherCameFirst);
+}
+
+bool Console::approve_unless_ended(const Proposal& proposal) {
+  const GroupResult result = order(Approve{proposal}).result;
+  if (result.reason == GroupReason::none) return true;
+  if (result.reason == GroupReason::configuration_ended) return false;
+  if (result.reason != GroupReason::approvals_missing)
+    throw refused(describe(proposal) + ": " + in_words(result.reason));
+  throw NotDone(NotDone::Because::waits_for_operators,
+                describe_with_keys(proposal) + ": " + std::to_string(result.approvals) + " of " +
+                    std::to_string(harbor_.config.protocol.operators_needed) +
+                    " operators have approved; the next one runs: " +
+                    command_for(harbor_.dir, "group approve " + short_name(proposal) + " --as NAME"));
+}
+
+void Console::send(ReplicaId to, const GroupQuestion& question) {
+  client_.transport().send(to, encode_chain_frame(question));
+}
+
+GroupReports Console::ask(const GroupQuestion& question, std::chrono::milliseconds patience) {
+  constexpr std::chrono::milliseconds kForTheRest{1500}, kBetweenQuestions{500};
+  GroupReports reports;
+  on_report = [&](ReplicaId from, const GroupReport& report) { reports[from] = report; };
+  std::set<ReplicaId> awaited;
+  std::uint32_t asked_in = 0;
+  Clock::time_point deadline = Clock::now() + patience, next_question;
+  for (Clock::time_point now = Clock::now(); now < deadline; now = Clock::now()) {
+    const Quorums quorums = harbor_.quorums();
+    if (std::exchange(asked_in, harbor_.config.number) != harbor_.config.number) {
+      reports.clear();
+      awaited.clear();
+      next_question = now;
+      for (const auto& [id, member] : harbor_.config.replicas) {
+        if (!member.is_vacant() && process_of(harbor_, member) != ReplicaProcess::gone) awaited.insert(id);
+      }
+    }
+    std::erase_if(awaited, [&](ReplicaId id) { return reports.contains(id); });
+    if (awaited.empty()) break;
+    if (reports.size() >= quorums.quorum) deadline = std::min(deadline, now + kForTheRest);
+    if (now >= next_question) {
+      for (const ReplicaId id : awaited) send(id, question);
+      next_question = now + kBetweenQuestions;
+    }
+    wait(std::chrono::milliseconds(5));
+  }
+  on_report = nullptr;
+  return reports;
+}
+
+// Correct members may differ for a moment, so it asks again. The report that is furthest wins.
+std::optional<GroupReport> Console::believed(std::chrono::milliseconds patience, GroupReports* all) {
+  for (const auto deadline = Clock::now() + patience; Clock::now() < deadline; wait(std::chrono::milliseconds(50))) {
+    const GroupReports reports = ask({.with_clients = true}, patience);
+    if (all != nullptr) *all = reports;
+    if (reports.size() < harbor_.quorums().weak) break;
+    const GroupReport* best = nullptr;
+    for (const auto& [id, report] : reports) {
+      const auto witnesses = std::ranges::count_if(reports, [&](const auto& other) {
+        const GroupReport& r = other.second;
+        return r.votes && r.executed >= report.executed && r.affairs == report.affairs && r.clients == report.clients;
+      });
+      if (witnesses >= harbor_.quorums().weak && (best == nullptr || report.executed > best->executed)) best = &report;
+    }
+    if (best == nullptr) continue;
+    merge(harbor_.config.clients, best->clients);
+    return *best;
+  }
+  return std::nullopt;
+}
+
+void Console::save(const Clients& clients) {
+  merge(harbor_.config.clients, clients);
+  const auto saved = update_cluster_config(harbor_.cluster_file(), chain(), harbor_.config.clients);
+  if (!saved) progress_ << "breakwater: " << saved.error().message << "\n";
+}
+
+}  // namespace breakwater

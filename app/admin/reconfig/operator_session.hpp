@@ -1,0 +1,74 @@
+// An operator's connection to the group: it gives orders, and asks the members about the group's affairs.
+#pragma once
+
+#include <ostream>
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// Why a command about the group did not get done, as one line.
+struct NotDone : std::runtime_error {
+  enum class Because : std::uint8_t { refused, waits_for_operators, no_quorum };
+  NotDone(Because cause, const std::string& line) : std::runtime_error(line), because(cause) {}
+  Because because;
+};
+inline NotDone refused(const std::string& line) { return {NotDone::Because::refused, line}; }
+inline constexpr const char* kAnotherCameFirst =
+    "another operator's change came first, and this one was not made; see 'breakwater group show'";
+
+using GroupReports = std::map<ReplicaId, GroupReport>;
+
+// Functions throw NotDone or UserError. `progress` must outlive it.
+class Console {
+ public:
+  using Clock = Client::Clock;
+  // `timeout` limits each step that waits for the group.
+  Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress);
+
+  // Its configuration is the latest one that the console has heard of.
+  const Harbor& harbor() const { return harbor_; }
+  const Chain& chain() const { return client_.chain(); }
+  const std::string& name() const { return client_.name(); }
+  std::chrono::milliseconds timeout() const { return timeout_; }
+  std::ostream& progress() { return progress_; }
+
+  struct Ordered {
+    GroupResult result;
+    SequenceNumber slot;
+  };
+  Ordered order(const GroupCommand& command);
+  // Returns once the proposal is in effect.
+  void approve(const Proposal& proposal);
+  // The same, but returns false if the configuration ends before that.
+  bool approve_unless_ended(const Proposal& proposal);
+
+  // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
+  // a quorum has, or after `patience`.
+  GroupReports ask(const GroupQuestion& question, std::chrono::milliseconds patience);
+  // Returns the clients and the affairs that a weak quorum reports, and keeps the clients. Nothing if none agree.
+  std::optional<GroupReport> believed(std::chrono::milliseconds patience, GroupReports* all = nullptr);
+  // Like ask(), but it does not wait. The answers come to `on_report` during wait().
+  void send(ReplicaId to, const GroupQuestion& question);
+  std::function<void(ReplicaId, const GroupReport&)> on_report;
+  void wait(std::chrono::milliseconds time);
+
+  // Writes to cluster.toml what the console has learned, and these clients.
+  void save(const Clients& clients = {});
+
+ private:
+  Harbor harbor_;
+  HarborClient client_;
+  std::chrono::milliseconds timeout_;
+  std::ostream& progress_;
+};
+
+// The first digits of a proposal's digest, which `group approve` takes. They are 128 bits, so that nobody can cheaply
+// make two proposals of one name, and swap them after another operator has read the first.
+std::string short_name(const Proposal& proposal);
+// The keys that the proposal gives a client, if it does.
+std::optional<PublicKeys> client_keys_in(const Proposal& proposal);
+// Like describe(), with the fingerprint of those keys.
+std::string describe_with_keys(const Proposal& proposal);
+
+}  // namespace breakwater

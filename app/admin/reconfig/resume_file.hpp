@@ -1,0 +1,30 @@
+// What a command has decided so far. With it, the same command goes on after an interruption: with the same ids, ports
+// and keys, and never a second time.
+#pragma once
+
+#include <filesystem>
+
+#include "core/bytes.hpp"
+
+namespace breakwater {
+
+class Note {
+ public:
+  // `wishes` is the digest of what the command was asked to do.
+  Note(std::filesystem::path file, const Digest& wishes) : file_(std::move(file)), wishes_(wishes) {}
+  const std::filesystem::path& file() const { return file_; }
+
+  // Empty if there is no note, or if it is about other wishes.
+  Bytes read() const;
+  // Replaces the note in one step. Throws UserError.
+  void write(ByteView content) const;
+  void remove() const { std::filesystem::remove(file_); }
+  // The caller guarantees that the note exists.
+  std::filesystem::file_time_type::duration age() const;
+
+ private:
+  std::filesystem::path file_;
+  Digest wishes_;
+};
+
+}  // namespace breakwater

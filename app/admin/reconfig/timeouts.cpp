@@ -1,0 +1,54 @@
+#include "app/admin/reconfig/timeouts.hpp"
+
+#include <algorithm>
+
+#include "app/admin/reconfig/operator_session.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// An election or a view change is several writes and messages in a row.
+constexpr std::uint64_t kStepsInATimeout = 3;
+
+// What the best quorum needs. So a liar can block a change only if the group depends on it anyway.
+std::uint64_t need_of_quorum(std::vector<std::uint64_t> values, std::size_t quorum) {
+  std::ranges::sort(values);
+  return values.empty() ? 0 : values[std::min(quorum, values.size()) - 1];
+}
+
+}  // namespace
+
+void expect_timeouts_to_fit(const Configuration& present, const Configuration& next, const GroupStatus& status) {
+  const std::uint32_t quorum = next.quorums().quorum;
+  std::set<ReplicaId> staying = status.voting();
+  std::erase_if(staying, [&](ReplicaId id) { return next.member(id) == nullptr || !status.clocks_ahead.contains(id); });
+  std::vector<std::uint64_t> steps_ms, skews_ms;
+  for (const ReplicaId id : staying) {
+    const StatusReport& report = status.reports.at(id);
+    std::vector<std::uint64_t> trips_us, apart_ms;
+    for (const ReplicaId peer : staying) {
+      trips_us.push_back(counter(report, "round_trip_us_to_" + std::to_string(peer.value)));
+      apart_ms.push_back(std::chrono::abs(status.clocks_ahead.at(peer) - status.clocks_ahead.at(id)).count());
+    }
+    // TCP sees only the way to the next proxy. An echo goes all the way.
+    const std::uint64_t trip_us = std::max(need_of_quorum(trips_us, quorum), counter(report, "quorum_round_trip_us"));
+    steps_ms.push_back(counter(report, "store_sync_lately_us") / 1000 + trip_us / 1000);
+    skews_ms.push_back(need_of_quorum(apart_ms, quorum));
+  }
+  const std::uint64_t step_ms = need_of_quorum(steps_ms, quorum), skew_ms = need_of_quorum(skews_ms, quorum);
+  for (const Setting& setting : all_settings()) {
+    const bool is_skew = setting.name == "max_clock_skew_ms";
+    if (!is_skew && setting.name != "election_timeout_ms" && setting.name != "view_change_timeout_cap_ms") continue;
+    const std::uint64_t value = setting.get(next.protocol),
+                        least = kStepsInATimeout * step_ms + (is_skew ? skew_ms : 0);
+    const bool is_known_to_work = setting.is_for(present.engine) && value >= setting.get(present.protocol);
+    if (!setting.is_for(next.engine) || is_known_to_work || value >= least) continue;
+    throw refused(std::string(setting.name) + " = " + std::to_string(value) +
+                  " could stop the group: a write and a round trip take " + std::to_string(step_ms) + " ms here" +
+                  (is_skew ? ", and clocks differ by " + std::to_string(skew_ms) + " ms" : "") + "; give at least " +
+                  std::to_string(least) + ". Nothing was changed");
+  }
+}
+
+}  // namespace breakwater

@@ -1,0 +1,49 @@
+#include "app/admin/stores/isolated_read.hpp"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <cstdlib>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include "sdk/config/user_error.hpp"
+#include "core/assert.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::array kOfReading{SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL};
+
+void become_reader(pid_t parent) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent) ::_exit(EXIT_FAILURE);
+  const rlimit no_core{0, 0};
+  ::setrlimit(RLIMIT_CORE, &no_core);
+}
+
+}  // namespace
+
+void go_on_apart() {
+  const pid_t self = ::getpid();
+  const pid_t child = ::fork();
+  if (child < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
+  if (child == 0) return become_reader(self);
+  int ended = 0;
+  while (::waitpid(child, &ended, 0) < 0) BW_ASSERT(errno == EINTR);
+  if (WIFEXITED(ended)) ::_exit(WEXITSTATUS(ended));
+  const int deadly = WTERMSIG(ended);
+  if (std::ranges::find(kOfReading, deadly) == kOfReading.end()) {  // it was killed: die of the same signal
+    ::signal(deadly, SIG_DFL);
+    ::raise(deadly);
+  }
+  throw UserError("a store changed while it was read, or its disk fails (signal " + std::to_string(deadly) +
+                  "); copy the harbor, and run this again with --dir COPY");
+}
+
+}  // namespace breakwater

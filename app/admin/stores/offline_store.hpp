@@ -1,0 +1,21 @@
+// Checks the store of a stopped replica before anything in it is trusted.
+#pragma once
+
+#include <set>
+
+#include "sdk/config/cluster_dir.hpp"
+#include "store/lmdb/lmdb_check.hpp"
+
+namespace breakwater {
+
+// Throws UserError for a replica that is not one of Harbor::homes().
+ReplicaId known_replica(const Harbor& harbor, std::uint32_t id);
+// Throws UserError if the replica runs.
+void expect_stopped(const Harbor& harbor, ReplicaId id);
+// Throws UserError for a replica that the harbor does not have, or that runs.
+ReplicaId stopped_replica(const Harbor& harbor, std::uint32_t id);
+
+// Checks the store's pages and values (store/lmdb/store_guard.hpp). Throws UserError if there is no store.
+FileCheck check_offline(const Harbor& harbor, ReplicaId id);
+
+}  // namespace breakwater

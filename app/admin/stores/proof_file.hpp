@@ -1,0 +1,26 @@
+// Reads and writes evidence and receipt files, always completely or not at all.
+#pragma once
+
+#include <expected>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include "core/bytes.hpp"
+
+namespace breakwater {
+
+// The error says briefly why the file cannot be read, or that it is longer than `max` bytes. Reading stops at that
+// limit.
+std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& file, std::size_t max);
+
+// Checks in advance, as far as possible, that the file can be created. The error is one line that includes the fix.
+std::expected<void, std::string> can_write_new_file(const std::filesystem::path& file);
+
+// The file appears complete and synced, or not at all. It never replaces an existing file. The error is one line that
+// includes the fix. Everybody may read the file, because proofs are meant to be shown. If `harbor` is given, only the
+// harbor's owner may read it.
+std::expected<void, std::string> write_new_file(const std::filesystem::path& file, ByteView bytes,
+                                                const std::optional<std::filesystem::path>& harbor = std::nullopt);
+
+}  // namespace breakwater

@@ -1,0 +1,54 @@
+#include "app/admin/stores/store_files.hpp"
+
+#include "app/admin/ownership.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "app/node/program.hpp"
+
+namespace breakwater {
+
+std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id) {
+  return open(harbor, id, harbor.replica_dir(id) / "store");
+}
+
+std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory) {
+  if (!std::filesystem::exists(directory / "data.mdb")) return nullptr;
+  const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
+  auto disk = LmdbDisk::open(directory, OpenMode::read_only);
+  // LMDB creates a missing lock file, which then belongs to the user of this process.
+  if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
+  if (!disk) throw UnreadableStore(disk.error().message);
+  StoreIdentity identity = store_identity(harbor.config, id);
+  auto store = Store::open(**disk, identity);
+  if (!store) {
+    if (const auto any = Store::open_any(**disk)) {
+      identity.rules = any->identity().rules;
+      identity.service = any->identity().service;
+    }
+    if (Store::open(**disk, identity)) throw OtherRules(store.error().message);
+    throw UserError(store.error().message);
+  }
+  if (store->was_empty()) return nullptr;
+  std::unique_ptr<StoreFile> file(new StoreFile);
+  file->disk_ = std::move(*disk);
+  file->store_ = *store;
+  return file;
+}
+
+audit::Group audit_group(Chain chain, const Clients& clients, const Program& program) {
+  const Configuration& latest = chain.latest().configuration;
+  if (latest.rules > program.latest_rules) {
+    throw UserError("configuration " + std::to_string(latest.number) + " runs rules " + std::to_string(latest.rules) +
+                    ", so this program would misjudge its slots; install the newer program");
+  }
+  audit::Group group(std::move(chain), clients);
+  group.replay_with(program.make_service);
+  return group;
+}
+
+audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program) {
+  Chain chain = config.chain();
+  audit::follow_borders_in(store, chain);
+  return audit_group(std::move(chain), config.clients, program);
+}
+
+}  // namespace breakwater

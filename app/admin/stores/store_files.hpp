@@ -1,0 +1,45 @@
+// Opens the stores of a harbor for reading, whether their replicas run or not.
+#pragma once
+
+#include "replica/audit/audited_group.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "app/node/program.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
+#include "store/store.hpp"
+
+namespace breakwater {
+
+// This process lacks the permissions, descriptors or memory to read the store.
+struct UnreadableStore : UserError {
+  using UserError::UserError;
+};
+
+// The store belongs to this group, but its rules or its service differ from cluster.toml.
+struct OtherRules : UserError {
+  using UserError::UserError;
+};
+
+// Not movable: the store refers to the disk.
+class StoreFile {
+ public:
+  // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
+  // OtherRules, or UserError if the store does not belong to that replica.
+  static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id);
+  // The same for a store in `directory`, such as a former store.
+  static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory);
+  const Store& store() const { return *store_; }
+  Store& store() { return *store_; }
+
+ private:
+  StoreFile() = default;
+  std::unique_ptr<LmdbDisk> disk_;
+  std::optional<Store> store_;
+};
+
+// Returns a group whose slots `program` replays. Throws UserError if it lacks the rules of the latest configuration.
+audit::Group audit_group(Chain chain, const Clients& clients, const Program& program);
+
+// Says how to read and judge `store`. The store may know later configurations than `config`.
+audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program = this_program());
+
+}  // namespace breakwater

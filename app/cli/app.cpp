@@ -1,0 +1,164 @@
+#include "app/cli/app.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cmath>
+#include <csignal>
+#include <cstdlib>
+#include <iostream>
+
+#include "app/cli/commands/commands.hpp"
+#include "crypto/keys.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "app/node/default_dir.hpp"
+#include "app/node/os/scheduling.hpp"
+#include "app/node/monitoring/systemd.hpp"
+#include "app/node/version.hpp"
+#include "core/printable.hpp"
+#include "store/layout.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant booking authority.
+
+  breakwater start --detach                               four replicas on this machine
+  breakwater book --as operator open --voyage V1 --class C --suites 12
+  breakwater book reserve --voyage V1 --class C --booking 8841
+  breakwater status                                       show the group's state
+  breakwater doctor                                       find what is wrong, and how to mend it
+  breakwater audit                                        check every store
+  breakwater stop
+
+With a liar among them:
+
+  breakwater init --dir h --fault-injection
+  breakwater start --dir h --detach --byzantine 0=equivocate
+
+'breakwater --help' lists all commands; each has its own --help.
+)";
+
+std::string one_line(std::string text) {
+  while (!text.empty() && text.back() == '\n') text.pop_back();
+  for (char& c : text) {
+    if (c == '\n') c = ' ';
+  }
+  return printable(std::move(text));
+}
+
+int fail_with(const std::string& line) {
+  if (is_stderr_journal()) std::cerr << journal_prefix(Severity::error);
+  std::cerr << "breakwater: " << one_line(line) << "\n";
+  return kUserError;
+}
+
+// If a standard descriptor stayed closed, the next file opened (perhaps a store) would get its number, and the log
+// would go into that file. Writes to these placeholders fail, as they do on a closed descriptor.
+void occupy_standard_descriptors() {
+  for (int fd = ::open("/dev/null", O_RDONLY); fd >= 0; fd = ::open("/dev/null", O_RDONLY)) {
+    if (fd <= STDERR_FILENO) continue;
+    ::close(fd);
+    return;
+  }
+}
+
+void add_commands(Subcommand app, GlobalOptions& options) {
+  app.add_option("--dir", options.dir,
+                 "the harbor's directory (default: $BREAKWATER_DIR, then ./" + harbor_dir("", "", ".").string() + ")")
+      .not_empty("must name a directory");
+  app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
+  app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
+  app.has_version(std::string("breakwater ") + kVersion + " (rules up to " +
+                  std::to_string(options.program.latest_rules) + ", store format " + std::to_string(kStoreFormat) +
+                  ")");
+  add_init_command(app, options);
+  add_start_command(app, options);
+  add_stop_command(app, options);
+  add_replica_command(app, options);
+  add_status_command(app, options);
+  add_doctor_command(app, options);
+  add_health_command(app, options);
+  add_gateway_command(app, options);
+  add_group_commands(app, options);
+  add_client_command(app, options);
+  if (options.program.books()) {
+    add_book_command(app, options);
+    add_changes_command(app, options);
+    add_replay_command(app, options);
+  } else {
+    add_send_command(app, options);
+  }
+  add_log_command(app, options);
+  add_audit_command(app, options);
+  add_evidence_command(app, options);
+  add_receipt_command(app, options);
+  add_links_command(app, options);
+  if (options.program.books()) {
+    add_contrast_command(app, options);
+    add_bench_command(app, options);
+  }
+  add_store_command(app, options);
+  add_sim_command(app, options);
+  add_help_commands(app, options);
+}
+
+}  // namespace
+
+std::filesystem::path GlobalOptions::harbor() const {
+  const char* const variable = std::getenv(kHarborVariable);
+  std::filesystem::path path =
+      std::filesystem::absolute(harbor_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
+  const std::filesystem::path file = path / "cluster.toml";
+  std::error_code unreadable;
+  if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;
+  if (const auto config =
+          load_cluster_config(file)) {  // otherwise the command reports the fault when it reads the file
+    expect_own_service(*config, file);
+    is_service_checked_ = true;
+  }
+  return path;
+}
+
+void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const {
+  if (config.service == program.service) return;
+  throw UserError(file.string() + " belongs to the service '" + config.service + "', but this program runs '" +
+                  std::string(program.service) + "'; use the program that made that cluster, or name another cluster");
+}
+
+std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
+  return std::chrono::milliseconds(std::llround(timeout_s.value_or(seconds) * 1000));
+}
+
+int run(int argc, char** argv, const Program& program) {
+  occupy_standard_descriptors();
+  std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
+  std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
+  allow_many_connections();
+  if (argc == 1) {
+    std::cout << (program.books() ? kQuickStart
+                                  : "Try: start --detach, send COMMAND, audit, stop. --help lists all commands.\n");
+    return kDone;
+  }
+  GlobalOptions options;
+  options.program = program;
+  int exit_code = kDone;
+  try {
+    if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+    exit_code = run_command_line(argc, argv, [&](Subcommand app) { add_commands(app, options); });
+  } catch (const UserError& error) {
+    return fail_with(error.what());
+  } catch (const std::filesystem::filesystem_error& error) {
+    return fail_with(std::string(error.what()) + "; check that path");
+  } catch (const std::bad_alloc&) {
+    return fail_with("there is not enough memory for this command");
+  }
+  std::cout.flush();
+  if (std::cout.good()) return exit_code;
+  std::cerr << "breakwater: " << (exit_code == kDone ? "the command succeeded, but its" : "the")
+            << " output could not be written; free space at its destination\n";
+  return exit_code == kDone ? kUnknown : exit_code;
+}
+
+}  // namespace breakwater::cli

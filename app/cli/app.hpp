@@ -1,0 +1,39 @@
+// What every subcommand shares: global options, exit codes, errors.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include "sdk/config/user_error.hpp"
+#include "app/node/program.hpp"
+
+namespace breakwater {
+struct ClusterConfig;
+}
+
+namespace breakwater::cli {
+
+enum ExitCode : int { kDone = 0, kRefused = 1, kUserError = 2, kUnknown = 3 };
+
+struct GlobalOptions {
+  std::string dir;  // as given; empty: see app/node/default_dir.hpp
+  bool json = false;
+  std::optional<double> timeout_s;
+  Program program = this_program();
+
+  // Returns the cluster's directory as an absolute path. Throws UserError if the cluster there has another service.
+  // Every command finds its cluster through this function, so none can change a cluster before that check.
+  std::filesystem::path harbor() const;
+  // Throws UserError if `config`, which came from `file`, names another service than the program's.
+  void expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const;
+  std::chrono::milliseconds timeout_or(double seconds) const;
+
+ private:
+  mutable bool is_service_checked_ = false;  // a large cluster.toml is slow to read
+};
+
+int run(int argc, char** argv, const Program& program = this_program());
+
+}  // namespace breakwater::cli

@@ -1,0 +1,256 @@
+#include "app/cli/booking_request.hpp"
+
+#include <ctime>
+#include <iostream>
+#include <variant>
+
+#include "booking/limits.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/cli/receipt_keeper.hpp"
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/interrupts.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr auto kFirstLook = std::chrono::milliseconds(300);  // without an answer by then, check the processes
+
+// The state of a request.
+struct Answer : Awaited {
+  std::optional<booking::Result> result;  // what the group decided, if that is known
+};
+
+std::optional<booking::Result> result_of(const Outcome& outcome) {
+  if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return std::nullopt;
+  return booking::decode_result(outcome.results[0]);
+}
+
+Answer ask(const Harbor& harbor, HarborClient& client, const booking::Command& command,
+           Client::Clock::duration timeout) {
+  const Awaited awaited = send_and_wait(harbor, client, booking::encode(command), timeout);
+  return {awaited, awaited.outcome ? result_of(*awaited.outcome) : std::nullopt};
+}
+
+// The flags of `book show` that tell whether a command happened. Empty if the command is itself a question.
+std::string question_about(const booking::Command& command) {
+  const std::string name(booking::describe_kind(command).shown_by);
+  if (name.empty()) return "";
+  const Json value = command_json(command)[name];
+  if (value.is_null()) return "--" + name;
+  return "--" + name + " " + shell_word(value.is_string() ? value.get<std::string>() : value.dump());
+}
+
+std::string why_not_sent(const Harbor& harbor, const std::string& as, std::size_t answering) {
+  const Quorums quorums = harbor.quorums();
+  const std::string status = command_for(harbor.dir, "status");
+  if (is_stopped(harbor)) return "no replica runs; start them with: " + start_command(harbor);
+  if (answering == 0) return "no replica answered in time; see " + status;
+  if (answering < quorums.quorum) {
+    return "only " + std::to_string(answering) + " of " + std::to_string(quorums.n) +
+           " replicas answered in time, and a quorum needs " + std::to_string(quorums.quorum) + "; see " + status;
+  }
+  return "time ran out; if another process books as " + as + " and waits for an answer, book as another client (--as)";
+}
+
+std::string why_unknown(const Answer& answer, const Quorums& quorums) {
+  if (!answer.outcome) return "interrupted";
+  if (answer.outcome->status == ReplyStatus::expired) {
+    return "the group has forgotten the outcome of request " + std::to_string(answer.outcome->number.value);
+  }
+  if (answer.outcome->status == ReplyStatus::key_refused) return "this client was revoked, or has new keys";
+  if (answer.outcome->status) return "this program does not understand the answer";
+  if (quorums.weak == 1) return "no replica answered in time";
+  return "fewer than " + std::to_string(quorums.weak) + " replicas agreed in time";
+}
+
+// Tells the user what is known and what to do next, in at most two lines.
+std::string tell_unknown(const Harbor& harbor, const std::string& as, const Answer& answer, std::size_t answering,
+                         const booking::Command& command) {
+  if (!answer.is_sent()) {
+    const std::string why = was_interrupted() ? "interrupted" : why_not_sent(harbor, as, answering);
+    return "not sent, nothing has happened: " + why;
+  }
+  const std::string why = "unknown: " + why_unknown(answer, harbor.quorums());
+  const std::string question = question_about(command);
+  if (question.empty()) return why + "; ask again";
+  return why + "; it may have happened, or may still happen\n  ask with: " +
+         command_for(harbor.dir, "book --as " + shell_word(as)) + " show " + question;
+}
+
+Json answer_json(const Answer& answer, const std::string& client) {
+  const Outcome outcome = answer.outcome.value_or(Outcome{});
+  const booking::Result* const result = answer.result ? &*answer.result : nullptr;
+  Json replies = Json::array();
+  for (const ReplicaId id : outcome.replicas) replies.push_back(id.value);
+  return {{"outcome", result == nullptr ? "unknown" : outcome_name(*result)},
+          {"reason", result == nullptr ? Json(nullptr) : reason_json(*result)},
+          {"sequence", result == nullptr ? Json(nullptr) : Json(outcome.sequence.value)},
+          {"view", outcome.view.value},
+          {"client", client},
+          {"request", answer.sent.value},
+          {"result", result == nullptr ? Json(nullptr) : result_json(*result)},
+          {"replies", std::move(replies)},
+          {"sent", answer.is_sent()}};
+}
+
+// Agreed time, to the second: "2030-01-31 12:00:00 UTC".
+std::string utc(std::uint64_t us) {
+  const auto seconds = static_cast<std::time_t>(us / 1'000'000);
+  std::tm parts{};
+  char text[64];
+  if (::gmtime_r(&seconds, &parts) == nullptr || std::strftime(text, sizeof text, "%F %T UTC", &parts) == 0) {
+    return std::to_string(us) + " us";
+  }
+  return text;
+}
+
+std::string view_text(const booking::ShardView& view) {
+  return "shard " + view.shard + ", " + (view.owner ? "owner " + *view.owner : "no owner") + ", epoch " +
+         std::to_string(view.epoch);
+}
+
+std::string view_text(const booking::JobView& view) {
+  const std::string job = "job " + view.job + ", ";
+  if (view.lease) {
+    return job + "token " + std::to_string(view.token) + ", held by " + view.lease->candidate + " until " +
+           utc(view.lease->expires_us);
+  }
+  return job + (view.token == 0 ? "never held" : "free, last token " + std::to_string(view.token));
+}
+
+std::string view_text(const booking::EpochView& view) { return "epoch " + std::to_string(view.epoch); }
+
+std::string view_text(const booking::BookingView& view) {
+  std::string line = "booking " + std::to_string(view.booking) + ", voyage " + view.voyage + ", suite " + view.suite;
+  if (view.state) line += ", " + std::string(name_of(*view.state));
+  return line;
+}
+
+std::string view_text(const booking::OpenView& view) {
+  return std::to_string(view.suites) + " suites of class " + view.suite_class + " on voyage " + view.voyage;
+}
+
+std::string view_text(const booking::VoyageView& view) {
+  std::string lines = "voyage " + view.voyage;
+  for (const booking::SuiteView& s : view.suites) {
+    lines += "\n  " + s.suite + "  " + std::string(name_of(s.state));
+    if (s.booking) lines += "  " + std::to_string(*s.booking);
+  }
+  return lines;
+}
+
+std::string view_text(const booking::PartyView& view) {
+  std::string lines = "a party of " + std::to_string(view.bookings.size());
+  for (const booking::BookingView& booking : view.bookings) lines += "\n  " + view_text(booking);
+  return lines;
+}
+
+std::string view_text(const booking::WaitView& view) {
+  return "booking " + std::to_string(view.booking) + ", voyage " + view.voyage + ", place " +
+         std::to_string(view.place) + " on the waitlist of class " + view.suite_class;
+}
+
+std::string view_text(const booking::ClosedView& view) {
+  return "voyage " + view.voyage + " is closed; " + std::to_string(view.bookings) + " bookings went to the archive";
+}
+
+// Only refusals have these.
+std::string view_text(std::monostate) { return ""; }
+std::string view_text(const booking::ClassesView&) { return ""; }
+
+std::string result_text(const booking::Result& result) {
+  return std::visit([](const auto& view) { return view_text(view); }, result.view);
+}
+
+std::string agreement(const Outcome& outcome) {
+  if (outcome.replicas.size() == 1) return "replica " + std::to_string(outcome.replicas[0].value) + " answered";
+  return std::to_string(outcome.replicas.size()) + " replicas agree";
+}
+
+// Describes the limits of a command, because the group only answers "malformed".
+std::string limits_of(const booking::Command& command, const Harbor& harbor) {
+  std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
+  if (booking::describe_kind(command).since_rules > harbor.config.rules)
+    return "this command needs later rules; upgrade the programs, and run 'breakwater group change --rules latest'";
+  if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {
+    return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
+           std::to_string(booking::kMaxSuitesPerVoyage) + "; --names takes " +
+           std::to_string(booking::kMaxNamesPerOpen) + " at a time, each unique in its voyage; " + names;
+  }
+  if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Party>(command)) {
+    return "a hold lasts 1 to " + std::to_string(harbor.config.protocol.service.max_hold_seconds) + " seconds; " +
+           names;
+  }
+  if (std::holds_alternative<booking::Acquire>(command) || std::holds_alternative<booking::Renew>(command)) {
+    return "a lease lasts 1 to " + std::to_string(booking::kMaxTtlSeconds) + " seconds; " + names;
+  }
+  return names;
+}
+
+std::string refusal(const booking::Result& result, const booking::Command& command, const Harbor& harbor) {
+  std::string line = "refused: " + std::string(name_of(result.reason));
+  if (result.reason == booking::Reason::malformed) line += ": " + limits_of(command, harbor);
+  const auto* has = std::get_if<booking::ClassesView>(&result.view);
+  if (has == nullptr || has->classes.empty()) return line;
+  line += ": voyage " + has->voyage + " has the class" + (has->count == 1 ? "" : "es");
+  for (const std::string& name : has->classes) line += (name == has->classes.front() ? " " : ", ") + name;
+  const std::size_t others = has->count - has->classes.size();
+  return others == 0 ? line : line + " and " + std::to_string(others) + " more";
+}
+
+}  // namespace
+
+Awaited send_and_wait(const Harbor& harbor, HarborClient& client, Bytes command, Client::Clock::duration timeout) {
+  Awaited answer;
+  client.submit({std::move(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
+  const Client::Clock::time_point look = Client::Clock::now() + kFirstLook;
+  bool has_looked = false;
+  while (!answer.outcome && !was_interrupted()) {
+    pump({&client});
+    answer.sent = std::max(answer.sent, client.client().first_outstanding());
+    if (has_looked || Client::Clock::now() < look) continue;
+    has_looked = true;
+    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(harbor)) break;
+  }
+  if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
+  return answer;
+}
+
+int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
+         const booking::Command& command) {
+  const Harbor harbor = open_harbor(options.harbor());
+  if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
+    throw UserError("this command has " + std::to_string(bytes) + " bytes, but the limit is " +
+                    std::to_string(kMaxCommandBytes) + "; use shorter names, or fewer at a time");
+  }
+  catch_interrupts();
+  std::optional<ReceiptKeeper> receipt;
+  if (!receipt_file.empty()) receipt.emplace(harbor, receipt_file);
+  HarborClient client(harbor, as, nullptr, HarborClient::kOne);
+  if (receipt) receipt->ask(client);
+  const Answer answer = ask(harbor, client, command, options.timeout_or(30));
+  if (receipt && answer.outcome) receipt->keep(*answer.outcome, client.chain());
+  if (options.json) {
+    Json json = answer_json(answer, as);
+    const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;
+    if (has != nullptr) json["classes"] = has->classes;
+    if (receipt) json["receipt"] = receipt->kept() ? Json(receipt->file()) : Json(nullptr);
+    print_json(json);
+  }
+  if (!answer.result) {
+    if (!options.json) std::cout << tell_unknown(harbor, as, answer, client.client().greeted(), command) << "\n";
+    return kUnknown;
+  }
+  const booking::Result& result = *answer.result;
+  if (!options.json) {
+    if (result.accepted) std::cout << "accepted  " << result_text(result) << "\n";
+    else std::cout << refusal(result, command, harbor) << "\n";
+    std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
+              << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";
+  }
+  const int exit_code = result.accepted ? kDone : kRefused;
+  return receipt ? receipt->report(options, exit_code) : exit_code;
+}
+
+}  // namespace breakwater::cli

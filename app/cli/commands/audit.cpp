@@ -1,0 +1,356 @@
+// audit: reads every store of the harbor and checks it all.
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+#include <span>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/stores/cluster_audit.hpp"
+#include "app/admin/progress.hpp"
+#include "app/admin/stores/isolated_read.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+Json ids_json(const std::set<ReplicaId>& replicas) {
+  Json ids = Json::array();
+  for (const ReplicaId id : replicas) ids.push_back(id.value);
+  return ids;
+}
+
+const Configuration& latest_of(const audit::Report& report) { return report.chain->latest().configuration; }
+
+const Chain& judged_chain(const audit::Report& report) {
+  return report.given_up_chain ? *report.given_up_chain : *report.chain;
+}
+
+std::uint32_t configuration_of(const pbft::Evidence& evidence, const audit::Report& report) {
+  return report.chain_of(evidence)->named(evidence.first.statement.cluster)->configuration.number;
+}
+
+// Returns each replica that is convicted in a configuration that has ended, with the number of that configuration.
+std::set<std::pair<ReplicaId, std::uint32_t>> accused_before(const audit::Report& report) {
+  std::set<std::pair<ReplicaId, std::uint32_t>> accused;
+  for (const pbft::Evidence& evidence : report.evidence) {
+    if (evidence.first.statement.cluster == report.chain->latest().name) continue;
+    accused.emplace(evidence.accused(), configuration_of(evidence, report));
+  }
+  return accused;
+}
+
+Json conflicts_json(const audit::Report& report) {
+  Json conflicts = Json::array();
+  for (const audit::Conflict& conflict : report.conflicts) {
+    Json digests = Json::array(), replicas = Json::array();
+    for (const auto& [digest, holders] : conflict.replicas) {
+      digests.push_back(to_hex(digest.view()));
+      replicas.push_back(ids_json(holders));
+    }
+    conflicts.push_back({{"sequence", conflict.sequence.value},
+                         {"configuration", judged_chain(report).of_slot(conflict.sequence).configuration.number},
+                         {"digests", std::move(digests)},
+                         {"replicas", std::move(replicas)},
+                         {"guilty", ids_json(conflict.guilty)}});
+  }
+  return conflicts;
+}
+
+const char* name_of(audit::Verdict verdict) {
+  switch (verdict) {
+    case audit::Verdict::safe: return "safe";
+    case audit::Verdict::violated: return "violated";
+    case audit::Verdict::indeterminate: break;
+  }
+  return "indeterminate";
+}
+
+// "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
+int exit_code_of(audit::Verdict verdict) {
+  switch (verdict) {
+    case audit::Verdict::safe: return kDone;
+    case audit::Verdict::violated: return kRefused;
+    case audit::Verdict::indeterminate: break;
+  }
+  return kUnknown;
+}
+
+Json accountability_json(const audit::Report& report) {
+  switch (report.accountability) {
+    case audit::Accountability::complete: return "complete";
+    case audit::Accountability::indeterminate: return "indeterminate";
+    case audit::Accountability::no_conflict: break;
+  }
+  return nullptr;
+}
+
+void print_accountability(const audit::Report& report) {
+  if (report.accountability == audit::Accountability::no_conflict) return;
+  const Era& era = judged_chain(report).of_slot(report.conflicts.front().sequence);
+  if (era.configuration.kind().signs) {
+    const Quorums quorums = era.configuration.quorums();
+    std::set<ReplicaId> guilty;
+    for (const pbft::Evidence& evidence : report.evidence) {
+      if (evidence.first.statement.cluster == era.name) guilty.insert(evidence.accused());
+    }
+    std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << guilty.size()
+              << " of " << quorums.n << " are proven guilty by their signatures\n";
+  }
+  if (report.accountability == audit::Accountability::indeterminate) {
+    std::cout << "  the audit cannot tell who is guilty: " << report.indeterminate_because << "\n";
+  }
+}
+
+const char* name_of(audit::Unseen::Why why) {
+  switch (why) {
+    case audit::Unseen::Why::missing: return "is not here";
+    case audit::Unseen::Why::damaged: return "is damaged";
+    case audit::Unseen::Why::ends_early: break;
+  }
+  return "ends early";
+}
+
+Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& files) {
+  const Configuration& latest = latest_of(report);
+  Json unseen = Json::array(), overrun = Json::array();
+  for (const audit::Unseen& u : report.unseen) {
+    unseen.push_back({{"replica", u.replica.value},
+                      {"configuration", u.configuration},
+                      {"to", u.to.value},
+                      {"store", name_of(u.why)}});
+  }
+  for (const audit::Overrun& o : report.overrun)
+    overrun.push_back({{"configuration", o.configuration}, {"to", o.to.value}});
+  Json evidence = Json::array(), damage = Json::array(), replaced = Json::array(), checkpoints = Json::array();
+  for (const EvidenceFile& file : files) {
+    evidence.push_back({{"accused", file.evidence.accused().value},
+                        {"configuration", configuration_of(file.evidence, report)},
+                        {"kind", pbft::name_of(file.evidence.kind)},
+                        {"view", file.evidence.view().value},
+                        {"sequence", file.evidence.sequence().value},
+                        {"file", file.file.string()}});
+  }
+  for (const auto& [id, number] : accused_before(report))
+    replaced.push_back({{"replica", id.value}, {"configuration", number}});
+  for (const SequenceNumber n : report.checkpoints_in_conflict) checkpoints.push_back(n.value);
+  for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
+  return {{"verdict", name_of(report.verdict)},
+          {"doubts", report.doubts},
+          {"configuration", latest.number},
+          {"engine", latest.engine},
+          {"survives", survives(latest.kind(), latest.quorums())},
+          {"slots", report.slots},
+          {"from", report.from.value},
+          {"to", report.to.value},
+          {"unknown_decisions", std::move(unseen)},
+          {"too_many_liars", std::move(overrun)},
+          {"conflicts", conflicts_json(report)},
+          {"checkpoints_in_conflict", std::move(checkpoints)},
+          {"double_sold", sales_json(report.double_sold)},
+          {"sales_are_known", report.sales_are_known},
+          {"certificates",
+           {{"checked", report.signatures.certificates_checked}, {"invalid", report.signatures.certificates_invalid}}},
+          {"requests",
+           {{"checked", report.signatures.requests_checked},
+            {"forged", report.signatures.requests_forged},
+            {"unchecked", report.signatures.requests_unchecked}}},
+          {"evidence", std::move(evidence)},
+          {"evidence_rejected", report.signatures.evidence_rejected},
+          {"accused", ids_json(report.accused)},
+          {"accused_before", ids_json(report.accused_before)},
+          {"accused_under_replaced_keys", std::move(replaced)},
+          {"accountability", accountability_json(report)},
+          {"state_digests_equal", !report.states_differ_at},
+          {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
+          {"damage", std::move(damage)},
+          {"missing_stores", ids_json(report.missing)},
+          {"given_up_stores", report.given_up},
+          {"given_up_at", report.given_up_at ? Json(report.given_up_at->value) : Json(nullptr)},
+          {"former_damage", report.former_damage}};
+}
+
+// Prints the grounds for the verdict.
+void print_grounds(const audit::Report& report) {
+  const audit::Signatures::Counts& counts = report.signatures;
+  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
+    std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
+  } else if (!report.sales_are_known) {
+    std::cout << "  no store here has all slots from slot 1 on, so the sales are not recomputed\n";
+  } else if (report.double_sold.empty()) {
+    const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
+    std::cout << "  no suite was sold twice"
+              << (!report.doubts.empty() || report.to < report.from ? " in these stores\n"
+                  : is_a_part                                       ? " in these slots\n"
+                                                                    : "\n");
+  }
+  const auto signs = [](const Era& era) { return era.configuration.kind().signs; };
+  if (std::ranges::any_of(judged_chain(report).eras(), signs)) {
+    std::cout << "  " << counts.certificates_checked << " commit certificates checked, " << counts.certificates_invalid
+              << " invalid; " << counts.requests_checked << " client signatures checked, " << counts.requests_forged
+              << " forged\n";
+    for (const Era& era : judged_chain(report).eras()) {
+      if (!signs(era))
+        std::cout << "  no slot of configuration " << era.configuration.number
+                  << " is signed, so the audit can only compare those\n";
+    }
+  } else {
+    std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";
+  }
+  if (counts.requests_unchecked != 0) {
+    std::cout << "  " << counts.requests_unchecked
+              << " client signatures were not checked, because cluster.toml lacks their keys\n";
+  }
+  for (const std::string& line : report.former_damage) {
+    std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
+              << "\n";
+  }
+  if (report.given_up_at) {
+    std::cout << "  this verdict is about the history that was given up at checkpoint " << report.given_up_at->value
+              << "; to judge the present one, move the stores store.given-up-at-* out of the harbor\n";
+  } else if (report.given_up > 0 && !report.violated()) {
+    std::cout << "  " << report.given_up
+              << " stores are from before the group was restored from a checkpoint: this verdict "
+              << "does not cover their slots\n";
+  }
+  for (const SequenceNumber n : report.checkpoints_in_conflict) {
+    std::cout << "  a quorum vouches for another state at checkpoint " << n.value << "\n";
+  }
+  if (report.states_differ_at) {
+    std::cout << "  state digests DIFFER at checkpoint " << report.states_differ_at->value << "\n";
+  } else if (report.common_checkpoint) {
+    std::cout << "  state digests equal at checkpoint " << report.common_checkpoint->value << "\n";
+  } else {
+    std::cout << "  no common checkpoint to compare states by\n";
+  }
+}
+
+// A long list shows only this many entries.
+constexpr std::size_t kListed = 20;
+void print_rest(std::size_t all, const char* what) {
+  if (all > kListed) std::cout << "  and " << all - kListed << " more " << what << "; --json lists all\n";
+}
+
+// Says why the verdict begins after a border.
+void print_left_out(const audit::Report& report) {
+  for (const audit::Unseen& u : report.unseen) {
+    std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
+              << " used in configuration " << u.configuration << " " << name_of(u.why) << "; if "
+              << (u.why == audit::Unseen::Why::missing ? "it still" : "a whole copy")
+              << " exists, bring it here as replica-" << u.replica.value << "/store.former\n";
+  }
+  for (const audit::Overrun& o : report.overrun) {
+    std::cout << "  not covered: slots 1 to " << o.to.value
+              << " and the change after them, because more keys of configuration " << o.configuration
+              << " are convicted than it could tolerate; either those replicas lied, or their old keys leaked\n";
+  }
+}
+
+// Prints the verdict and what it covers.
+void print_verdict(const audit::Report& report) {
+  const Configuration& latest = latest_of(report);
+  const auto is_here = [&](const auto& member) {
+    return !member.second.is_vacant() && !report.missing.contains(member.first);
+  };
+  const auto stores = std::ranges::count_if(latest.replicas, is_here);
+  const std::string from = std::to_string(report.from.value);
+  std::string range = std::to_string(report.slots) + " slots";
+  if (report.to < report.from) {
+    if (report.verdict == audit::Verdict::safe && report.slots > 0) range = "slots from " + from + " on (none yet)";
+  } else if (!report.violated() && (report.from.value > 1 || report.to.value < report.slots)) {
+    range = "slots " + from + " to " + std::to_string(report.to.value);
+  }
+  const std::string slots = range + " in " + std::to_string(stores) + " stores of a " + latest.engine + " group";
+  switch (report.verdict) {
+    case audit::Verdict::safe: std::cout << "safe: " << slots; break;
+    case audit::Verdict::violated: std::cout << "VIOLATED: " << slots; break;
+    case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but"; break;
+  }
+  if (report.verdict != audit::Verdict::indeterminate) {
+    std::cout << "; " << survives(latest.kind(), latest.quorums());
+  }
+  std::cout << "\n";
+  for (const std::string& doubt : report.doubts) std::cout << "  " << printable(doubt) << "\n";
+  if (!report.violated()) print_left_out(report);
+  for (const audit::ShortStore& store : report.short_stores) {
+    std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;
+    if (store.is_old_copy()) {
+      std::cout << ", but it voted on slot " << store.voted.value
+                << ": it is an old copy, and no replica may start on it\n";
+    } else {
+      std::cout << ": any later decisions of that replica are not known\n";
+    }
+  }
+  for (const Border& border : judged_chain(report).borders()) {
+    std::cout << "  configuration " << border.next.number << " (" << border.next.engine << ") decides from slot "
+              << border.slot.value + 1 << (border.is_break ? ", after a restore\n" : "\n");
+  }
+}
+
+void print_accused(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
+  for (const ReplicaId id : report.accused) std::cout << "  accused: replica " << id.value << "\n";
+  for (const auto& [id, number] : accused_before(report)) {
+    std::cout << "  accused in configuration " << number << ", which has ended: replica " << id.value << "\n";
+  }
+  if (files.empty() || files.front().file.empty()) return;
+  for (const EvidenceFile& file : files) std::cout << "    " << file.file.string() << "\n";
+  std::cout << "  check one with public keys alone: breakwater evidence verify FILE --roster "
+            << shell_word(harbor.cluster_file().string()) << "\n";
+}
+
+void print_report(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
+  print_verdict(report);
+  for (const audit::Conflict& c : std::span(report.conflicts).first(std::min(kListed, report.conflicts.size()))) {
+    std::cout << "  slot " << c.sequence.value << " was decided in " << c.replicas.size() << " ways\n";
+  }
+  print_rest(report.conflicts.size(), "slots");
+  for (const audit::DoubleSale& sale :
+       std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
+    std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to";
+    for (const booking::BookingNumber b : sale.bookings) std::cout << " " << b;
+    if (!judged_chain(report).borders().empty()) std::cout << ", last in slot " << sale.sequence.value;
+    std::cout << "\n";
+  }
+  print_rest(report.double_sold.size(), "suites");
+  print_grounds(report);
+  for (const audit::Damage& d : report.damage)
+    std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
+  for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
+  print_accountability(report);
+  print_accused(report, files, harbor);
+}
+
+int audit_harbor(const GlobalOptions& options) {
+  const Harbor harbor = open_harbor(options.harbor());
+  std::optional<ProgressLine> line;
+  const auto progress = [&](ReplicaId id, audit::Progress now) {
+    if (now.slots_read == 1) line.emplace("slots", 1 + now.slots_left);
+    if (now.slots_read % 64 == 0) line->show(now.slots_read, "in the store of replica " + std::to_string(id.value));
+  };
+  const audit::Report report = audit_stores(harbor, progress, options.program);
+  line.reset();
+  std::vector<EvidenceFile> evidence;
+  try {
+    evidence = write_evidence(harbor, report);
+  } catch (const std::runtime_error& error) {  // the verdict is still valid
+    std::cerr << "breakwater: the evidence is not written to files: " << error.what() << "\n";
+    for (const pbft::Evidence& e : report.evidence) evidence.push_back({e, {}});
+  }
+  if (options.json) print_json(report_json(report, evidence));
+  else print_report(report, evidence, harbor);
+  return exit_code_of(report.verdict);
+}
+
+}  // namespace
+
+void add_audit_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("audit", "read and check every store of the harbor");
+  command.runs([&options] {
+    go_on_apart();
+    return audit_harbor(options);
+  });
+}
+
+}  // namespace breakwater::cli

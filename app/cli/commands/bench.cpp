@@ -1,0 +1,230 @@
+// bench: measures what each safeguard costs (the cost ladder), and what attacks cost.
+#include <chrono>
+#include <ctime>
+#include <fstream>
+#include <iostream>
+#include <memory>
+#include <set>
+
+#include "bench/live/attacks/attacker.hpp"
+#include "bench/live/run_plan.hpp"
+#include "bench/report/report.hpp"
+#include "bench/workload.hpp"
+#include "app/cli/output/bench_attack_output.hpp"
+#include "app/cli/output/bench_output.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/node/version.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct BenchArguments {
+  bench::Choice choice;
+  std::string engine, report, attacker, loss = "0";
+  std::uint32_t windows = 5, window_ms = 1000, warm_up_ms = 1000;
+  double open_loop = 0;
+  bool attack = false;
+};
+
+void check(const bench::Rung& rung) {
+  const EngineKind& engine = *engine_kind(name_of(rung.kind.protocol));
+  const std::string name = rung.name();
+  if (rung.kind.replicas < engine.least_replicas || rung.kind.replicas > kMostReplicas) {
+    throw UserError("--replicas " + std::to_string(rung.kind.replicas) + ": a " + std::string(engine.name) +
+                    " group has " + std::to_string(engine.least_replicas) + " to " + std::to_string(kMostReplicas));
+  }
+  if (rung.round_trip_ms % 2 != 0)
+    throw UserError("--round-trip-ms " + std::to_string(rung.round_trip_ms) + ": give an even number");
+  if (rung.loss_ppm == LinkFault::kAllLost) throw UserError("--loss: nothing would arrive; give a share such as 1%");
+  // A request must fit into a batch, and be kept with its results.
+  if (std::size_t{rung.bundle} * (rung.payload_bytes + 4) + 4 > kMaxRequestBodyBytes) {
+    throw UserError(name + ": the request would be too large; lower --bundle or --payload");
+  }
+}
+
+std::vector<bench::Rung> chosen_rungs(const BenchArguments& a) {
+  bench::Choice choice = a.choice;
+  choice.loss_ppm = parse_loss(a.loss);
+  if (!a.engine.empty()) choice.protocol = a.engine == "raft" ? bench::Protocol::raft : bench::Protocol::pbft;
+  if (choice.full && choice.is_by_hand())
+    throw UserError("--full runs every rung; leave it out to choose some by hand");
+  std::vector<bench::Rung> rungs = choose(choice);
+  // An open loop does not limit the outstanding commands, so merge rungs that differ only in that number.
+  std::set<std::string> names;
+  std::erase_if(rungs, [&](const bench::Rung& rung) { return !names.insert(rung.name(a.open_loop)).second; });
+  if (rungs.empty() && !choice.pattern.empty()) {
+    throw UserError("--only " + choice.pattern + ": no rung has that in its name, as in '" + bench::product().name() +
+                    "'");
+  }
+  if (rungs.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
+  for (const bench::Rung& rung : rungs) check(rung);
+  return rungs;
+}
+
+// Returns the product's rung, changed by the options that the user gave. Each option may have only one value.
+bench::Rung attacked_group(const BenchArguments& a) {
+  const bench::Choice& choice = a.choice;
+  if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
+  bench::Rung rung = bench::product();
+  const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
+    if (given.size() > 1) throw UserError("--attack measures one group: give " + option + " one value");
+    if (!given.empty()) figure = given.front();
+  };
+  take(choice.replicas, rung.kind.replicas, "--replicas");
+  take(choice.bundles, rung.bundle, "--bundle");
+  take(choice.outstanding, rung.outstanding, "--outstanding");
+  take(choice.payloads, rung.payload_bytes, "--payload");
+  take(choice.round_trips_ms, rung.round_trip_ms, "--round-trip-ms");
+  rung.loss_ppm = parse_loss(a.loss);
+  rung.durable = !choice.in_memory;
+  if (rung.outstanding < rung.bundle) {
+    throw UserError("--outstanding counts commands: it must not be less than --bundle");
+  }
+  check(rung);
+  return rung;
+}
+
+BenchPlan planned(const BenchArguments& a) {
+  BenchPlan plan;
+  if (a.attack) {
+    if (a.choice.full) throw UserError("--full includes the attacks; leave out --attack, or --full");
+    plan.attacked = attacked_group(a);
+    plan.attacks = bench::choose_attacks(a.choice.pattern);
+    if (plan.attacks.empty()) {
+      throw UserError("--only " + a.choice.pattern + ": no attack has that in its name, as in 'silent'");
+    }
+    return plan;
+  }
+  plan.rungs = chosen_rungs(a);
+  if (a.choice.full && a.choice.pattern.empty()) plan.attacks = bench::attacks();
+  return plan;
+}
+
+void show_progress(const std::string& text) {
+  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << text << std::flush;
+}
+
+std::string today() {
+  const std::time_t now = std::time(nullptr);
+  char text[11] = {};
+  std::strftime(text, sizeof text, "%Y-%m-%d", std::localtime(&now));
+  return text;
+}
+
+// Opens the report before measuring, so that a wrong file name does not waste an hour.
+std::ofstream open_report(const std::string& file) {
+  if (file.empty()) return {};
+  std::ofstream out(file, std::ios::app);  // keep the old content until the new report is ready
+  if (!out) throw UserError("--report " + file + ": cannot be written; name a file in a directory that exists");
+  return out;
+}
+
+void write_report(std::ofstream& out, const std::string& file, const std::string& page) {
+  out = std::ofstream(file);
+  out << page;
+  out.close();
+  if (!out) throw UserError("--report " + file + ": cannot be written; free space on this disk");
+}
+
+BenchTiming timing_of(const BenchArguments& a) {
+  BenchTiming timing;
+  timing.windows = a.windows;
+  timing.window = std::chrono::milliseconds(a.window_ms);
+  timing.warm_up = std::chrono::milliseconds(a.warm_up_ms);
+  if (a.open_loop > 0) timing.open_loop_per_s = a.open_loop;
+  return timing;
+}
+
+void print_findings(const bench::Calibration& calibration, const std::vector<bench::RungResult>& rungs,
+                    const std::optional<bench::AttackReport>& attacks) {
+  if (!rungs.empty() || !attacks) print_bench(calibration, rungs);
+  if (!rungs.empty() && attacks) std::cout << "\n";
+  if (attacks) print_attacks(*attacks);
+}
+
+int exit_code_of(const std::vector<bench::RungResult>& rungs, const std::optional<bench::AttackReport>& attacks) {
+  const auto is_measured = [](const bench::RungResult& rung) { return rung.throughput_per_s.median > 0; };
+  if (!std::ranges::all_of(rungs, is_measured)) return kUnknown;
+  if (!attacks) return kDone;
+  const auto has_failed = [](const bench::AttackResult& attack) { return attack.failure.has_value(); };
+  const auto holds = [](const bench::AttackResult& attack) { return broken_promises(attack).empty(); };
+  if (std::ranges::any_of(attacks->results, has_failed)) return kUnknown;
+  return std::ranges::all_of(attacks->results, holds) ? kDone : kRefused;
+}
+
+int bench_command(const GlobalOptions& options, const BenchArguments& a) {
+  if (!a.attacker.empty()) {
+    play_attacker(open_harbor(options.harbor()), a.attacker);
+    return kDone;
+  }
+  const BenchPlan plan = planned(a);
+  std::ofstream report = open_report(a.report);
+  catch_interrupts();
+
+  const auto [calibration, results, attacks, ended] = measure_plan(plan, timing_of(a), show_progress);
+  show_progress("");
+  const bool is_empty = results.empty() && (!attacks || attacks->results.empty());
+  if (!a.report.empty() && !is_empty) {
+    const std::string made =
+        "breakwater " + std::string(kVersion) + " bench, " + today() + (ended.empty() ? "" : "; ended early: " + ended);
+    write_report(report, a.report, bench::report_page(calibration, results, attacks, made));
+  }
+  if (options.json) {
+    Json json = bench_json(calibration, results);
+    json["attacks"] = attacks ? attacks_json(*attacks) : Json::array();
+    print_json(json);
+  } else {
+    print_findings(calibration, results, attacks);
+  }
+  if (!ended.empty()) {
+    std::cerr << "breakwater: bench: " << ended << " after " << results.size() << " of " << plan.rungs.size()
+              << " rungs and " << (attacks ? attacks->results.size() : 0) << " of " << plan.attacks.size()
+              << " attacks; nothing is left running\n";
+    return kUnknown;
+  }
+  return exit_code_of(results, attacks);
+}
+
+}  // namespace
+
+void add_bench_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("bench", "measure what each safeguard costs, on real processes");
+  const auto a = std::make_shared<BenchArguments>();
+  bench::Choice& choice = a->choice;
+  command.add_flag("--full", choice.full,
+                   "measure every setup and the attacks; takes about an hour instead of a few minutes");
+  command.add_flag("--attack", a->attack,
+                   "measure only throughput under attack by lying replicas and by clients, "
+                   "compared with the group without a fault; --replicas, --bundle, --outstanding, --payload, "
+                   "--round-trip-ms and --loss change the "
+                   "group, --only chooses attacks");
+  command.add_option("--attacker", a->attacker, "act as the attacker; --attack uses this internally").hidden();
+  command.add_option("--report", a->report, "also write a page with charts to this file");
+  command.add_option("--only", choice.pattern,
+                     "run only setups or attacks whose names contain this; * matches any text");
+  command.add_option("--engine", a->engine, "custom setups: all groups of this engine").one_of({"pbft", "raft"});
+  command.add_option("--replicas", choice.replicas, "custom setups: all groups of these sizes").comma_separated();
+  command.add_option("--bundle", choice.bundles, "custom setups: commands in a request")
+      .comma_separated()
+      .range(1u, kMaxCommandsPerRequest);
+  command.add_option("--outstanding", choice.outstanding, "custom setups: total commands in flight")
+      .comma_separated()
+      .range(1, 4096);
+  command.add_option("--payload", choice.payloads, "custom setups: average bytes per command")
+      .comma_separated()
+      .range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload);
+  command.add_option("--round-trip-ms", choice.round_trips_ms, "custom setups: the time there and back on every link")
+      .comma_separated()
+      .range(0, 1000);
+  command.add_option("--loss", a->loss, "custom setups: the share of messages that every link loses, such as 1%");
+  command.add_flag("--in-memory", choice.in_memory, "custom setups: keep stores in memory and sync nothing");
+  command.add_option("--windows", a->windows, "measuring windows per setup").range(1, 1000).show_default();
+  command.add_option("--window-ms", a->window_ms, "length of a window").range(50, 600000).show_default();
+  command.add_option("--warm-up-ms", a->warm_up_ms, "load before the first window").range(0, 600000).show_default();
+  command.add_option("--open-loop", a->open_loop, "send this many commands a second, answered or not").range(1.0, 1e6);
+  command.runs([&options, a] { return bench_command(options, *a); });
+}
+
+}  // namespace breakwater::cli

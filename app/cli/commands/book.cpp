@@ -1,0 +1,153 @@
+// book: sends one command to the group. The subcommands and their flags follow from booking/commands.hpp.
+#include <algorithm>
+#include <charconv>
+#include <memory>
+
+#include "app/cli/booking_request.hpp"
+#include "app/cli/commands/commands.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct BookArguments {
+  std::string as = "desk-1", receipt;
+};
+using SendCommand = std::function<int(const booking::Command&)>;
+
+// "nightly:7" is a job and its token. The last colon separates them.
+booking::Fence parse_fence(const std::string& text) {
+  const std::size_t colon = text.rfind(':');
+  booking::Fence fence;
+  if (colon != std::string::npos && colon > 0) {
+    fence.job = text.substr(0, colon);
+    const char* const end = text.data() + text.size();
+    const auto [stop, error] = std::from_chars(text.data() + colon + 1, end, fence.token);
+    if (error == std::errc{} && stop == end) return fence;
+  }
+  throw UserError("--fence: '" + text + "' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token");
+}
+
+// Fields that many commands share need no text of their own.
+std::string help_for(const booking::Field& field) {
+  constexpr std::pair<std::string_view, const char*> kUsual[] = {
+      {"voyage", "the voyage's name"},  {"booking", "the booking's number"}, {"class", "the class of the suites"},
+      {"suite", "the suite's name"},    {"job", "the job's name"},           {"shard", "the shard's name"},
+      {"owner", "the new owner's name"}};
+  for (const auto& [name, help] : kUsual) {
+    if (*field.help == 0 && name == field.name) return help;
+  }
+  return field.help;
+}
+
+template <class C>
+void add_fields(Subcommand command, C& c) {
+  C::fields(c, [&]<class T>(const booking::Field& field, T& value) {
+    std::string flag = std::string("--") + field.name;
+    std::ranges::replace(flag, '_', '-');
+    const Option option = command.add_option(flag, value, help_for(field)).required(field.is_required);
+    // Otherwise CLI11 would take the next word as a name too, and read "[a]" as "a".
+    if (booking::OneOf<T, std::vector<std::string>, std::vector<booking::BookingNumber>>)
+      option.comma_separated().one_value_each_time();
+  });
+}
+
+// The group would only answer "malformed".
+template <class C>
+void check_alternatives(const C& c) {
+  if constexpr (requires { c.target; }) {
+    if (!c.target.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
+  } else if constexpr (std::is_same_v<C, booking::ChangeSuite>) {
+    if (!c.is_valid()) throw UserError("name either a suite (--suite S) or a class (--class C)");
+  } else if constexpr (std::is_same_v<C, booking::Party>) {
+    if (!c.is_valid()) {
+      throw UserError("give 1 to " + std::to_string(booking::kMaxPartySize) +
+                      " different --bookings, and either --class C or as many different --suites");
+    }
+  } else if constexpr (booking::OneOf<C, booking::Open, booking::Extend>) {
+    if ((c.suites == 0) == c.names.empty()) throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
+  }
+}
+
+// A script may pass --suite "$S" --class "$C" with one of them empty.
+template <class C>
+void drop_empty_names(C& c) {
+  C::fields(c, []<class T>(const booking::Field&, [[maybe_unused]] T& value) {
+    if constexpr (std::is_same_v<T, std::optional<std::string>>) {
+      if (value && value->empty()) value.reset();
+    }
+  });
+}
+
+template <class C>
+void add_kind(Subcommand parent, const SendCommand& send) {
+  const Subcommand command = parent.add_subcommand(std::string(C::kKind.name), std::string(C::kKind.help));
+  const auto c = std::make_shared<C>();
+  const auto fence = std::make_shared<std::string>();
+  add_fields(command, *c);
+  constexpr bool kHasGuard = requires { c->guard; };
+  if constexpr (kHasGuard) {
+    command.add_option("--fence", *fence, "JOB:TOKEN; refuse the command if that lease is no longer held")
+        .not_empty("'' is not JOB:TOKEN");
+    command.add_option("--epoch", c->guard.epoch, "refuse the command if the harbor is in another epoch");
+  }
+  command.runs([=] {
+    if constexpr (kHasGuard) {
+      if (!fence->empty()) c->guard.fence = parse_fence(*fence);
+    }
+    drop_empty_names(*c);
+    check_alternatives(*c);
+    return send(*c);
+  });
+}
+
+// Several kinds share the subcommand `show`.
+struct ShowArguments {
+  booking::Show show;
+  std::string shard, job;
+  bool epoch = false;
+};
+
+booking::Command show_of(ShowArguments a) {
+  drop_empty_names(a.show);
+  const int given =
+      a.show.voyage.has_value() + a.show.booking.has_value() + !a.shard.empty() + !a.job.empty() + a.epoch;
+  if (given != 1) {
+    throw UserError(
+        "show one thing: a voyage (--voyage V [--suite S]), --booking B, --shard H, --job J or the --epoch");
+  }
+  if (a.show.suite && !a.show.voyage) throw UserError("--suite goes with --voyage and nothing else");
+  if (!a.shard.empty()) return booking::ShowShard{a.shard};
+  if (!a.job.empty()) return booking::ShowJob{a.job};
+  if (a.epoch) return booking::ShowEpoch{};
+  return a.show;
+}
+
+void add_show(Subcommand parent, const SendCommand& send) {
+  const Subcommand command = parent.add_subcommand("show", std::string(booking::Show::kKind.help));
+  const auto a = std::make_shared<ShowArguments>();
+  add_fields(command, a->show);
+  command.add_option("--shard", a->shard, "show the shard's owner and epoch");
+  command.add_option("--job", a->job, "show the job's token, and who holds its lease");
+  command.add_flag("--epoch", a->epoch, "show the harbor's epoch");
+  command.runs([a, send] { return send(show_of(*a)); });
+}
+
+}  // namespace
+
+void add_book_command(Subcommand app, const GlobalOptions& options) {
+  const Subcommand command = app.add_subcommand("book", "send one command to the group");
+  command.needs_subcommand();
+  const auto a = std::make_shared<BookArguments>();
+  command.add_option("--as", a->as, "the client that sends the command").show_default();
+  command.add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
+      .not_empty("must name a file");
+  const SendCommand send = [&options, a](const booking::Command& c) { return book(options, a->as, a->receipt, c); };
+  booking::for_each_kind([&]<class C>(std::type_identity<C>) {
+    using namespace booking;
+    if constexpr (std::is_same_v<C, Show>) add_show(command, send);
+    else if constexpr (!OneOf<C, ShowShard, ShowJob, ShowEpoch>) add_kind<C>(command, send);
+  });
+}
+
+}  // namespace breakwater::cli

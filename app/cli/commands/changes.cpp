@@ -1,0 +1,206 @@
+// changes: tells what happened to the bookings, in order, or keeps a database up to date with it.
+#include <iostream>
+#include <memory>
+#include <thread>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/feed/embedded_learner.hpp"
+#include "app/feed/read_model.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/progress.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct ChangesArguments {
+  std::string after = "0", to, as;
+  bool follow = false, checkpoint = false;
+};
+
+void print_event(std::string_view line) {
+  const Json event = Json::parse(line, nullptr, false);
+  if (!event.is_object())
+    throw UserError("the follower's journal is damaged; remove the harbor's directory 'followers'");
+  std::cout << (event["id"].is_null() ? "state" : event["id"].get<std::string>()) << "  "
+            << event["type"].get<std::string>();
+  for (const auto& [key, value] : event.items()) {
+    if (key == "suites") std::cout << " suites=" << value.size();
+    else if (!value.is_null() && key != "id" && key != "slot" && key != "type")
+      std::cout << " " << key << "=" << as_word(value);
+  }
+  std::cout << "\n";
+}
+
+std::optional<feed::ReadModel> open_model(const Harbor& harbor, const std::string& target) {
+  if (target.empty()) return std::nullopt;
+  return feed::ReadModel(target, to_hex(harbor.config.cluster.view()));
+}
+
+class ChangeReader {
+ public:
+  ChangeReader(const GlobalOptions& options, const Harbor& harbor, const ChangesArguments& arguments,
+               feed::EventId after)
+      : options_(options),
+        a_(arguments),
+        at_(after),
+        model_(open_model(harbor, a_.to)),
+        follower_(harbor, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
+    if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::Restores::kIndexes - 1};
+  }
+
+  // Until now a signal ends the process at once, because opening a locked database may take for ever.
+  int run() {
+    catch_interrupts();
+    follower_.start([] {});
+    const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
+    if (!catch_up() && !was_interrupted())
+      return fail(kUnknown, "too few replicas answer, or those that do lack the next slot; see 'breakwater status'");
+    if (was_interrupted()) return a_.follow ? kDone : kUnknown;
+    const std::uint64_t end = follower_.progress().span.last;
+    if (a_.checkpoint) take_checkpoint();
+    while (!was_interrupted() && std::cout.good()) {
+      const feed::Follower::Progress now = follower_.progress();
+      if (now.restores.is_news(at_))
+        return fail(kUnknown,
+                    "that place comes from a restore that this harbor lacks; copy the group's cluster.toml here");
+      // A bare slot would not show that a later restore has undone it.
+      if (at_.index == feed::EventId::kEnd && at_.slot <= now.span.last) at_ = now.restores.end_of(at_.slot);
+      const std::optional<feed::EventId> place = now.restores.place_of(at_);
+      if (!place) {
+        return fail(kRefused,
+                    "the group was restored from a backup, and some events that you have are void; begin again with "
+                    "--checkpoint" +
+                        and_empty());
+      }
+      const bool has_more = *place < feed::EventId{now.span.last};
+      if (has_more && !take_page(*place, now.restores)) {
+        return fail(kRefused, "history is gone up to slot " + std::to_string(now.span.gone_to) +
+                                  "; begin from the present state with --checkpoint" + and_empty());
+      }
+      if (!a_.follow && at_.slot >= end) break;
+      if (has_more) continue;
+      if (!a_.follow)
+        return fail(kUnknown, "this is not all: the group was restored, or this follower began afresh; run it again");
+      beat(now.restores.end_of(now.span.last), now.is_connected);
+      std::this_thread::sleep_for(kPause);
+    }
+    if (model_ && options_.json) print_json({{"slot", at_.slot}, {"events", events_}});
+    else if (model_) std::cout << "the database is at slot " << at_.slot << "; " << events_ << " events were applied\n";
+    return was_interrupted() && !a_.follow ? kUnknown : kDone;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::chrono::milliseconds kPause{10};
+  static constexpr std::size_t kPageBytes = std::size_t{256} * 1024;
+
+  static int fail(int code, const std::string& line) {
+    std::cerr << "breakwater: " << line << "\n";
+    return code;
+  }
+  std::string and_empty() const { return model_ ? " and an empty database" : ""; }
+
+  // A full pipe or a locked database can hold the main thread for ever. To end at any moment loses nothing.
+  static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
+    constexpr int kPauses = 300;
+    for (int pauses = 0; !stop.stop_requested(); std::this_thread::sleep_for(kPause)) {
+      if (was_interrupted() && ++pauses > kPauses) std::_Exit(code);
+    }
+  }
+
+  // The timeout counts only while no slot comes.
+  bool catch_up() {
+    std::optional<ProgressLine> line;
+    std::uint64_t reached = 0;
+    for (Clock::time_point moved = Clock::now(); !was_interrupted(); std::this_thread::sleep_for(kPause)) {
+      const feed::Follower::Progress now = follower_.progress();
+      if (now.has_caught_up) return true;
+      if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
+      if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
+      if (now.is_alone && !now.restores.place_of(at_)) return true;  // no member is needed to say that
+      // A heartbeat would look like the end of an empty checkpoint.
+      if (a_.follow && now.is_alone && !a_.checkpoint)
+        beat(at_.index == feed::EventId::kEnd ? now.restores.end_of(at_.slot) : at_, false);
+      if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
+      if (line) line->show(reached, "");
+    }
+    return false;
+  }
+
+  void take_checkpoint() {
+    if (model_ && model_->slot() > 0) return;
+    const feed::Follower::Checkpoint state = follower_.checkpoint();
+    std::vector<std::string_view> lines;
+    for (std::string_view rest = state.lines; !rest.empty(); rest.remove_prefix(lines.back().size() + 1))
+      lines.push_back(rest.substr(0, rest.find('\n')));
+    take(lines, state.end);
+    if (!model_)
+      std::cout << (options_.json ? feed::heartbeat_json(state.end, true)
+                                  : "that was the state at slot " + std::to_string(state.end.slot))
+                << std::endl;
+  }
+
+  bool take_page(feed::EventId after, const feed::Restores& restores) {
+    const std::optional<feed::Journal::Page> page = journal_.read(after, restores.latest(), kPageBytes, true);
+    if (!page && follower_.progress().restores != restores) return true;  // a restore came between, so look again
+    if (!page) throw UserError("this follower's journal has lost events; run it again");
+    if (page->is_gone) return false;
+    std::vector<std::string_view> lines;
+    lines.reserve(page->lines.size());
+    for (const feed::Journal::Line& line : page->lines) lines.push_back(line.json);
+    take(lines, restores.end_of(page->end.slot));
+    return true;
+  }
+
+  void take(const std::vector<std::string_view>& lines, feed::EventId end) {
+    events_ += lines.size();
+    at_ = end;
+    if (model_) return model_->advance(lines, end.slot, end.index / feed::Restores::kIndexes);
+    for (const std::string_view line : lines) {
+      if (options_.json) std::cout << line << "\n";
+      else print_event(line);
+    }
+    std::cout.flush();
+  }
+
+  void beat(feed::EventId end, bool is_connected) {
+    if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
+    next_heartbeat_ = Clock::now() + feed::kBetweenHeartbeats;
+    std::cout << feed::heartbeat_json(end, is_connected, (end.index + 1) % feed::Restores::kIndexes != 0) << std::endl;
+  }
+
+  const GlobalOptions& options_;
+  const ChangesArguments& a_;
+  feed::EventId at_;
+  std::uint64_t events_ = 0;
+  Clock::time_point next_heartbeat_;
+  std::optional<feed::ReadModel> model_;
+  feed::Follower follower_;
+  feed::Journal journal_{follower_.journal_file()};
+};
+
+}  // namespace
+
+void add_changes_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("changes", "tell what happened to the bookings, in order and verified");
+  const auto a = std::make_shared<ChangesArguments>();
+  const Option after =
+      command.add_option("--after", a->after, "SLOT, or the id of the last event that you have").show_default();
+  command.add_flag("--follow", a->follow, "do not stop at the present");
+  command.add_flag("--checkpoint", a->checkpoint, "begin with the present state instead of the history");
+  command.add_option("--to", a->to, "sqlite:FILE or postgresql:URL: keep tables there; it goes on where it stopped")
+      .not_empty("name a database")
+      .excludes(after);
+  command.add_option("--as", a->as, "the reader or operator whose key it uses (default: one whose key is here)");
+  command.runs([&options, a] {
+    const auto place = feed::EventId::parse(a->after);
+    if (!place) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
+    if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
+    return ChangeReader(options, open_harbor(options.harbor()), *a, *place).run();
+  });
+}
+
+}  // namespace breakwater::cli

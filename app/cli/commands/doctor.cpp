@@ -1,0 +1,144 @@
+// doctor: gives one verdict on the group, and says how to mend what it finds.
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <fstream>
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/status_output.hpp"
+#include "app/admin/health/diagnosis.hpp"
+#include "app/admin/stores/proof_file.hpp"
+#include "app/node/version.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+std::string word_for(Diagnosis::Verdict verdict) {
+  constexpr const char* kWords[] = {"healthy", "degraded", "stuck", "cannot_tell"};
+  return kWords[static_cast<int>(verdict)];
+}
+
+std::string first_line(const Diagnosis& diagnosis) {
+  if (diagnosis.verdict == Diagnosis::Verdict::stuck) return "STUCK: the group decided nothing while the doctor waited";
+  if (!diagnosis.faults_left) return "CANNOT TELL: the group did not answer, but it may work for others";
+  const std::uint32_t left = *diagnosis.faults_left;
+  return (diagnosis.verdict == Diagnosis::Verdict::healthy ? "healthy" : "DEGRADED") +
+         std::string(": the group works, and survives ") +
+         (left == 0 ? "no further fault" : std::to_string(left) + (left == 1 ? " more fault" : " more faults"));
+}
+
+void print_diagnosis(const Checkup& checkup, const Diagnosis& diagnosis) {
+  std::cout << first_line(diagnosis) << "\n";
+  if (checkup.configuration_on_file != checkup.harbor.config.number) {
+    std::cout << "  cluster.toml was old: it named configuration " << checkup.configuration_on_file
+              << ", and the group is in " << checkup.harbor.config.number << "\n";
+  }
+  if (const std::optional<OpenSlot>& open = diagnosis.open) {
+    std::cout << "  slot " << open->slot.value << " waits in the phase " << open->phase;
+    if (!open->missing.empty()) std::cout << ", for replica";
+    for (const ReplicaId id : open->missing) std::cout << " " << id.value;
+    std::cout << "\n";
+  }
+  const std::vector<Finding>& findings = diagnosis.findings;
+  for (std::size_t i = 0; i < findings.size(); ++i) {
+    if (i == 0 || findings[i - 1].mend != findings[i].mend) std::cout << "\n";
+    std::cout << "  " << findings[i].what << "\n";
+    if (i + 1 == findings.size() || findings[i + 1].mend != findings[i].mend)
+      std::cout << "    mend: " << findings[i].mend << "\n";
+  }
+}
+
+Json diagnosis_json(const Checkup& checkup, const Diagnosis& diagnosis) {
+  Json findings = Json::array(), open = nullptr;
+  for (const Finding& f : diagnosis.findings) {
+    findings.push_back({{"cause", f.cause},
+                        {"replica", f.replica ? Json(f.replica->value) : Json(nullptr)},
+                        {"what", f.what},
+                        {"mend", f.mend}});
+  }
+  if (diagnosis.open) {
+    open = {{"slot", diagnosis.open->slot.value}, {"phase", diagnosis.open->phase}, {"missing", Json::array()}};
+    for (const ReplicaId id : diagnosis.open->missing) open["missing"].push_back(id.value);
+  }
+  return {{"verdict", word_for(diagnosis.verdict)},
+          {"faults_left", diagnosis.faults_left ? Json(*diagnosis.faults_left) : Json(nullptr)},
+          {"configuration", checkup.harbor.config.number},
+          {"configuration_on_file", checkup.configuration_on_file},
+          {"open_slot", std::move(open)},
+          {"findings", std::move(findings)}};
+}
+
+// A replica's user could make its log a link to a secret.
+Json end_of_log(const std::filesystem::path& file) {
+  constexpr std::uintmax_t kMostBytes = 64 * 1024;
+  std::error_code none;
+  Json lines = Json::array();
+  if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(file, none))) return lines;
+  const std::uintmax_t size = std::filesystem::file_size(file, none);
+  std::ifstream in(file);
+  std::string line;
+  if (size > kMostBytes) std::getline(in.seekg(static_cast<std::streamoff>(size - kMostBytes)), line);
+  for (std::uintmax_t read = 0; read < kMostBytes && std::getline(in, line); read += line.size() + 1)
+    lines.push_back(line);
+  return lines;
+}
+
+// It reads no key file, and no booking.
+void write_report(const std::filesystem::path& file, const Checkup& checkup, const Diagnosis& diagnosis) {
+  const Harbor& harbor = checkup.harbor;
+  utsname machine{};
+  ::uname(&machine);
+  Json homes = Json::object();
+  for (const ReplicaId id : harbor.homes()) {
+    const std::filesystem::path home = harbor.replica_dir(id);
+    std::error_code no_space, no_store;
+    const std::filesystem::space_info space = std::filesystem::space(home, no_space);
+    const std::uintmax_t bytes = std::filesystem::file_size(home / "store" / "data.mdb", no_store);
+    if (no_space) continue;
+    homes[std::to_string(id.value)] = {{"free_bytes", space.available},
+                                       {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
+                                       {"log", end_of_log(home / "log")}};
+  }
+  const Json report = {{"version", kVersion},
+                       {"time_s", std::time(nullptr)},
+                       {"machine", std::string(machine.sysname) + " " + machine.release + " " + machine.machine},
+                       {"diagnosis", diagnosis_json(checkup, diagnosis)},
+                       {"status", status_json(harbor, checkup.group)},
+                       {"replicas_here", std::move(homes)},
+                       {"cluster_toml", to_toml(harbor.config)}};
+  if (const auto written =
+          write_new_file(file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), harbor.dir);
+      !written)
+    throw UserError(written.error());
+}
+
+int doctor(const GlobalOptions& options, const std::string& report) {
+  if (!report.empty()) {
+    if (const auto possible = can_write_new_file(report); !possible) throw UserError("--report: " + possible.error());
+  }
+  // A group may need one view change to answer.
+  const ProtocolSettings protocol = open_harbor(options.harbor()).config.protocol;
+  const double patience_s = std::clamp(
+      3e-3 * static_cast<double>(std::max(protocol.view_change_timeout_ms, protocol.election_timeout_ms)), 6.0, 60.0);
+  const Checkup checkup = check_up(options.harbor(), options.timeout_or(patience_s));
+  const Diagnosis diagnosis = diagnose(checkup);
+  if (options.json) print_json(diagnosis_json(checkup, diagnosis));
+  else print_diagnosis(checkup, diagnosis);
+  if (!report.empty()) write_report(report, checkup, diagnosis);
+  return diagnosis.verdict == Diagnosis::Verdict::healthy ? kDone : diagnosis.faults_left ? kRefused : kUnknown;
+}
+
+}  // namespace
+
+void add_doctor_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("doctor", "say whether the group works, what is wrong, and how to mend it");
+  const auto report = std::make_shared<std::string>();
+  command.add_option("--report", *report,
+                     "also write what an expert would ask for to this new file; it holds no secret");
+  command.runs([&options, report] { return doctor(options, *report); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,93 @@
+// evidence verify: checks who lied, offline, using only public keys.
+#include <iostream>
+#include <memory>
+
+#include "sdk/verify/proofs.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/stores/proof_file.hpp"
+#include "sdk/config/cluster_config.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct EvidenceArguments {
+  std::string file, roster;
+};
+
+std::expected<audit::Opened<pbft::Evidence>, std::string> read_evidence(const std::string& file, Chain& trusted) {
+  const std::expected<Bytes, std::string> bytes = read_proof_file(file, audit::kMaxEvidenceBytes + kMaxCarriedBytes);
+  if (!bytes) return std::unexpected(bytes.error());
+  return audit::open_evidence(*bytes, trusted);
+}
+
+Json statement_json(const SignedStatement& s) {
+  return {{"bytes", to_hex(s.statement.encode())}, {"signature", to_hex(s.signature.view())}};
+}
+
+int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
+  auto config = load_cluster_config(arguments.roster);
+  if (!config) throw UserError(config.error().message);
+  if (const std::string warning = config->bench.warning(); !warning.empty()) {
+    throw UserError("the roster's group is " + warning);
+  }
+  Chain chain = config->chain();
+
+  std::expected<pbft::Conviction, std::string> judged;
+  Json json = {{"convicts", false}, {"accused", nullptr}, {"kind", nullptr}, {"why", nullptr}};
+  Json statements = Json::array();
+  Json public_key = nullptr;
+  const auto opened = read_evidence(arguments.file, chain);
+  const pbft::Evidence* const evidence = opened ? &opened->proof : nullptr;
+  const bool has_ended = opened && chain.end_of(opened->era) != nullptr;
+  if (opened) {
+    judged = audit::judge(*opened, chain, config->clients);
+    const Roster roster = opened->era.roster(config->roster());
+    statements.push_back(statement_json(evidence->first));
+    if (evidence->second) statements.push_back(statement_json(*evidence->second));
+    if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
+  } else {
+    judged = std::unexpected(opened.error());
+  }
+  if (judged) {
+    json["convicts"] = true;
+    json["accused"] = judged->accused.value;
+    json["kind"] = judged->kind;
+  }
+  json["why"] = judged ? judged->why : judged.error();
+  json["configuration"] = opened ? Json(opened->era.configuration.number) : Json(nullptr);
+  json["configuration_has_ended"] = opened ? Json(has_ended) : Json(nullptr);
+  json["statements"] = std::move(statements);
+  json["public_key"] = std::move(public_key);
+  if (options.json) {
+    print_json(json);
+  } else if (judged) {
+    std::cout << "convicts replica " << judged->accused.value << ": " << judged->why << "\n";
+    if (!chain.borders().empty()) {
+      std::cout << "  in configuration " << opened->era.configuration.number
+                << (has_ended ? ", which has ended: whoever got its old keys since could have made this\n" : "\n");
+    }
+    if (!evidence->second) {
+      std::cout
+          << "  this verdict rests on the other keys and the settings in the roster too: they must be the group's\n";
+    }
+  } else {
+    std::cout << "convicts nobody: " << judged.error() << "\n";
+  }
+  return judged ? kDone : kRefused;
+}
+
+}  // namespace
+
+void add_evidence_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand evidence = app.add_subcommand("evidence", "check proof that a replica lied");
+  evidence.needs_subcommand();
+  Subcommand command = evidence.add_subcommand("verify", "check an evidence file offline, using only public keys");
+  const auto a = std::make_shared<EvidenceArguments>();
+  command.add_option("file", a->file, "the evidence").required();
+  command.add_option("--roster", a->roster, "a cluster.toml with the public keys").required();
+  command.runs([&options, a] { return verify(options, *a); });
+}
+
+}  // namespace breakwater::cli

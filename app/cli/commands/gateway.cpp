@@ -1,0 +1,172 @@
+// gateway: serves bookings, the board, the metrics and the health of a group over HTTP, or plays a recording.
+#include <sys/resource.h>
+
+#include <fstream>
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/gateway/dashboard/job.hpp"
+#include "app/gateway/dashboard/page.hpp"
+#include "app/gateway/routes.hpp"
+#include "app/gateway/api/booking_api.hpp"
+#include "app/gateway/dashboard/status_poller.hpp"
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/node/monitoring/systemd.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct GatewayArguments {
+  std::string listen = "127.0.0.1:8080";
+  std::vector<std::string> names;
+  std::string play, page;
+  std::string as, reader, office, token_file;
+};
+
+int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::Site& site,
+               gateway::Shop* shop = nullptr, const std::string& token_file = "") {
+  const std::string url = "http://" + server.address();
+  const bool prints_token = site.stage != nullptr && !site.page_has_token;
+  const std::string board = url + "/" + (prints_token ? "#token=" + site.token : "");
+  if (options.json) {
+    print_json({{"url", url},
+                {"board", board},
+                {"token", site.stage != nullptr ? Json(site.token) : Json(nullptr)},
+                {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
+  } else {
+    std::cout << "the board is at " << board << "\n";
+    if (!site.lookouts.empty()) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
+    if (shop != nullptr) std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
+    if (!token_file.empty())
+      std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
+  }
+  std::cout.flush();
+  notify_systemd("READY=1");
+  server.run(gateway::make_routes(site), [shop] {
+    if (shop != nullptr) shop->tick();
+    return was_interrupted();
+  });
+  return kDone;
+}
+
+// The gateway has eight clients. They need most files while they try to reach members that are down.
+std::size_t own_files(const Harbor& harbor) { return 256 + 64 * harbor.config.replicas.size(); }
+
+void expect_files_for(const Harbor& harbor) {
+  const rlim_t needed = std::max<rlim_t>(1024, own_files(harbor) + 256);
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
+    throw UserError("the gateway needs " + std::to_string(needed) + " open files; raise the limit (ulimit -Hn)");
+}
+
+int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
+  const Harbor harbor = open_harbor(options.harbor());
+  keys_of_client(harbor, asking_client(harbor));  // report a missing key now, and not to each caller
+  expect_files_for(harbor);
+  gateway::HttpServer server(a.listen, own_files(harbor));
+  const bool is_private = server.is_on_loopback() && a.names.empty();  // a name means a proxy in front of it
+  const std::string token_file =
+      !a.token_file.empty() || is_private ? a.token_file : (harbor.dir / "gateway-token").string();
+  std::optional<gateway::Shop> shop;
+  if (options.program.books()) {
+    const auto token = token_file.empty() ? std::nullopt : std::optional(gateway::token_from(token_file));
+    shop.emplace(server, gateway::Shop::Options{harbor, a.as, a.reader, a.office, token, options.timeout_or(10),
+                                                options.timeout_or(2)});
+  }
+  gateway::Lookout metrics([&] { return gateway::measure_metrics(harbor, options.timeout_or(2)); });
+  gateway::Lookout readiness(
+      [&] { return shop ? shop->readiness() : gateway::measure_readiness(harbor, options.timeout_or(2)); });
+  gateway::Chronicle chronicle;
+  const gateway::Watcher watcher(harbor, chronicle);
+  std::optional<gateway::Stage> stage;
+  if (harbor.config.fault_injection) stage.emplace(harbor, chronicle);
+  return serve_site(options, server,
+                    {chronicle,
+                     {{"/metrics", &metrics}, {"/readyz", &readiness}},
+                     stage ? &*stage : nullptr,
+                     {a.names.begin(), a.names.end()},
+                     to_hex(random_bytes(16)),
+                     is_private,
+                     shop ? shop->routes() : std::vector<gateway::Route>()},
+                    shop ? &*shop : nullptr, shop ? token_file : "");
+}
+
+// Returns the words that name the replica, if the path is its directory, its store, or the store's file.
+std::optional<std::vector<std::string>> owner_of_store(const std::string& given) {
+  std::error_code none;
+  std::filesystem::path path = std::filesystem::canonical(given, none);
+  for (const char* inner : {"data.mdb", "store"}) {
+    if (path.filename() == inner) path = path.parent_path();
+  }
+  constexpr std::string_view kHome = "replica-";
+  const std::string name = path.filename().string();
+  if (!name.starts_with(kHome) || !std::filesystem::is_directory(path, none)) return std::nullopt;
+  return {{"--replica", name.substr(kHome.size()), "--dir", path.parent_path().string()}};
+}
+
+// Another process reads the store, because a damaged one can crash its reader.
+std::unique_ptr<gateway::Chronicle> read_recording(const std::string& given) {
+  auto words = owner_of_store(given);
+  if (!words) return std::make_unique<gateway::Chronicle>(given);
+  const TemporaryDirectory place(make_temporary_directory("play"));
+  const std::filesystem::path trace = place.path() / "log";
+  words->insert(words->begin(), {"log", "--trace", trace.string()});
+  gateway::Job job(std::move(*words));
+  std::optional<gateway::Job::End> end;
+  while (!(end = job.end()) && !was_interrupted()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  if (!end || end->code != 0) throw UserError("--play " + given + ": " + (end ? end->last_line : "interrupted"));
+  return std::make_unique<gateway::Chronicle>(trace);
+}
+
+int export_page(const GlobalOptions& options, const GatewayArguments& a, const gateway::Chronicle& chronicle) {
+  std::error_code none;
+  if (std::filesystem::equivalent(a.play, a.page, none))
+    throw UserError("--export names the recording; name another file");
+  std::ofstream out(a.page);
+  out << gateway::board_page(R"({"live":false,"exported":true})", chronicle.all());
+  out.close();
+  if (!out)
+    throw UserError("--export: " + a.page + " cannot be written; name a file in a directory that exists and has room");
+  if (options.json) print_json({{"page", a.page}});
+  else std::cout << "open " << a.page << " in a browser; it needs no other file\n";
+  return kDone;
+}
+
+int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
+  if (a.play.empty() && !a.page.empty())
+    throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
+  catch_interrupts();
+  if (a.play.empty()) return serve_group(options, a);
+  const std::unique_ptr<gateway::Chronicle> chronicle = read_recording(a.play);
+  if (!a.page.empty()) return export_page(options, a, *chronicle);
+  gateway::HttpServer server(a.listen);
+  return serve_site(options, server, {*chronicle, {}, nullptr, {a.names.begin(), a.names.end()}, "", false});
+}
+
+}  // namespace
+
+void add_gateway_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("gateway", "serve bookings, the change feed, the board and metrics over HTTP");
+  const auto a = std::make_shared<GatewayArguments>();
+  command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 takes a free one").show_default();
+  command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
+  command.add_option("--as", a->as,
+                     "the desk that books; the same for all gateways of a site (default: the first one here)");
+  command.add_option("--reader", a->reader,
+                     "the client that follows the log (default: a reader here, or else an operator)");
+  command.add_option("--operator", a->office, "an operator: callers may then open and close voyages and suites");
+  command.add_option("--token-file", a->token_file, "writers need the token in this file; it is made if it is missing")
+      .not_empty("name a file");
+  command.add_option("--play", a->play, "show a recording instead: a file of --trace, or the directory of a replica")
+      .not_empty("name a file");
+  command.add_option("--export", a->page, "with --play: write one HTML page with everything in it, and end")
+      .not_empty("name a file");
+  command.runs([&options, a] { return run_gateway(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,263 @@
+// group, rejoin: change the group's configuration.
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/group_output.hpp"
+#include "crypto/digest.hpp"
+#include "app/admin/reconfig/client_change.hpp"
+#include "app/admin/reconfig/group_change.hpp"
+#include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+#include "app/admin/reconfig/resume_file.hpp"
+#include "app/admin/stores/proof_file.hpp"
+#include "app/admin/backup/restore.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct GroupArguments {
+  Wishes wishes;
+  std::string as, file, proposal, host;
+  std::uint32_t id = 0;
+  bool dry_run = false, is_lost = false;
+};
+
+void print_changed(const GlobalOptions& options, const Changed& changed) {
+  const Configuration& c = changed.era.configuration;
+  if (options.json) {
+    Json json = {{"outcome", "begun"},
+                 {"configuration", c.number},
+                 {"from", changed.era.base.value + 1},
+                 {"took_ms", changed.took.count()}};
+    json.update(configuration_json(c));
+    json["voting"] = json["may_be_switched_off"] = Json::array();
+    for (const ReplicaId id : changed.voting) json["voting"].push_back(id.value);
+    for (const Member& member : changed.left) json["may_be_switched_off"].push_back(member_json(member, "left"));
+    return print_json(json);
+  }
+  std::cout << "configuration " << c.number << " has begun with slot " << changed.era.base.value + 1;
+  if (changed.took.count() > 0) std::cout << ", " << changed.took.count() << " ms after the order";
+  std::cout << "; " << changed.voting.size() << " of " << c.replicas.size() << " vote\n";
+  for (const Member& member : changed.left)
+    std::cout << "replica " << member.id.value << " at " << address_text(member) << " may be switched off\n";
+}
+
+int change(const GlobalOptions& options, const GroupArguments& a) {
+  Wishes nothing;
+  nothing.absent = a.wishes.absent;
+  if (a.wishes == nothing)
+    throw UserError("say what is to change, such as --add HOST; see 'breakwater group change --help'");
+  return as_operator(options, a.as, [&](Console& console) {
+    const auto shown = [&](const PlannedChange& plan) {
+      const Configuration& present = console.chain().named(plan.ends)->configuration;
+      std::set<ReplicaId> asking;
+      for (const std::string& file : a.wishes.requests) asking.insert(read_member_request(file, console.harbor()).id);
+      for (const std::uint32_t id : a.wishes.replace) asking.emplace(id);
+      if (!options.json) print_plan(plan, present, asking);
+      else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present, asking)}});
+      return !a.dry_run;
+    };
+    if (const auto changed = change_group(console, a.wishes, shown)) print_changed(options, *changed);
+  });
+}
+
+Affairs affairs_of(Console& console) {
+  if (const std::optional<GroupReport> believed = console.believed(console.timeout())) return believed->affairs;
+  throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
+}
+
+void drop(const GlobalOptions& options, Console& console, const std::optional<PlannedChange>& plan) {
+  if (!plan)
+    throw refused("no change is under way; configuration " +
+                  std::to_string(console.chain().latest().configuration.number) + " is in effect");
+  console.approve(DropPlan{plan->digest()});
+  if (console.chain().latest().name != plan->ends) {
+    console.save();
+    throw refused("it is too late: configuration " + std::to_string(console.harbor().config.number) +
+                  " has begun meanwhile; see 'breakwater group show'");
+  }
+  stop_newcomers(console.harbor(), *plan);
+  forget_change(console.harbor());
+  if (options.json) print_json({{"outcome", "cancelled"}});
+  else std::cout << "the change is dropped; configuration " << console.harbor().config.number << " goes on\n";
+}
+
+// Notes a plan, because the group forgets it once it is made, and the same command must then say so.
+Proposal proposal_named(const std::string& name, const Affairs& affairs, Console& console) {
+  std::optional<Proposal> open;
+  if (affairs.plan && short_name(*affairs.plan) == name) open = *affairs.plan;
+  for (const auto& [by, proposal] : affairs.approvals) {
+    if (short_name(proposal) == name) open = proposal;
+  }
+  const Note note(console.harbor().dir / "approval.last", hash("proposal's name", as_bytes(name)));
+  if (const auto* plan = open ? std::get_if<PlannedChange>(&*open) : nullptr) {
+    Writer out;
+    encode(out, *plan);
+    note.write(out.bytes());
+  }
+  if (open) return *open;
+  const Bytes noted = note.read();
+  Reader in(noted);
+  PlannedChange plan = decode_plan(in);
+  const std::span<const Border> later = console.chain().after(plan.ends);
+  if (in.finished() && !later.empty() && later.front().next == plan.next) return plan;
+  throw refused("no proposal " + name + " is open: it has taken effect, or was dropped; see 'breakwater group show'");
+}
+
+int approve(const GlobalOptions& options, const GroupArguments& a) {
+  return as_operator(options, a.as, [&](Console& console) {
+    const Affairs affairs = affairs_of(console);
+    const Proposal proposal = proposal_named(a.proposal, affairs, console);
+    if (const auto* dropping = std::get_if<DropPlan>(&proposal)) {
+      if (affairs.plan && affairs.plan->digest() != dropping->plan) throw refused(kAnotherCameFirst);
+      return drop(options, console, affairs.plan);
+    }
+    const auto* const plan = std::get_if<PlannedChange>(&proposal);
+    if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(proposal) << std::endl;
+    if (plan == nullptr) return print_client(options, approve_for_client(console, proposal));
+    if (!options.json && plan->ends == console.chain().latest().name) print_checked_plan(console, *plan);
+    print_changed(options, carry_out(console, *plan));
+    forget_change(console.harbor());
+  });
+}
+
+int request(const GlobalOptions& options, const GroupArguments& a) {
+  return unless_not_done(options, [&] {
+    const HarborLock lock(options.harbor());
+    if (const auto possible = can_write_new_file(a.file); !possible) throw UserError(possible.error());
+    const Harbor harbor = open_harbor(options.harbor());
+    const Member made = prepare_request(harbor, ReplicaId(a.id), a.host, a.is_lost);
+    write_request(a.file, harbor, made);
+    if (options.json)
+      return print_json(
+          {{"file", a.file}, {"fingerprint", fingerprint(made.keys())}, {"member", member_json(made, "learns")}});
+    std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made)
+              << ", with the keys of fingerprint " << fingerprint(made.keys())
+              << "\nGive it to an operator, for 'breakwater group change --request FILE', and start the replica.\n";
+  });
+}
+
+void print_restore(const GlobalOptions& options, const RestorePlan& plan, bool is_dry_run) {
+  std::set<ReplicaId> all;
+  for (const auto& [id, member] : plan.change.next.replicas) all.insert(id);
+  const std::uint32_t needed = plan.change.next.protocol.operators_needed;
+  if (needed < plan.given_up.protocol.operators_needed) {
+    std::cerr << "breakwater: WARNING: operators_needed falls to " << needed
+              << ", because the snapshot has too few of the present operators; add them, and raise it again\n";
+  }
+  if (!options.json) {
+    print_plan(plan.change, plan.given_up, all);
+    if (!plan.without_request.empty())
+      std::cout << "  without a request, so this machine makes their keys, and all must sign here: "
+                << listed(plan.without_request) << "\n";
+    std::cout << "  operators that must sign: " << plan.signers << "; operators_needed will be " << needed << std::endl;
+  } else if (is_dry_run) {
+    Json json = {{"outcome", "dry_run"},
+                 {"change", plan_json(plan.change, plan.given_up, all)},
+                 {"signers", plan.signers},
+                 {"without_request", Json::array()}};
+    for (const ReplicaId id : plan.without_request) json["without_request"].push_back(id.value);
+    print_json(json);
+  }
+}
+
+int restore(const GlobalOptions& options, const GroupArguments& a) {
+  return unless_not_done(options, [&] {
+    const std::string as = operator_name(open_harbor(options.harbor()), a.as);
+    const auto shown = [&](const RestorePlan& plan) { print_restore(options, plan, a.dry_run); };
+    const auto restored = restore_group(options.harbor(), a.file, a.wishes, as, a.dry_run, shown, std::cerr);
+    if (!restored) return;
+    const Border& border = *restored;
+    if (options.json)
+      return print_json(
+          {{"outcome", "restored"}, {"configuration", border.next.number}, {"sequence", border.slot.value}});
+    std::cout
+        << "configuration " << border.next.number << " begins from checkpoint " << border.slot.value << ": "
+        << summary(border.next)
+        << "\nWhat was booked after it is lost. Give every client the new cluster.toml, and start the replicas.\n";
+  });
+}
+
+void add_common_wishes(Subcommand command, Wishes& w) {
+  command.add_option("--add", w.add, "HOST[:PORT] of one more replica").one_value_each_time();
+  command.add_option("--remove", w.remove, "the id of a replica that leaves").one_value_each_time();
+  command.add_option("--move", w.move, "ID=HOST[:PORT]").one_value_each_time();
+  command.add_option("--request", w.requests, "a host's file from 'group request': adds or replaces that replica")
+      .one_value_each_time();
+  command.add_option("--set", w.set, "NAME=VALUE: a setting under [protocol] in cluster.toml").one_value_each_time();
+}
+
+}  // namespace
+
+void add_group_commands(Subcommand app, const GlobalOptions& options) {
+  const auto a = std::make_shared<GroupArguments>();
+  Subcommand group = app.add_subcommand("group", "show or change the group's members, engine and settings");
+  group.needs_subcommand();
+  const auto for_operator = [&](Subcommand parent, const std::string& name, const std::string& help) {
+    Subcommand command = parent.add_subcommand(name, help);
+    command.add_option("--as", a->as, "the operator (default: one whose key is here)");
+    return command;
+  };
+  const auto add_absent = [&](Subcommand command) {
+    command.add_option("--absent", a->wishes.absent, "go on without this replica; on another host, it loses its keys")
+        .one_value_each_time();
+  };
+  group.add_subcommand("show", "the chain of configurations, and what is under way").runs([&options] {
+    return show_group(options, false);
+  });
+
+  Subcommand command =
+      for_operator(group, "change", "begin the next configuration; all options together are one change");
+  add_common_wishes(command, a->wishes);
+  command.add_option("--replace", a->wishes.replace, "the id of a replica whose disk is lost").one_value_each_time();
+  command.add_option("--rotate", a->wishes.rotate, "the id of a replica that gets new keys, and keeps its store")
+      .one_value_each_time();
+  command.add_option("--engine", a->wishes.engine, "pbft or raft");
+  command.add_option("--rules", a->wishes.rules, "switch to the latest rules that enough programs know")
+      .one_of({"latest"});
+  add_absent(command);
+  command.add_flag("--dry-run", a->dry_run, "only say what the next configuration would be");
+  command.runs([&options, a] { return change(options, *a); });
+
+  command = for_operator(group, "lead", "make this replica the primary or leader");
+  command.add_option("ID", a->wishes.lead, "the replica").required();
+  add_absent(command);
+  command.runs([&options, a] { return change(options, *a); });
+
+  command = for_operator(group, "approve", "approve what another operator proposed, and carry it out");
+  command.add_option("PROPOSAL", a->proposal, "as 'group show' names it").required();
+  command.runs([&options, a] { return approve(options, *a); });
+
+  for_operator(group, "cancel", "drop a change that is approved, but not made").runs([&options, a] {
+    return as_operator(options, a->as, [&](Console& console) { drop(options, console, affairs_of(console).plan); });
+  });
+
+  command = group.add_subcommand("request",
+                                 "on a host: make keys for a replica, and a file that asks an operator for its place");
+  command.add_option("FILE", a->file, "the request; it holds no secret").required();
+  command.add_option("--id", a->id, "the replica's id").required().range(0, kMostReplicas - 1);
+  command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
+  command.add_flag("--lost", a->is_lost,
+                   "its store is lost or damaged: stop it, erase its keys, and put the store aside");
+  command.runs([&options, a] { return request(options, *a); });
+
+  command = for_operator(group, "restore",
+                         "after a disaster: give up the present configuration, and begin from a checkpoint");
+  command.add_option("FILE", a->file, "from 'store export'").required();
+  add_common_wishes(command, a->wishes);
+  command.add_flag("--dry-run", a->dry_run, "only say what you would sign");
+  command.runs([&options, a] { return restore(options, *a); });
+
+  command = app.add_subcommand("rejoin", "another name for 'group change --replace'");
+  command.add_option("--as", a->as, "the operator (default: one whose key is here)");
+  command.add_option("--id", a->id, "the replica whose store is lost").required();
+  add_absent(command);
+  command.runs([&options, a] {
+    a->wishes.replace = {a->id};
+    return change(options, *a);
+  });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,139 @@
+// group show: prints the chain of configurations, the clients, and what is under way.
+#include <iomanip>
+#include <iostream>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/group_output.hpp"
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/reconfig/discovery.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct GroupView {
+  Chain chain;
+  const Clients& clients;
+  Affairs affairs;
+  GroupReports reports;
+
+  std::string_view role_of(const Member& member) const {
+    const Member* const now = chain.latest().configuration.member(member.id);
+    if (now == nullptr || now->is_vacant()) return "left";
+    return reports.contains(member.id) && !reports.at(member.id).votes ? "learns" : "votes";
+  }
+  // Each proposal once, with the operators that approved it.
+  std::map<std::string, std::pair<Proposal, std::vector<std::string>>> proposals() const {
+    std::map<std::string, std::pair<Proposal, std::vector<std::string>>> all;
+    for (const auto& [by, proposal] : affairs.approvals) {
+      all.try_emplace(short_name(proposal), proposal, std::vector<std::string>())
+          .first->second.second.push_back(clients.at(by).name);
+    }
+    return all;
+  }
+};
+
+Json pending_json(Console& console, const GroupView& view) {
+  if (!view.affairs.plan && view.affairs.approvals.empty()) return nullptr;
+  Json json = {{"change", view.affairs.plan ? checked_plan_json(console, *view.affairs.plan) : Json(nullptr)},
+               {"proposals", Json::array()}};
+  for (const auto& [name, open] : view.proposals()) {
+    const auto* const plan = std::get_if<PlannedChange>(&open.first);
+    const std::optional<PublicKeys> keys = client_keys_in(open.first);
+    json["proposals"].push_back({{"id", name},
+                                 {"what", describe(open.first)},
+                                 {"fingerprint", keys ? Json(fingerprint(*keys)) : Json(nullptr)},
+                                 {"approved_by", open.second},
+                                 {"change", plan != nullptr ? checked_plan_json(console, *plan) : Json(nullptr)}});
+  }
+  return json;
+}
+
+Json group_json(Console& console, const GroupView& view) {
+  Json configurations = Json::array();
+  for (const Era& era : view.chain.eras()) {
+    const Border* const end = view.chain.end_of(era);
+    Json json = configuration_json(era.configuration);
+    json["name"] = to_hex(era.name.view());
+    json["from"] = era.base.value + 1;
+    json["to"] = end != nullptr ? Json(end->slot.value) : Json(nullptr);
+    json["ended_by_restore"] = end != nullptr && end->is_break;
+    json["members"] = Json::array();
+    for (const auto& [id, member] : era.configuration.replicas)
+      json["members"].push_back(member_json(member, view.role_of(member)));
+    configurations.push_back(std::move(json));
+  }
+  return {{"configurations", std::move(configurations)},
+          {"clients", clients_json(view.clients)},
+          {"pending", pending_json(console, view)}};
+}
+
+void print_group(Console& console, const GroupView& view) {
+  for (const Era& era : view.chain.eras()) {
+    const Border* const end = view.chain.end_of(era);
+    const std::string slots =
+        std::to_string(era.base.value + 1) + (end != nullptr ? " to " + std::to_string(end->slot.value) : " on");
+    std::cout << "configuration " << std::left << std::setw(3) << era.configuration.number
+              << to_hex(era.name.view().first(4)) << "  slots " << std::setw(16) << slots << " "
+              << summary(era.configuration) << "\n";
+    if (end != nullptr && end->is_break)
+      std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
+  }
+  const Configuration& present = view.chain.latest().configuration;
+  for (const auto& [id, member] : present.replicas) {
+    const std::string_view role = member.is_vacant()          ? "has no keys; see 'breakwater group change --replace'"
+                                  : view.reports.contains(id) ? view.role_of(member)
+                                                              : "no answer";
+    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
+              << " " << role << "\n";
+  }
+  const auto revoked = std::ranges::count_if(view.clients, [](const auto& client) { return client.second.is_revoked; });
+  std::cout << std::ssize(view.clients) - revoked << " clients, " << revoked << " revoked; operators_needed is "
+            << present.protocol.operators_needed << "\n";
+  if (view.affairs.plan) {
+    std::cout << "\nA change is approved, but not made. 'breakwater group approve " << short_name(*view.affairs.plan)
+              << "' goes on; 'breakwater group cancel' drops it.\n";
+    print_checked_plan(console, *view.affairs.plan);
+  }
+  for (const auto& [name, open] : view.proposals()) {
+    std::cout << "\nProposal " << name << ": " << describe_with_keys(open.first) << "; approved by";
+    for (const std::string& by : open.second) std::cout << " " << by;
+    std::cout << "\n";
+    if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_checked_plan(console, *plan);
+  }
+}
+
+}  // namespace
+
+int show_group(const GlobalOptions& options, bool only_clients) {
+  const Harbor harbor = open_harbor(options.harbor());
+  // Members tell their next keys only to an operator.
+  const std::optional<std::string> an_operator =
+      client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role);
+  Console console(harbor, an_operator ? *an_operator : asking_client(harbor), options.timeout_or(3), std::cerr);
+  GroupReports reports;
+  const std::optional<GroupReport> believed = console.believed(console.timeout(), &reports);
+  console.save();
+  if (!believed) {
+    std::cerr << "breakwater: too few replicas answered, so this is only what cluster.toml knows\n";
+    if (const auto why = reports.empty() ? why_unheard(console) : std::nullopt)
+      std::cerr << "breakwater: " << *why << "\n";
+  }
+  const GroupView view{console.chain(), console.harbor().config.clients, believed ? believed->affairs : Affairs(),
+                       reports};
+  if (options.json) {
+    print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(console, view));
+  } else if (only_clients) {
+    for (const auto& [id, client] : view.clients) {
+      std::cout << std::right << std::setw(5) << id.value << "  " << std::left << std::setw(20) << client.name << " "
+                << name_of(client.role) << (client.is_revoked ? ", revoked" : "") << "\n";
+    }
+  } else {
+    print_group(console, view);
+  }
+  return believed || is_stopped(harbor) ? kDone : kUnknown;
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,55 @@
+// health: asks the replicas of this host how they are. It needs no key.
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "app/node/monitoring/health.hpp"
+#include "app/node/os/process_table.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+// A directory without a process counts only for a member. Others have left the group, or wait to be started.
+std::set<ReplicaId> replicas_here(const Harbor& harbor) {
+  std::set<ReplicaId> ids = harbor.homes();
+  std::erase_if(ids, [&](ReplicaId id) {
+    return !running_replica(harbor.dir, id.value) &&
+           (harbor.config.member(id) == nullptr || !std::filesystem::exists(harbor.replica_dir(id)));
+  });
+  if (ids.empty())
+    throw UserError(harbor.dir.string() +
+                    " holds no replica; run this on a replica's host, or use 'breakwater doctor'");
+  return ids;
+}
+
+int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only) {
+  const Harbor harbor = open_harbor(options.harbor());
+  Json replicas = Json::array();
+  bool are_well = true;
+  for (const ReplicaId id : only ? std::set{ReplicaId(*only)} : replicas_here(harbor)) {
+    const std::optional<pid_t> pid = running_replica(harbor.dir, id.value);
+    const Health silent{false,
+                        pid ? "its process runs, but does not answer: it is starting, or it hangs" : "it does not run"};
+    const Health health = pid ? ask_health(*pid, options.timeout_or(3)).value_or(silent) : silent;
+    are_well = are_well && health.is_well;
+    replicas.push_back({{"id", id.value}, {"well", health.is_well}, {"says", health.line}});
+    if (!options.json)
+      std::cout << "replica " << id.value << (health.is_well ? " is well: " : " is NOT WELL: ") << health.line << "\n";
+  }
+  if (options.json) print_json({{"well", are_well}, {"replicas", std::move(replicas)}});
+  return are_well ? kDone : kRefused;
+}
+
+}  // namespace
+
+void add_health_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("health", "check the replicas of this host, without a client's key");
+  const auto id = std::make_shared<std::optional<std::uint32_t>>();
+  command.add_option("--id", *id, "only this replica");
+  command.runs([&options, id] { return check_health(options, *id); });
+}
+
+}  // namespace breakwater::cli

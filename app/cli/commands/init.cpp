@@ -1,0 +1,75 @@
+// init: creates the keys and cluster.toml.
+#include <algorithm>
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "app/admin/process/hosts.hpp"
+#include "app/admin/init.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+// The steps of "Installing a group" in docs/operations.md, with this harbor's names and ports.
+void print_steps_for_hosts(const Harbor& harbor) {
+  const std::string install = "    install -o breakwater -g breakwater ";
+  std::cout << "\nInstall the package on every host. Then, as root:\n";
+  for (const auto& [id, member] : harbor.config.replicas) {
+    const std::string home = "replica-" + std::to_string(id.value);
+    std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
+              << member.client_port << " to clients.\n  Copy cluster.toml and " << home << "/ there, and run:\n"
+              << install << "-m 0640 cluster.toml /var/lib/breakwater/\n"
+              << install << "-m 0700 -d /var/lib/breakwater/" << home << "\n"
+              << install << "-m 0600 " << home << "/key /var/lib/breakwater/" << home << "/\n"
+              << "    systemctl enable --now breakwater-replica@" << id.value << "\n";
+  }
+  std::cout << "\nStart all replicas at about the same time: one that joins late counts as failed.\n"
+            << "Then delete the directories replica-* here. Keep clients/operator/ off the replicas' hosts.\n"
+            << "next: " << command_for(harbor.dir, "status --wait") << "\n";
+}
+
+}  // namespace
+
+void add_init_options(Subcommand command, InitArguments& a) {
+  std::string sizes, names;
+  for (const EngineKind& kind : kEngineKinds) {
+    sizes += (sizes.empty() ? "" : "; ") + std::string(kind.name) + ": " + std::to_string(kind.default_replicas) +
+             " when not given, " + std::string(kind.sizes);
+    names += (names.empty() ? "" : " or ") + std::string(kind.name);
+  }
+  command.add_option("--replicas", a.replicas, "how many replicas (" + sizes + ")");
+  command.add_option("--engine", a.engine, names).show_default("pbft");
+  command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
+  command.add_option("--hosts", a.hosts, "one host for all replicas, or one for each").comma_separated();
+  command.add_option("--desks", a.desks, "booking desks: clients desk-1 to desk-N")
+      .range(1, 10000)
+      .show_default(std::to_string(kDefaultDesks));
+  command.add_flag("--fault-injection", a.fault_injection, "allow Byzantine replicas, for experiments");
+}
+
+void add_init_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("init", "create a harbor: keys and cluster.toml");
+  const auto a = std::make_shared<InitArguments>();
+  a->service = options.program.service;
+  add_init_options(command, *a);
+  command.runs([&options, a] {
+    const ClusterConfig made = init_harbor(options.harbor(), *a);
+    const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
+    if (options.json) {
+      print_json({{"harbor", options.harbor().string()}, {"replicas", replicas}, {"desks", desks}});
+    } else {
+      std::cout << "made " << options.harbor().string() << ": " << made.engine << ", " << replicas
+                << " replicas, operator and " << desks << " desks\n";
+      const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
+      if (std::ranges::all_of(made.replicas, is_here))
+        std::cout << "next: " << command_for(options.harbor(), "start --detach") << "\n";
+      else print_steps_for_hosts({options.harbor(), made});
+    }
+    return kDone;
+  });
+}
+
+}  // namespace breakwater::cli

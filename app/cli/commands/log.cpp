@@ -1,0 +1,226 @@
+// log: shows the decided slots in one replica's store.
+#include <iostream>
+#include <memory>
+
+#include "replica/audit/history.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/log_trace.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/stores/offline_store.hpp"
+#include "app/admin/stores/isolated_read.hpp"
+#include "app/admin/stores/store_files.hpp"
+#include "app/node/os/process_table.hpp"
+#include "store/lmdb/store_guard.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct LogArguments {
+  std::uint32_t replica = 0;
+  std::uint64_t from = 1;
+  std::optional<std::uint64_t> to;
+  std::string trace;
+};
+
+using Answers = std::optional<std::vector<Application::Answer>>;
+
+Json commands_json(const audit::DecidedSlot& slot, const Program& program) {
+  Json commands = Json::array();
+  if (slot.batch == nullptr) return commands;
+  for (const RequestPtr& request : slot.batch->requests) {
+    const auto decoded = decode_commands(request->body);
+    for (std::size_t i = 0; decoded && i < decoded->size(); ++i) {
+      commands.push_back({{"client", request->client.value},
+                          {"request", request->number.value},
+                          {"command", command_json((*decoded)[i], program)}});
+    }
+  }
+  return commands;
+}
+
+Json result_line(const booking::Result& result) {
+  return {{"outcome", outcome_name(result)}, {"reason", reason_json(result)}, {"result", result_json(result)}};
+}
+
+// Returns one result per command, or null if the slots needed to compute the results are no longer kept.
+Json results_json(const Answers& answers, const Program& program) {
+  if (!answers) return nullptr;
+  Json results = Json::array();
+  for (const Application::Answer& answer : *answers) {
+    const auto commands = decode_commands(answer.request->body);
+    for (std::size_t i = 0; commands && i < commands->size(); ++i) {
+      if (answer.verdict == SessionVerdict::expired) {
+        results.push_back(result_line({false, booking::Reason::expired_request, {}}));
+      } else if (answer.verdict == SessionVerdict::number_reused) {
+        results.push_back(result_line({false, booking::Reason::number_reused, {}}));
+      } else if (answer.verdict == SessionVerdict::key_refused) {
+        results.push_back({{"outcome", "refused"}, {"reason", "key_refused"}, {"result", nullptr}});
+      } else if (i < answer.results.size()) {
+        results.push_back(outcome_json(answer.results[i], program));
+      } else {  // a long answer is not copied for a repeated request
+        results.push_back({{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}});
+      }
+      if (answer.verdict == SessionVerdict::duplicate) results.back()["repeated"] = true;
+    }
+  }
+  return results;
+}
+
+// Lists the slot's signers only if their signatures were checked and form a quorum.
+Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, const Program& program) {
+  const bool is_signed = history.period.signatures.has_value();
+  const audit::DecidedSlot& slot = history.slot;
+  const bool is_proven = is_signed && history.standing != audit::Standing::unproven;
+  Json commands = commands_json(slot, program);
+  for (Json& command : commands) {
+    const auto client = config.clients.find(ClientId(command["client"].get<std::uint32_t>()));
+    command["client"] = client != config.clients.end() ? client->second.name : "client " + command["client"].dump();
+  }
+  Json signers = Json::array();
+  if (is_proven) {
+    for (const Certificate::Entry& entry : slot.commits->entries) signers.push_back(entry.signer.value);
+  }
+  return {{"sequence", slot.sequence.value},
+          {"configuration", history.period.era->configuration.number},
+          {"view", slot.view.value},
+          {"digest", to_hex(slot.digest.view())},
+          {"commands", std::move(commands)},
+          {"results", results_json(history.answers, program)},
+          {"signers", std::move(signers)},
+          {"forged", history.standing == audit::Standing::forged},
+          {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
+}
+
+void print_heading(const Era& era) {
+  std::cout << "configuration " << era.configuration.number << " (" << era.configuration.engine << "), from slot "
+            << era.base.value + 1 << "\n";
+}
+
+void print_slot(const Json& slot) {
+  std::cout << "slot " << slot["sequence"] << "  view " << slot["view"] << "  "
+            << slot["digest"].get<std::string>().substr(0, 12);
+  if (!slot["signers"].empty()) std::cout << "  signed by";
+  for (const Json& id : slot["signers"]) std::cout << " " << id;
+  if (slot["proven"] == false) std::cout << "  NOT PROVEN: no quorum signed it";
+  if (slot["forged"] == true) std::cout << "  FORGED: it holds a request that its client did not sign";
+  std::cout << (slot["commands"].empty() ? "  executes nothing\n" : "\n");
+  for (std::size_t i = 0; i < slot["commands"].size(); ++i) {
+    const Json& command = slot["commands"][i];
+    std::cout << "  " << command["client"].get<std::string>() << " #" << command["request"] << " ";
+    for (const auto& [key, value] : command["command"].items()) {
+      if (key == "kind") std::cout << " " << value.get<std::string>();
+      else std::cout << " " << key << "=" << as_word(value);
+    }
+    if (slot["results"].is_array() && slot["results"][i].contains("repeated")) {
+      std::cout << "  -> repeats an earlier request, executes nothing";
+    } else if (slot["results"].is_array()) {
+      const Json& result = slot["results"][i];
+      std::cout << "  -> " << (result["reason"].is_null() ? result["outcome"] : result["reason"]).get<std::string>();
+      if (result["result"].is_object() && result["result"].contains("suite")) {
+        std::cout << " " << as_word(result["result"]["suite"]);
+      }
+      for (const char* granted : {"token", "epoch", "text"}) {
+        if (result["result"].is_object() && result["result"].contains(granted)) {
+          std::cout << " " << granted << " " << result["result"][granted];
+        }
+      }
+    } else {
+      std::cout << "  -> this store cannot tell the outcome";
+    }
+    std::cout << "\n";
+  }
+}
+
+std::string damaged(const Harbor& harbor, ReplicaId id, const std::vector<std::string>& problems) {
+  return (harbor.replica_dir(id) / "store" / "data.mdb").string() + " is damaged: " + problems.front() +
+         "; 'breakwater store check' lists the damage";
+}
+
+int log(const GlobalOptions& options, const LogArguments& arguments) {
+  const Harbor harbor = open_harbor(options.harbor());
+  const ReplicaId id = known_replica(harbor, arguments.replica);
+  if (arguments.to && *arguments.to < arguments.from) {
+    throw UserError("--to " + std::to_string(*arguments.to) + " is before --from " + std::to_string(arguments.from));
+  }
+  std::vector<std::string> problems;
+  if (running_replica(harbor.dir, id.value)) {
+    if (const auto read = try_reading(harbor.replica_dir(id) / "store"); !read) throw UserError(read.error().message);
+  } else {
+    const FileCheck check = check_offline(harbor, id);
+    problems = check.problems();
+    if (check.fault) throw UserError(damaged(harbor, id, problems));
+  }
+  const auto file = StoreFile::open(harbor, id);
+  if (file == nullptr) {
+    throw UserError("replica " + std::to_string(id.value) + " has no store in " + harbor.replica_dir(id).string() +
+                    "; start it first, or run this on its host");
+  }
+  audit::Group group = audit_group(harbor.config, file->store(), options.program);
+  if (!harbor.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
+  bool first = true;
+  if (!arguments.trace.empty()) {
+    write_log_trace(arguments.trace, id, file->store(), group, {arguments.from, arguments.to.value_or(UINT64_MAX)},
+                    problems);
+    if (options.json) print_json({{"trace", arguments.trace}});
+    else std::cout << "see it in a browser: breakwater gateway --play " << arguments.trace << "\n";
+    return kDone;
+  }
+  if (options.json) {
+    std::cout << R"({"replica":)" << id.value << R"(,"engine":)"
+              << Json(group.latest().era->configuration.engine).dump() << R"(,"slots":[)";
+  }
+  audit::Signatures signatures;
+  audit::Findings findings;
+  std::optional<SequenceNumber> last, begins;
+  bool has_past = false;
+  audit::walk_history(file->store(), group, signatures, findings, [&](const audit::HistorySlot& history) {
+    const SequenceNumber n = history.slot.sequence;
+    has_past |= history.is_past;
+    if (history.is_past) return true;
+    if (!begins) begins = n;
+    if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
+    last = n;
+    if (n.value < arguments.from) return true;
+    const Json json = slot_json(history, harbor.config, options.program);
+    if (options.json) {
+      std::cout << (first ? "" : ",") << json.dump(-1, ' ', false, Json::error_handler_t::replace);
+    } else {
+      if (group.has_changed() && (first || n == history.period.base().next())) print_heading(*history.period.era);
+      print_slot(json);
+    }
+    first = false;
+    return true;
+  });
+  if (options.json) {
+    std::cout << "]}" << std::endl;
+  } else if (first && last) {
+    std::cout << "nothing yet: the log ends with slot " << last->value << "\n";
+  } else if (first && begins) {
+    std::cout << "not here any more: the log begins with slot " << begins->value << "\n";
+  } else if (first && has_past) {
+    std::cout << "no slots here: this replica has taken over a state, and has executed nothing since\n";
+  }
+  if (const auto lines = findings.lines(); !lines.empty()) {
+    throw UserError(lines.front() + "; the log above may be incomplete");
+  }
+  if (!problems.empty()) throw UserError(damaged(harbor, id, problems));
+  return kDone;
+}
+
+}  // namespace
+
+void add_log_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("log", "show the decided slots in one replica's store");
+  const auto a = std::make_shared<LogArguments>();
+  command.add_option("--replica", a->replica, "the replica whose store to read").required();
+  command.add_option("--from", a->from, "first slot").show_default();
+  command.add_option("--to", a->to, "last slot");
+  command.add_option("--trace", a->trace, "write the slots as events to this file, for 'gateway --play'");
+  command.runs([&options, a] {
+    go_on_apart();
+    return log(options, *a);
+  });
+}
+
+}  // namespace breakwater::cli

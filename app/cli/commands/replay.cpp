@@ -1,0 +1,104 @@
+// replay: sends a booking trace to the group.
+
+#include <algorithm>
+#include <iomanip>
+#include <iostream>
+
+#include "bench/live/replay.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/node/os/scheduling.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+void print_summary(const ReplayTally& tally, double seconds, bool json) {
+  std::vector<std::uint64_t> sorted = tally.latencies_us;
+  std::ranges::sort(sorted);
+  const auto percentile = [&](double p) {
+    return sorted.empty()
+               ? 0
+               : sorted[std::min(sorted.size() - 1, static_cast<std::size_t>(p * static_cast<double>(sorted.size())))];
+  };
+  const std::uint64_t commands = tally.commands;
+  const double rate = seconds > 0 ? static_cast<double>(commands) / seconds : 0;
+  std::uint64_t refused = 0;
+  for (const auto& [reason, count] : tally.refused) refused += count;
+  if (json) {
+    print_json({{"commands", commands},
+                {"accepted", tally.accepted},
+                {"refused", tally.refused},
+                {"unknown", tally.unknown},
+                {"seconds", seconds},
+                {"throughput_per_s", rate},
+                {"latency_us",
+                 {{"p50", percentile(0.5)},
+                  {"p95", percentile(0.95)},
+                  {"p99", percentile(0.99)},
+                  {"max", sorted.empty() ? 0 : sorted.back()}}}});
+    return;
+  }
+  std::cout << std::fixed << std::setprecision(1) << commands << " commands in " << seconds << " s: " << rate
+            << " per second\n  accepted " << tally.accepted << "\n  refused  " << refused << "\n";
+  for (const auto& [reason, count] : tally.refused) std::cout << "    " << reason << " " << count << "\n";
+  std::cout << "  unknown  " << tally.unknown << "\n  latency  p50 " << static_cast<double>(percentile(0.5)) / 1000
+            << " ms, p95 " << static_cast<double>(percentile(0.95)) / 1000 << " ms, p99 "
+            << static_cast<double>(percentile(0.99)) / 1000 << " ms\n";
+}
+
+int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
+  const std::vector<TraceEvent> events = read_trace(arguments.trace);
+  parse_capacities(arguments.capacity);  // report a mistake before anything is sent
+  const Harbor harbor = open_harbor(options.harbor());
+  std::uint32_t desks = 0;
+  for (const auto& [id, client] : harbor.config.clients) desks += client.role != ClientRole::operator_role;
+  if (arguments.desks > desks) {
+    throw UserError("--desks " + std::to_string(arguments.desks) + ": this harbor has " + std::to_string(desks) +
+                    " desks; create a larger one with 'breakwater init --desks N'");
+  }
+  catch_interrupts();
+  if (is_stopped(harbor)) {
+    std::cerr << "breakwater: no replica runs; start them with: " << start_command(harbor) << "\n";
+    print_summary({}, 0, options.json);
+    return kUnknown;
+  }
+  prefer_throughput();
+  TraceReplay run(harbor, options.timeout_or(60), arguments);
+  const std::string status = command_for(harbor.dir, "status");
+  bool can_go_on = true;
+  if (run.open_voyages(events)) {
+    try {
+      run.run(events);
+    } catch (const UserError& error) {  // one desk cannot continue; still report the results so far
+      std::cerr << "breakwater: " << error.what() << "; unsent commands are left out\n";
+      can_go_on = false;
+    }
+  } else if (!was_interrupted()) {
+    std::cerr << "breakwater: the group did not answer in time when the voyages were opened; see: " << status << "\n";
+    can_go_on = false;
+  }
+  const ReplayTally& tally = run.settle();
+  if (tally.commands < events.size() && !was_interrupted() && can_go_on) {
+    std::cerr << "breakwater: the group has stopped answering; unsent commands are left out; see: " << status << "\n";
+  }
+  print_summary(tally, run.seconds(), options.json);
+  return tally.commands < events.size() || tally.unknown > 0 ? kUnknown : kDone;
+}
+
+}  // namespace
+
+void add_replay_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("replay", "send a booking trace to the group");
+  const auto a = std::make_shared<ReplayArguments>();
+  command.add_option("trace", a->trace, "a CSV file: date,action,voyage,class,booking").required();
+  command.add_option("--desks", a->desks, "how many clients send the trace").range(1, 100000).show_default();
+  command.add_option("--bundle", a->bundle, "commands in one request").range(1u, kMaxCommandsPerRequest).show_default();
+  command.add_option("--outstanding", a->outstanding, "requests in flight per desk").range(1, 128).show_default();
+  command.add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (10)");
+  command.runs([&options, a] { return replay(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,80 @@
+// replica: runs one replica in the foreground.
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/group_output.hpp"
+#include "app/admin/reconfig/client_change.hpp"
+#include "sdk/config/key_files.hpp"
+#include "app/node/os/process_table.hpp"
+#include "app/node/replica_process.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct ReplicaArguments {
+  std::optional<std::uint32_t> id;
+  std::string byzantine, as;
+  bool learn = false;
+};
+
+// A learner that is no member speaks as a reader. On a machine with an operator's key, that reader is added first.
+SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
+  if (name.empty())
+    name = client_here(options.harbor(), open_harbor(options.harbor()).config.clients, ClientRole::reader).value_or("");
+  if (name.empty()) {
+    name = "learner-" + to_hex(random_bytes(3));
+    const Harbor harbor = open_harbor(options.harbor());
+    try {
+      Console console(harbor, operator_name(harbor, ""), options.timeout_or(30), std::cerr);
+      add_client(console, name, ClientRole::reader, "");
+    } catch (const std::runtime_error& failure) {  // NotDone or UserError
+      throw UserError(
+          "a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none could be "
+          "added: " +
+          std::string(failure.what()));
+    }
+    std::cerr << "breakwater: added the reader " << name << " for this learner\n";
+  }
+  const Harbor harbor = open_harbor(options.harbor());
+  const SecretKeys keys = keys_of_client(harbor, name);
+  if (harbor.config.client_named(name)->second.role != ClientRole::reader) {
+    throw UserError("--as " + name + ": a learner needs a client with the role reader; see 'breakwater client add'");
+  }
+  return keys;
+}
+
+int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
+  if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
+  if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
+  ReplicaOptions replica{options.harbor(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
+                         options.program};
+  if (!a.byzantine.empty()) replica.byzantine = a.byzantine;
+  if (a.learn) {
+    const Harbor harbor = open_harbor(options.harbor());
+    const KeyFiles files(harbor.replica_dir(replica.id));
+    if (files.current() || (harbor.config.member(replica.id) != nullptr && files.spares().empty())) {
+      throw UserError("--id " + std::to_string(replica.id.value) + " belongs to a member; give the learner another id");
+    }
+    if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
+    std::filesystem::create_directories(harbor.replica_dir(replica.id));
+  }
+  const auto code = run_replica(replica);
+  if (!code) throw UserError(code.error().message);
+  return *code;
+}
+
+}  // namespace
+
+void add_replica_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("replica", "run one replica in the foreground, logging to stderr");
+  const auto a = std::make_shared<ReplicaArguments>();
+  command.add_option("--id", a->id, "which replica (a learner's default: " + std::to_string(kUnnamedLearner) + ")");
+  command.add_flag("--learn", a->learn, "follow and verify the log, without a vote");
+  command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
+  command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");
+  command.runs([&options, a] { return run_one(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,61 @@
+// send: one command for a service other than the bookings (docs/own-service.md).
+#include <iostream>
+#include <memory>
+
+#include "replica/reconfig/commands.hpp"
+#include "app/cli/booking_request.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/cli/receipt_keeper.hpp"
+#include "app/admin/interrupts.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct SendArguments {
+  std::string text, as = "desk-1", receipt;
+};
+
+int send_text(const GlobalOptions& options, const SendArguments& a) {
+  if (a.text.empty() || a.text.size() > kMaxCommandBytes || is_group_command(as_bytes(a.text)))
+    throw UserError("a command is text of 1 to " + std::to_string(kMaxCommandBytes) + " bytes");
+  const Harbor harbor = open_harbor(options.harbor());
+  catch_interrupts();
+  std::optional<ReceiptKeeper> receipt;
+  if (!a.receipt.empty()) receipt.emplace(harbor, a.receipt);
+  HarborClient client(harbor, a.as, nullptr, HarborClient::kOne);
+  if (receipt) receipt->ask(client);
+  const Awaited awaited = send_and_wait(harbor, client, to_bytes(a.text), options.timeout_or(30));
+  const std::optional<Outcome>& outcome = awaited.outcome;
+  const bool is_sent = awaited.is_sent();
+  if (!outcome || outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
+    if (options.json)
+      print_json({{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", is_sent}});
+    else if (is_sent) std::cout << "unknown: it may have happened, or may still happen\n";
+    else std::cout << "not sent, nothing has happened; see " << command_for(harbor.dir, "status") << "\n";
+    return kUnknown;
+  }
+  const std::string result(as_text(outcome->results[0]));
+  if (options.json)
+    print_json({{"outcome", "executed"}, {"sequence", outcome->sequence.value}, {"result", result}, {"sent", true}});
+  else std::cout << printable(result) << "\n";
+  if (!receipt) return kDone;
+  receipt->keep(*outcome, client.chain());
+  return receipt->report(options, kDone);
+}
+
+}  // namespace
+
+void add_send_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("send", "send one command to the group, and print its result");
+  const auto a = std::make_shared<SendArguments>();
+  command.add_option("text", a->text, "the command").required();
+  command.add_option("--as", a->as, "the client that sends the command").show_default();
+  command.add_option("--receipt", a->receipt, "keep signed proof of the outcome in this new file")
+      .not_empty("must name a file");
+  command.runs([&options, a] { return send_text(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,241 @@
+// sim: runs the deterministic simulator and shows its progress. Reports a violation with its seed, trace and shrunk
+// schedule.
+#include <unistd.h>
+
+#include <array>
+#include <chrono>
+#include <iomanip>
+#include <iostream>
+#include <sstream>
+#include <thread>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/cli/output/sim_trace.hpp"
+#include "app/admin/progress.hpp"
+#include "faults/sim/run.hpp"
+#include "faults/sim/workers.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct SimArguments {
+  std::string engine = "pbft", replicas, seeds = "1..200", profile = "mixed";
+  std::uint32_t commands = 100, jobs = 0;
+  std::optional<std::uint64_t> seed;
+  std::string trace;
+  std::vector<std::string> byzantine;
+  bool first = false;
+};
+
+std::pair<std::uint64_t, std::uint64_t> parse_range(const std::string& text) {
+  const std::size_t dots = text.find("..");
+  const auto number = [&](const std::string& part) -> std::uint64_t {
+    std::size_t used = 0;
+    std::uint64_t value = 0;
+    try {
+      value = std::stoull(part, &used);
+    } catch (const std::exception&) {
+      used = 0;
+    }
+    if (part.empty() || used != part.size() || part[0] == '-' || value == 0) {
+      throw UserError("--seeds: '" + text + "' is not A..B with A and B from 1");
+    }
+    return value;
+  };
+  const std::uint64_t first = number(text.substr(0, dots));
+  const std::uint64_t last = dots == std::string::npos ? first : number(text.substr(dots + 2));
+  if (last < first) throw UserError("--seeds: '" + text + "' counts down; write the lower seed first");
+  return {first, last};
+}
+
+// Returns --replicas if given, otherwise the smallest group size that survives one fault.
+std::string replicas_of(const SimArguments& a) {
+  if (!a.replicas.empty()) return a.replicas;
+  return a.engine == "raft" ? "3" : "4";
+}
+
+// "ID=STRATEGY", as `start --byzantine` takes it. The caller guarantees that the engine and the size are known.
+void add_liar(sim::PlanOptions& options, const std::string& item) {
+  const std::size_t equals = item.find('=');
+  const std::string id = item.substr(0, equals);
+  const std::uint32_t smallest = options.engine == sim::Engines::raft ? 3 : 4;
+  const std::uint32_t replicas = options.replicas == 0 ? smallest : options.replicas;
+  if (equals == std::string::npos || id.size() != 1 || id[0] < '0' || id[0] >= '0' + static_cast<char>(replicas)) {
+    throw UserError("--byzantine: '" + item + "' is not ID=STRATEGY with an id from 0 to " +
+                    std::to_string(replicas - 1));
+  }
+  const bool raft = options.engine == sim::Engines::raft;
+  const auto strategy =
+      adversary::parse_strategy(item.substr(equals + 1), raft ? adversary::Group::raft : adversary::Group::pbft);
+  if (!strategy) throw UserError("--byzantine: " + strategy.error());
+  options.byzantine[static_cast<std::uint32_t>(id[0] - '0')] = strategy->text;
+}
+
+sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
+  const bool raft = a.engine == "raft";
+  if (!raft && a.engine != "pbft") throw UserError("--engine " + a.engine + ": choose pbft or raft");
+  const auto profile = sim::profile_named(a.profile);
+  if (!profile)
+    throw UserError("--profile " + a.profile +
+                    ": choose mixed, calm, brutal, colluders, twins, costly, changes or border");
+  sim::PlanOptions options;
+  options.profile = *profile;
+  options.commands = a.commands;
+  if (!program.books()) options.own_service = {program.make_service, program.sample_command};
+  options.engine = raft ? sim::Engines::raft : sim::Engines::pbft;
+  options.replicas = 0;
+  for (const std::uint32_t n : raft ? std::array{3u, 4u, 5u, 7u} : std::array{4u, 5u, 7u, 10u}) {
+    if (replicas_of(a) == std::to_string(n)) options.replicas = n;
+  }
+  if (options.replicas == 0 && a.replicas != "mixed") {
+    throw UserError("--replicas " + a.replicas + ": choose " + (raft ? "3, 4, 5, 7" : "4, 5, 7, 10") + " or mixed");
+  }
+  if (*profile == sim::Profile::costly && (raft || !a.byzantine.empty())) {
+    throw UserError("--profile costly has its own liar, in a PBFT group; leave out --engine and --byzantine");
+  }
+  if (*profile == sim::Profile::border && (raft || !a.byzantine.empty() || options.replicas != 4)) {
+    throw UserError(
+        "--profile border has four PBFT replicas and its own liar; leave out --engine, --replicas and --byzantine");
+  }
+  for (const std::string& item : a.byzantine) add_liar(options, item);
+  return options;
+}
+
+std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
+  const std::string engine = a.engine == "pbft" ? "" : " --engine " + a.engine;
+  std::string liars;
+  for (const std::string& item : a.byzantine) liars += " --byzantine " + item;
+  return "breakwater sim" + engine + " --replicas " + replicas_of(a) + " --commands " + std::to_string(a.commands) +
+         " --profile " + a.profile + liars + " --seed " + std::to_string(seed);
+}
+
+void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
+  std::cout << "VIOLATED " << failure.property << " with seed " << failure.seed << ": " << failure.detail
+            << "\n  rerun: " << rerun_command(a, failure.seed) << "\n";
+}
+
+void show_faults(const sim::FaultCounts& faults) {
+  std::cout << "  faults that took effect:";
+  for (const auto& [name, count] : faults) std::cout << " " << name << " " << count;
+  std::cout << "\n";
+}
+
+// Runs one seed. Shrinks its schedule if it fails, and writes its trace if the user asked for one.
+int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
+  const auto started = std::chrono::steady_clock::now();
+  sim::Plan plan = sim::make_plan(seed, plan_options(a, options.program));
+  sim::Outcome outcome = sim::run(plan);
+  if (outcome.violation) {
+    constexpr std::size_t kAttempts = 400;
+    const std::string property = outcome.violation->property;
+    plan = sim::shrink(std::move(plan), property, kAttempts);
+    outcome = sim::run(plan);
+  }
+  if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
+  if (options.json) {
+    nlohmann::json violations = nlohmann::json::array();
+    if (outcome.violation) {
+      violations.push_back({{"seed", seed},
+                            {"property", outcome.violation->property},
+                            {"detail", outcome.violation->detail},
+                            {"shrunk", sim::describe(plan)},
+                            {"rerun", rerun_command(a, seed)}});
+    }
+    std::ostringstream hash;
+    hash << std::hex << std::setw(16) << std::setfill('0') << outcome.trace_hash;
+    print_json({{"engine", a.engine},
+                {"replicas", plan.options.replicas},
+                {"seeds", 1},
+                {"violations", violations},
+                {"faults", outcome.faults},
+                {"commands", outcome.commands},
+                {"simulated_seconds", static_cast<double>(outcome.simulated_ms) / 1000},
+                {"seconds", std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count()},
+                {"trace_hash", hash.str()}});
+  } else {
+    for (const std::string& line : sim::describe(plan)) std::cout << "  " << line << "\n";
+    show_faults(outcome.faults);
+    if (outcome.violation) {
+      show_violation(a, {seed, outcome.violation->property, outcome.violation->detail});
+      std::cout << "  this is the smallest schedule found that still violates it\n";
+    } else {
+      std::cout << "seed " << seed << ": nothing violated; " << outcome.slots << " slots, " << outcome.commands
+                << " commands, " << outcome.simulated_ms / 1000 << " simulated seconds\n";
+    }
+    if (!a.trace.empty()) std::cout << "see it in a browser: breakwater gateway --play " << a.trace << "\n";
+  }
+  return outcome.violation ? kRefused : kDone;
+}
+
+int run_many(const GlobalOptions& options, const SimArguments& a) {
+  const auto [first, last] = parse_range(a.seeds);
+  const auto started = std::chrono::steady_clock::now();
+  const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
+  std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
+  const auto ran = sim::run_seeds(
+      first, last, plan_options(a, options.program), jobs, a.first,
+      [&](const sim::Totals& now) { progress->show(now.seeds, std::to_string(now.failures.size()) + " violations"); });
+  progress.reset();
+  if (!ran) throw UserError(ran.error());
+  const sim::Totals& totals = *ran;
+  const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
+  if (options.json) {
+    nlohmann::json violations = nlohmann::json::array();
+    for (const sim::FailedSeed& f : totals.failures) {
+      violations.push_back(
+          {{"seed", f.seed}, {"property", f.property}, {"detail", f.detail}, {"rerun", rerun_command(a, f.seed)}});
+    }
+    const nlohmann::json replicas =
+        a.replicas == "mixed" ? nlohmann::json("mixed") : nlohmann::json(std::stoul(replicas_of(a)));
+    std::ostringstream hash;
+    hash << std::hex << std::setw(16) << std::setfill('0') << totals.trace_hash;
+    print_json({{"engine", a.engine},
+                {"replicas", replicas},
+                {"seeds", totals.seeds},
+                {"violations", violations},
+                {"faults", totals.faults},
+                {"commands", totals.commands},
+                {"simulated_seconds", static_cast<double>(totals.simulated_ms) / 1000},
+                {"seconds", seconds},
+                {"trace_hash", hash.str()}});
+  } else {
+    for (const sim::FailedSeed& f : totals.failures) show_violation(a, f);
+    std::cout << totals.seeds << " seeds, " << totals.failures.size() << " violations; " << totals.commands
+              << " commands, " << std::fixed << std::setprecision(1)
+              << static_cast<double>(totals.simulated_ms) / 3'600'000 << " simulated hours in " << seconds << " s ("
+              << static_cast<double>(totals.seeds) * 60 / seconds << " seeds a minute)\n";
+    show_faults(totals.faults);
+  }
+  return totals.failures.empty() ? kDone : kRefused;
+}
+
+}  // namespace
+
+void add_sim_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("sim", "run the deterministic simulator, which tries to break the group with seeded faults");
+  const auto a = std::make_shared<SimArguments>();
+  command.add_option("--engine", a->engine, "pbft or raft").show_default();
+  command.add_option("--replicas", a->replicas,
+                     "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
+  const Option seeds = command.add_option("--seeds", a->seeds, "A..B").show_default();
+  command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
+  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly, changes, border")
+      .show_default();
+  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
+  command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();
+  command
+      .add_option("--seed", a->seed,
+                  "run one seed and show its schedule; if it fails, show a shorter one that still fails")
+      .excludes(seeds);
+  command.add_option("--trace", a->trace, "with --seed: write its events to this file, for 'gateway --play'");
+  command.add_flag("--first", a->first, "stop at the first violation");
+  command.runs([&options, a] {
+    if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");
+    return a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
+  });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,128 @@
+// start: starts every local replica of the harbor that is not running.
+#include <iostream>
+#include <memory>
+#include <thread>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/file_lock.hpp"
+#include "app/admin/init.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/start.hpp"
+#include "app/node/engines/engine_adapter.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct StartArguments {
+  InitArguments init;
+  bool detach = false;
+  std::vector<std::string> byzantine;
+};
+
+// Parses items such as "0=equivocate:from=20", which makes replica 0 lie. Runs before anything is started.
+std::map<ReplicaId, std::string> liars(const Harbor& harbor, const std::vector<std::string>& given) {
+  std::map<ReplicaId, std::string> out;
+  for (const std::string& item : given) {
+    const std::size_t equals = item.find('=');
+    const std::string id_text = item.substr(0, equals);
+    if (equals == std::string::npos || id_text.empty() || id_text.size() > 4 ||
+        id_text.find_first_not_of("0123456789") != std::string::npos) {
+      throw UserError("--byzantine '" + item + "': write it as ID=STRATEGY[:key=value,...]");
+    }
+    const ReplicaId id(static_cast<std::uint32_t>(std::stoul(id_text)));
+    if (!harbor.config.replicas.contains(id)) {
+      throw UserError("--byzantine '" + item + "': this harbor has replicas " + ids_of(harbor.config));
+    }
+    const auto strategy = parse_strategy(harbor.config, item.substr(equals + 1));
+    if (!strategy) throw UserError("--byzantine: " + strategy.error());
+    if (!harbor.config.fault_injection) {
+      throw UserError("--byzantine needs fault_injection = true in " + harbor.cluster_file().string() +
+                      "; make such a harbor with 'breakwater init --fault-injection'");
+    }
+    if (!out.emplace(id, item.substr(equals + 1)).second)
+      throw UserError("--byzantine names replica " + id_text + " twice");
+  }
+  return out;
+}
+
+// Throws UserError if the options contradict the existing harbor, which `start` never changes.
+void expect_as_made(const Harbor& harbor, const InitArguments& wanted) {
+  const std::string options = contradicted(wanted, harbor.config);
+  if (options.empty()) return;
+  throw UserError(harbor.dir.string() + " is a " + harbor.config.engine + " group of " +
+                  std::to_string(harbor.config.replicas.size()) + " already, made with another " + options +
+                  "; leave that out, or make another harbor with --dir");
+}
+
+int start(const GlobalOptions& options, const StartArguments& arguments) {
+  if (!std::filesystem::exists(options.harbor() / "cluster.toml")) {
+    if (!arguments.byzantine.empty() && !arguments.init.fault_injection) {
+      throw UserError("--byzantine needs a harbor with fault injection: add --fault-injection to create one");
+    }
+    try {
+      init_harbor(options.harbor(), arguments.init);
+    } catch (const UserError&) {
+      if (!std::filesystem::exists(options.harbor() / "cluster.toml")) throw;  // if it exists, another `start` won
+    }
+  }
+  const Harbor harbor = open_harbor(options.harbor());
+  expect_as_made(harbor, arguments.init);
+  const std::map<ReplicaId, std::string> byzantine = liars(harbor, arguments.byzantine);
+  catch_interrupts();
+  FileLock lock(harbor.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
+  const auto deadline = Client::Clock::now() + options.timeout_or(30);
+  while (!lock.take() && !was_interrupted()) {
+    if (Client::Clock::now() >= deadline) throw UserError("another 'breakwater start' of this harbor is still running");
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  StartedReplicas started(harbor, byzantine);
+  std::vector<std::string> falls;
+  const bool ready = wait_for_quorum(harbor, started, options.timeout_or(30 + seconds_to_read_stores(harbor)), falls);
+  if (ready) wait_for_the_rest(harbor, started, falls);
+  lock.release();
+  for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
+  for (const std::string& fall : falls) std::cerr << "breakwater: " << fall << "\n";
+  if (!ready) {
+    if (!arguments.detach || was_interrupted()) started.stop();
+    if (was_interrupted()) {
+      std::cerr << "breakwater: interrupted before a quorum answered; the started replicas were stopped\n";
+      return kUnknown;
+    }
+    std::cerr << "breakwater: no quorum answered in time; " << started.advice() << "\n";
+    return kUnknown;
+  }
+  if (options.json) {
+    print_json({{"ready", true}, {"started", started.count()}, {"harbor", harbor.dir.string()}});
+  } else {
+    std::cout << "ready" << std::endl;
+  }
+  if (arguments.detach) return falls.empty() ? kDone : kUserError;
+  // If the reader of "ready" is gone, nobody else would stop the replicas.
+  for (std::uint64_t look = 0; !was_interrupted() && std::cout; ++look) {
+    for (const ReplicaId id : started.fallen()) std::cerr << "breakwater: " << started.describe_fall(id) << "\n";
+    if (started.count() == 0) started.adopt_restarted();
+    if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
+    if (look % 10 == 0) started.adopt_restarted();  // this reads all of /proc
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  started.adopt_restarted();
+  started.stop();
+  return std::cout ? kDone : kUnknown;
+}
+
+}  // namespace
+
+void add_start_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("start", "start the harbor's local replicas; create the harbor if needed");
+  const auto a = std::make_shared<StartArguments>();
+  a->init.service = options.program.service;
+  add_init_options(command, a->init);
+  command.add_flag("--detach", a->detach, "return when a quorum answers");
+  command.add_option("--byzantine", a->byzantine, "ID=STRATEGY[:key=value,...]: make this replica lie")
+      .one_value_each_time();
+  command.runs([&options, a] { return start(options, *a); });
+}
+
+}  // namespace breakwater::cli

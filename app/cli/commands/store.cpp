@@ -1,0 +1,133 @@
+// store: works on one replica's store, offline. `store check` shows which parts are sound.
+#include <iostream>
+#include <memory>
+
+#include "replica/audit/store_report.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/stores/offline_store.hpp"
+#include "app/admin/stores/store_files.hpp"
+#include "core/printable.hpp"
+#include "store/repair.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct StoreArguments {
+  std::uint32_t replica = 0;
+};
+
+Json optional_number(const std::optional<SequenceNumber>& n) { return n ? Json(n->value) : Json(nullptr); }
+
+Json tables_json(const ContentCheck& content) {
+  Json tables = Json::array();
+  for (std::size_t t = 0; t < kTableCount; ++t) {
+    const TableCheck& table = content.tables[t];
+    Json damaged = Json::array();
+    for (const Bytes& key : table.damaged_keys) damaged.push_back(to_hex(key));
+    tables.push_back({{"table", name_of(static_cast<Table>(t))},
+                      {"records", table.records},
+                      {"bytes", table.bytes},
+                      {"damaged", table.damaged},
+                      {"damaged_keys", std::move(damaged)},
+                      {"complete", table.complete}});
+  }
+  return tables;
+}
+
+Json report_json(const audit::StoreReport& report) {
+  return {{"checkpoint", optional_number(report.checkpoint)},
+          {"root", report.root ? Json(to_hex(report.root->view())) : Json(nullptr)},
+          {"stable_checkpoint", optional_number(report.stable_checkpoint)},
+          {"certified", report.checkpoint_is_certified},
+          {"first_slot", optional_number(report.first_slot)},
+          {"last_slot", optional_number(report.last_slot)},
+          {"certificates_checked", report.signatures.certificates_checked},
+          {"certificates_invalid", report.signatures.certificates_invalid},
+          {"requests_checked", report.signatures.requests_checked},
+          {"requests_forged", report.signatures.requests_forged},
+          {"evidence", report.evidence}};
+}
+
+void print_check(const FileCheck& check, const std::optional<audit::StoreReport>& report) {
+  std::cout << "pages     " << check.pages << ", of them " << check.free_pages << " free\n";
+  if (check.content.head) std::cout << "writes    " << check.content.head->transactions << " transactions\n";
+  for (std::size_t t = 0; t < kTableCount && !check.fault; ++t) {
+    const TableCheck& table = check.content.tables[t];
+    const std::string name(name_of(static_cast<Table>(t)));
+    std::cout << name << std::string(12 - name.size(), ' ') << table.records << " records, " << table.bytes << " bytes"
+              << (table.sound() ? "\n" : "  DAMAGED\n");
+  }
+  if (!report) return;
+  if (report->checkpoint) {
+    std::cout << "checkpoint " << report->checkpoint->value
+              << (report->checkpoint_is_certified ? ", certified\n" : "\n");
+  }
+  if (report->first_slot) {
+    std::cout << "slots " << report->first_slot->value << " to " << report->last_slot->value << ", "
+              << report->signatures.certificates_checked - report->signatures.certificates_invalid
+              << " kept with a good certificate\n";
+  }
+  if (const std::uint64_t forged = report->signatures.requests_forged; forged != 0)
+    std::cout << forged
+              << " decided requests lack a good signature; the store is not the cause: run 'breakwater audit'\n";
+  if (report->evidence != 0) std::cout << report->evidence << " pieces of evidence\n";
+}
+
+// Returns the last slot that the replica's next start drops, if that alone repairs the store (store/repair.hpp).
+std::optional<SequenceNumber> mended_by_a_start(const Harbor& harbor, ReplicaId id, const FileCheck& found) {
+  if (found.sound() || found.fault) return std::nullopt;
+  const auto file = StoreFile::open(harbor, id);
+  const auto checkpoint = checkpoint_of(file->store());
+  return checkpoint ? droppable_archive(found.content, *checkpoint) : std::nullopt;
+}
+
+int check(const GlobalOptions& options, const StoreArguments& arguments) {
+  const Harbor harbor = open_harbor(options.harbor());
+  const ReplicaId id = stopped_replica(harbor, arguments.replica);
+  const FileCheck found = check_offline(harbor, id);
+  std::vector<std::string> problems = found.problems();
+  std::optional<audit::StoreReport> report;
+  if (found.sound()) {
+    const auto file = StoreFile::open(harbor, id);
+    report = audit::read_store(audit_group(harbor.config, file->store(), options.program), file->store());
+    problems = report->problems;
+  }
+  const std::optional<SequenceNumber> dropped = mended_by_a_start(harbor, id, found);
+  if (options.json) {
+    Json json{{"replica", id.value},
+              {"sound", problems.empty()},
+              {"mended_by_a_start", dropped.has_value()},
+              {"problems", problems},
+              {"pages", found.pages},
+              {"free_pages", found.free_pages},
+              {"transactions", found.content.head ? Json(found.content.head->transactions) : Json(nullptr)},
+              {"tables", tables_json(found.content)},
+              {"contents", report ? report_json(*report) : Json(nullptr)}};
+    print_json(json);
+  } else {
+    print_check(found, report);
+    for (const std::string& line : problems) std::cout << "DAMAGED: " << printable(line) << "\n";
+    if (problems.empty()) std::cout << "sound\n";
+    else if (!dropped) std::cout << "damaged: this replica must not vote on it\n";
+    else
+      std::cout << "damaged only in data that the replica does not need: its next start drops the slots up to "
+                << dropped->value << "\n";
+  }
+  return problems.empty() ? kDone : kRefused;
+}
+
+}  // namespace
+
+void add_store_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("store", "check, export or import one replica's store");
+  command.needs_subcommand();
+  const auto a = std::make_shared<StoreArguments>();
+  Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");
+  checking.add_option("--replica", a->replica, "the replica whose store to check").required();
+  checking.runs([&options, a] { return check(options, *a); });
+  add_store_file_commands(command, options);
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,104 @@
+// store export, import, verify: a checkpoint as a portable file.
+#include <iostream>
+#include <memory>
+
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/backup/backup.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+using audit::CheckpointFile;
+
+struct FileArguments {
+  std::uint32_t replica = 0;
+  std::string file, roster;
+};
+
+std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
+  std::vector<std::uint32_t> ids;
+  if (file.border() != nullptr) {
+    for (const auto& [id, signature] : file.border()->votes) ids.push_back(id);
+  } else if (file.certificate) {
+    for (const Certificate::Entry& entry : file.certificate->entries) ids.push_back(entry.signer.value);
+  }
+  return ids;
+}
+
+std::string described(const CheckpointFile& file) {
+  std::string text = "checkpoint " + std::to_string(file.sequence.value) + " of cluster " +
+                     to_hex(file.cluster.view()).substr(0, 16) + ", " + std::to_string(file.leaves.size()) +
+                     " leaves, root " + to_hex(file.root.view()).substr(0, 16);
+  if (const Border* const border = file.border()) {
+    text += ", with which configuration " + std::to_string(border->next.number) + " began";
+    if (border->is_break) return text + " after a restore";
+  } else if (!file.certificate) {
+    return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
+  }
+  text += ", certified by";
+  for (const std::uint32_t id : signers_of(file)) text += " " + std::to_string(id);
+  return text;
+}
+
+Json file_json(const CheckpointFile& file) {
+  return {
+      {"format", file.format()},         {"cluster", to_hex(file.cluster.view())},
+      {"engine", file.engine},           {"configuration", file.borders.empty() ? 1 : file.borders.back().next.number},
+      {"sequence", file.sequence.value}, {"root", to_hex(file.root.view())},
+      {"leaves", file.leaves.size()},    {"certified", file.certificate || file.border() != nullptr},
+      {"signers", signers_of(file)}};
+}
+
+void tell(const GlobalOptions& options, const CheckpointFile& file, const std::string& done) {
+  if (options.json) print_json(file_json(file));
+  else std::cout << done << ": " << described(file) << "\n";
+}
+
+int run_export(const GlobalOptions& options, const FileArguments& a) {
+  const Harbor harbor = open_harbor(options.harbor());
+  tell(options, export_checkpoint(harbor, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
+  return kDone;
+}
+
+int run_import(const GlobalOptions& options, const FileArguments& a) {
+  const Harbor harbor = open_harbor(options.harbor());
+  const CheckpointFile file = import_checkpoint(harbor.dir, a.replica, a.file, std::cerr);
+  std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(harbor.config) << "\n";
+  tell(options, file, (harbor.replica_dir(ReplicaId(a.replica)) / "store").string());
+  return kDone;
+}
+
+int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
+  const auto config =
+      load_cluster_config(a.roster.empty() ? options.harbor() / "cluster.toml" : std::filesystem::path(a.roster));
+  if (!config) throw UserError(config.error().message);
+  const Harbor harbor{options.harbor(), *config};
+  const CheckpointFile file = read_verified_checkpoint(a.file, harbor);
+  warn_of_later_operators(file, harbor, std::cerr);
+  tell(options, file, a.file);
+  return kDone;
+}
+
+}  // namespace
+
+void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
+  const auto a = std::make_shared<FileArguments>();
+  const auto add = [&](const char* name, const char* what, int (*run)(const GlobalOptions&, const FileArguments&)) {
+    Subcommand command = store.add_subcommand(name, what);
+    command.add_option("FILE", a->file, "the checkpoint's file").required();
+    command.runs([&options, a, run] { return run(options, *a); });
+    return command;
+  };
+  add("export", "write the replica's certified checkpoint to a portable file", run_export)
+      .add_option("--replica", a->replica, "the replica to export from")
+      .required();
+  add("import", "load an exported checkpoint into a learner's empty store", run_import)
+      .add_option("--replica", a->replica, "the replica to import into")
+      .required();
+  add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)
+      .add_option("--roster", a->roster, "the group's cluster.toml (default: the harbor's)");
+}
+
+}  // namespace breakwater::cli

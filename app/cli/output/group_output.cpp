@@ -1,0 +1,194 @@
+#include "app/cli/output/group_output.hpp"
+
+#include <iomanip>
+#include <iostream>
+
+#include "app/admin/reconfig/discovery.hpp"
+#include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+#include "sdk/config/key_files.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+// `member` is the plan's, or the present one if it leaves.
+std::string fate_of(const Member& member, const PlannedChange& plan, const Configuration& present, bool has_own_keys) {
+  const Member* const before = present.member(member.id);
+  if (before == nullptr) return "comes";
+  if (plan.next.member(member.id) == nullptr) return "leaves";
+  if (address_text(*before) != address_text(member)) return "moves from " + address_text(*before);
+  const bool is_absent = plan.absent.contains(member.id);
+  if (member.is_vacant()) return is_absent ? "has no keys" : "begins anew";
+  return has_own_keys && !is_absent ? "is replaced" : "stays";
+}
+
+bool is_operator(const Console& console) {
+  return console.harbor().config.client_named(console.name())->second.role == ClientRole::operator_role;
+}
+
+// Returns the plan's members that do not confirm their keys. For a client that is no operator, those are the newcomers.
+std::set<ReplicaId> unconfirmed_in(Console& console, const PlannedChange& plan) {
+  const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
+  std::set<ReplicaId> unconfirmed;
+  for (const auto& [id, member] : plan.next.replicas) {
+    const bool confirms = is_operator(console) ? reports.contains(id) && reports.at(id).next_keys == member.keys()
+                                               : console.harbor().config.member(id) != nullptr;
+    if (!confirms) unconfirmed.insert(id);
+  }
+  return unconfirmed;
+}
+
+}  // namespace
+
+int unless_not_done(const GlobalOptions& options, const std::function<void()>& work) {
+  try {
+    work();
+    return kDone;
+  } catch (const NotDone& end) {
+    using enum NotDone::Because;
+    const char* const outcome = end.because == refused     ? "refused"
+                                : end.because == no_quorum ? "unknown"
+                                                           : "approvals_missing";
+    if (options.json) print_json({{"outcome", outcome}, {"reason", printable(end.what())}});
+    std::cout.flush();
+    std::cerr << "breakwater: " << printable(end.what()) << "\n";
+    return end.because == no_quorum ? kUnknown : kRefused;
+  }
+}
+
+std::string operator_name(const Harbor& harbor, const std::string& as) {
+  if (!as.empty()) return as;
+  if (const auto name = client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role)) return *name;
+  throw UserError("no operator's key under " + (harbor.dir / "clients").string() +
+                  "; run this on an operator's machine. A host asks for new keys with 'breakwater group request'");
+}
+
+int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(Console&)>& work) {
+  return unless_not_done(options, [&] {
+    const HarborLock lock(options.harbor());
+    const Harbor harbor = open_harbor(options.harbor());
+    const std::string name = operator_name(harbor, as);
+    Console console(harbor, name, options.timeout_or(60), std::cerr);
+    if (harbor.config.client_named(name)->second.role != ClientRole::operator_role) {
+      throw refused(name + " is no operator; name one with --as");
+    }
+    try {
+      work(console);
+    } catch (const NotDone& end) {
+      const auto why = end.because == NotDone::Because::no_quorum ? why_unheard(console) : std::nullopt;
+      if (!why) throw;
+      throw NotDone(end.because, std::string(end.what()) + ". Note that " + *why);
+    }
+  });
+}
+
+Json member_json(const Member& member, std::string_view role) {
+  return {{"id", member.id.value},
+          {"host", member.host},
+          {"port", member.replica_port},
+          {"client_port", member.client_port},
+          {"public_key", member.is_vacant() ? Json(nullptr) : Json(to_hex(member.key.view()))},
+          {"role", role}};
+}
+
+Json configuration_json(const Configuration& c) {
+  Json settings = Json::object();
+  for (const Setting& setting : all_settings()) {
+    if (setting.is_for(c.engine)) settings[std::string(setting.name)] = setting.get(c.protocol);
+  }
+  return {{"number", c.number},
+          {"engine", c.engine},
+          {"n", c.quorums().n},
+          {"f", c.quorums().f},
+          {"rules", c.rules},
+          {"first", c.first.value},
+          {"survives", survives(c.kind(), c.quorums())},
+          {"settings", std::move(settings)}};
+}
+
+Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
+  Json json = configuration_json(plan.next);
+  json["members"] = json["absent"] = Json::array();
+  for (const auto& [id, member] : plan.next.replicas) {
+    const bool has_own_keys = with_own_keys.contains(id);
+    Json entry = member_json(member, present.member(id) != nullptr ? "votes" : "learns");
+    entry["what"] = fate_of(member, plan, present, has_own_keys);
+    entry["fingerprint"] = has_own_keys && !member.is_vacant() ? Json(fingerprint(member.keys())) : Json(nullptr);
+    json["members"].push_back(std::move(entry));
+  }
+  for (const ReplicaId id : plan.absent) json["absent"].push_back(id.value);
+  return json;
+}
+
+Json client_json(ClientId id, const ClientEntry& client) {
+  return {{"name", client.name},
+          {"id", id.value},
+          {"role", name_of(client.role)},
+          {"revoked", client.is_revoked},
+          {"key_version", client.version.value},
+          {"public_key", to_hex(client.key.view())}};
+}
+
+Json clients_json(const Clients& clients) {
+  Json all = Json::array();
+  for (const auto& [id, client] : clients) all.push_back(client_json(id, client));
+  return all;
+}
+
+std::string summary(const Configuration& c) {
+  return c.engine + ", " + std::to_string(c.replicas.size()) + " replicas, rules " + std::to_string(c.rules) + "; " +
+         survives(c.kind(), c.quorums());
+}
+
+std::string address_text(const Member& member) {
+  return (member.host.contains(':') ? "[" + member.host + "]" : member.host) + ":" +
+         std::to_string(member.replica_port);
+}
+
+void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
+  std::cout << "configuration " << plan.next.number << " will be " << summary(plan.next) << "\n";
+  std::map<ReplicaId, Member> all = plan.next.replicas;
+  all.insert(present.replicas.begin(), present.replicas.end());
+  for (const auto& [id, member] : all) {
+    std::string what = fate_of(member, plan, present, with_own_keys.contains(id));
+    if (with_own_keys.contains(id) && !member.is_vacant())
+      what += ", with the keys of fingerprint " + fingerprint(member.keys());
+    if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
+    if (id == plan.next.first) what += ", and leads";
+    std::cout << std::right << std::setw(4) << id.value << "  " << std::left << std::setw(22) << address_text(member)
+              << " " << what << "\n";
+  }
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);
+    if (before != after && setting.is_for(plan.next.engine))
+      std::cout << "  " << setting.name << " " << before << " -> " << after << "\n";
+  }
+  if (present.kind().signs && !plan.next.kind().signs)
+    std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
+  std::cout << std::flush;
+}
+
+void print_checked_plan(Console& console, const PlannedChange& plan) {
+  const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
+  print_plan(plan, console.harbor().config, unconfirmed);
+  if (!is_operator(console))
+    std::cout << "  only an operator can see whether the members that stay get their own keys\n";
+}
+
+Json checked_plan_json(Console& console, const PlannedChange& plan) {
+  const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
+  Json json = plan_json(plan, console.harbor().config, unconfirmed);
+  json["keys_checked"] = is_operator(console);
+  return json;
+}
+
+void print_client(const GlobalOptions& options, const Clients::value_type& entry) {
+  const auto& [id, client] = entry;
+  if (options.json) return print_json(client_json(id, client));
+  std::cout << client.name << " (" << name_of(client.role) << ", id " << id.value << ") "
+            << (client.is_revoked ? "is revoked" : "has the keys of fingerprint " + fingerprint(client.keys())) << "\n";
+}
+
+}  // namespace breakwater::cli

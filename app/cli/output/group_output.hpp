@@ -1,0 +1,36 @@
+// What the commands `group` and `client` print, and how they end.
+#pragma once
+
+#include "app/cli/app.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
+
+namespace breakwater::cli {
+
+// Runs `work`. If that throws NotDone, it prints the reason and returns the matching exit code.
+int unless_not_done(const GlobalOptions& options, const std::function<void()>& work);
+
+// Returns `as`, or else the name of an operator whose key is on this machine.
+std::string operator_name(const Harbor& harbor, const std::string& as);
+// Like unless_not_done(), with the harbor locked and a console of that operator.
+int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(Console&)>& work);
+
+Json member_json(const Member& member, std::string_view role);
+// Without "name", "from", "to" and "members".
+Json configuration_json(const Configuration& configuration);
+// `with_own_keys` are the members whose keys do not come from the replica that has their id now.
+Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys);
+Json client_json(ClientId id, const ClientEntry& client);
+Json clients_json(const Clients& clients);
+
+// "pbft, 4 replicas, rules 3; 1 of 4 may lie or crash"
+std::string summary(const Configuration& configuration);
+std::string address_text(const Member& member);
+void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
+// These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
+// tell only operators.
+void print_checked_plan(Console& console, const PlannedChange& plan);
+Json checked_plan_json(Console& console, const PlannedChange& plan);
+void print_client(const GlobalOptions& options, const Clients::value_type& client);
+
+}  // namespace breakwater::cli

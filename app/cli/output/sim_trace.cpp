@@ -1,0 +1,148 @@
+#include "app/cli/output/sim_trace.hpp"
+
+#include "app/cli/output/trace_writer.hpp"
+#include "app/events/tracer.hpp"
+#include "faults/sim/run.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+std::string contents_of(const Message& message) {
+  const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
+  if (s == nullptr) return message.step() ? " n" + std::to_string(message.step()->slot.value) : "";
+  return " v" + std::to_string(s->view().value) + " n" + std::to_string(s->sequence().value) + " " +
+         to_hex(s->digest().view()).substr(0, 6);
+}
+
+// It only looks, so the world runs as it does without a trace. It must outlive the run.
+class Spectator {
+ public:
+  explicit Spectator(TraceWriter& out) : out_(out) {}
+
+  void watch(sim::Cluster& world) {
+    world_ = &world;
+    tell_configurations();
+    world.on_start = [this](std::uint32_t place, Replica& replica) { on_start(place, replica); };
+    world.on_send = [this](std::uint64_t, std::uint32_t from, std::uint32_t to, const Message& m) {
+      on_send(from, to, m);
+    };
+    world.on_tick = [this] { on_tick(); };
+    world.trace = [this](const std::string& note) {
+      if (!note.starts_with("  ")) add({"note", now(), std::nullopt, {{"text", note}}});
+    };
+  }
+  void add(const events::Event& event) {
+    if (sent_) out_.add(*std::exchange(sent_, std::nullopt));
+    out_.add(event);
+  }
+
+ private:
+  struct Place {
+    std::optional<events::Narrator> narrator;
+    std::optional<events::Event> status;  // the last one told
+    std::uint32_t configuration = 0;
+  };
+
+  std::uint64_t now() const { return sim::Cluster::kEpochUs / 1000 + world_->now_ms(); }
+
+  void on_start(std::uint32_t place, Replica& replica) {
+    events::Narrator& narrator = places_[place].narrator.emplace(
+        world_->id_at(place), events::Narrator::Slots::all, [this] { return now(); },
+        [this](const events::Event& event) { add(event); });
+    narrator.begin_configuration(replica.executed());
+    replica.on_execute = [&narrator, before = replica.on_execute](const Committed& slot, const auto& answers) {
+      if (before) before(slot, answers);
+      narrator.executed(slot, answers);
+    };
+    replica.on_evidence = [&narrator, before = replica.on_evidence](const EvidenceFound& found) {
+      if (before) before(found);
+      narrator.convicted(found.bytes);
+    };
+  }
+
+  // The copies of one message become one event.
+  void on_send(std::uint32_t from, std::uint32_t to, const Message& message) {
+    if (auto& narrator = places_[from].narrator) narrator->sent(message);
+    if (auto& narrator = places_[to].narrator) narrator->heard(message);
+    const std::string what = std::string(message.name()) + contents_of(message);
+    const bool is_copy = sent_ && sent_->ms == now() && sent_->replica == world_->id_at(from) &&
+                         sent_->text("what") == what && recipients().size() < Quorums::kIdLimit;
+    if (!is_copy) {
+      if (sent_) out_.add(*sent_);
+      sent_ = {"sent", now(), world_->id_at(from), {{"what", what}, {"to", events::Numbers()}}};
+    }
+    recipients().push_back(world_->id_at(to).value);
+  }
+  events::Numbers& recipients() { return std::get<events::Numbers>(sent_->fields.at("to")); }
+
+  void tell_configurations() {
+    const auto& eras = world_->history().eras();
+    while (eras_told_ < eras.size()) add(events::group_event(eras[eras_told_++], now(), false));
+  }
+
+  void on_tick() {
+    tell_configurations();
+    for (auto& [number, place] : places_) {
+      if (!place.narrator || world_->id_at(number).value != number) continue;  // the first twin stands for both
+      const events::Event status =
+          world_->is_up(number) ? observe(number, place) : events::Event{"down", now(), ReplicaId(number)};
+      if (!place.status || place.status->fields != status.fields) add(status);
+      place.status = status;
+    }
+  }
+
+  events::Event observe(std::uint32_t number, Place& place) {
+    const EngineStatus s = world_->status(number);
+    const std::uint32_t configuration = world_->succession(number).era().configuration.number;
+    if (std::exchange(place.configuration, configuration) != configuration)
+      place.narrator->begin_configuration(s.executed);
+    place.narrator->observe(s);
+    const auto& liars = world_->options().byzantine;
+    const std::string other_lie = world_->is_byzantine(number) ? "a lie of the simulator" : "";
+    return {"status",
+            now(),
+            ReplicaId(number),
+            {{"role", s.role},
+             {"view", s.view.value},
+             {"chosen", s.chosen.value},
+             {"executed", s.executed.value},
+             {"commands", world_->replica(number).counters().commands},
+             {"waits_for", s.waiting_for},
+             {"strategy", liars.contains(number) ? liars.at(number) : other_lie},
+             {"suspects", events::numbers_of(s.suspects)}}};
+  }
+
+  TraceWriter& out_;
+  sim::Cluster* world_ = nullptr;
+  std::map<std::uint32_t, Place> places_;
+  std::optional<events::Event> sent_;  // more copies may follow
+  std::size_t eras_told_ = 0;
+};
+
+}  // namespace
+
+void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan) {
+  constexpr std::uint64_t kStartMs = sim::Cluster::kEpochUs / 1000;
+  TraceWriter out(file);  // before the run, which may be long
+  out.note(kStartMs, "simulation, seed " + std::to_string(seed));
+  for (const std::string& line : sim::describe(plan)) out.note(kStartMs, "plan: " + line);
+  Spectator spectator(out);
+  const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) { spectator.watch(world); });
+  std::string detail = plan.is_beyond_budget ? "more replicas lie here than the group survives." : "";
+  if (outcome.violation) detail = outcome.violation->property + ": " + outcome.violation->detail;
+  // Beyond the fault budget, a slot may be decided twice although no check fails.
+  const bool is_violated = outcome.violation || outcome.faults.contains("slot-decided-twice");
+  spectator.add({"audited",
+                 kStartMs + outcome.simulated_ms,
+                 std::nullopt,
+                 {{"verdict", is_violated             ? "violated"
+                              : plan.is_beyond_budget ? "indeterminate"
+                                                      : "safe"},
+                  {"from", std::uint64_t{1}},
+                  {"to", outcome.slots},
+                  {"detail", detail.substr(0, TraceWriter::kMostTextBytes)}}});
+  out.close();
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,13 @@
+// Writes the events of one simulated world.
+#pragma once
+
+#include <filesystem>
+
+#include "faults/sim/plan/plan.hpp"
+
+namespace breakwater::cli {
+
+// Runs the plan, and writes every slot, message and fault. Throws UserError if the file cannot be written.
+void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan);
+
+}  // namespace breakwater::cli

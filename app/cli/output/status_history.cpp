@@ -1,0 +1,70 @@
+#include "app/cli/output/status_history.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace breakwater::cli {
+
+namespace {
+constexpr std::size_t kRatesKept = 60, kChangesKept = 8;
+}  // namespace
+
+// A weak quorum has executed this many, so a liar cannot raise the figure.
+std::uint64_t StatusHistory::commands_since(const GroupStatus& group, const Quorums& quorums) const {
+  std::vector<std::uint64_t> told;
+  for (const auto& [id, report] : group.reports) {
+    const auto before = last_->reports.find(id);
+    if (before == last_->reports.end()) continue;
+    const std::uint64_t now = counter(report, "commands");
+    told.push_back(now - std::min(now, counter(before->second, "commands")));
+  }
+  std::ranges::sort(told, std::greater{});
+  return told.size() < quorums.weak ? 0 : told[quorums.weak - 1];
+}
+
+void StatusHistory::add(const Harbor& harbor, GroupStatus group, Clock::time_point now,
+                        const std::string& time_of_day) {
+  const auto note = [&](const std::string& text) {
+    changes_.push_back(time_of_day + "  " + text);
+    if (changes_.size() > kChangesKept) changes_.pop_front();
+  };
+  const Quorums quorums = harbor.quorums();
+  if (last_) {
+    rates_.push_back(static_cast<double>(commands_since(group, quorums)) /
+                     std::chrono::duration<double>(now - last_at_).count());
+    if (rates_.size() > kRatesKept) rates_.pop_front();
+    if (harbor.config.number != configuration_)
+      note("configuration " + std::to_string(harbor.config.number) + " began");
+    for (const auto& [id, member] : harbor.config.replicas) {
+      const std::string name = "replica " + std::to_string(id.value);
+      const auto was = last_->reports.find(id), is = group.reports.find(id);
+      const bool answered = was != last_->reports.end(), answers = is != group.reports.end();
+      if (answered != answers) note(name + (answers ? " answers" : " stopped answering"));
+      if (answers && is->second.role == harbor.config.kind().leading_role &&
+          (!answered || was->second.role != is->second.role || was->second.view != is->second.view)) {
+        note(name + " leads view " + std::to_string(is->second.view.value));
+      }
+      if (group.liars(quorums).contains(id) && !last_->liars(quorums).contains(id)) note(name + " was proved to lie");
+    }
+    if (group.quorum_healthy != last_->quorum_healthy)
+      note(group.quorum_healthy ? "a quorum works again" : "no quorum works");
+  }
+  last_ = std::move(group);
+  last_at_ = now;
+  configuration_ = harbor.config.number;
+}
+
+void StatusHistory::print(std::ostream& out) const {
+  static constexpr const char* kBars[] = {"▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
+  if (!rates_.empty()) {
+    const double highest = std::ranges::max(rates_);
+    out << "\n"
+        << std::llround(rates_.back()) << " commands a second; at most " << std::llround(highest) << " lately\n";
+    for (const double rate : rates_) out << kBars[highest == 0 ? 0 : static_cast<int>(std::ceil(rate / highest * 7))];
+    out << "\n";
+  }
+  if (!changes_.empty()) out << "\n";
+  for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) out << *change << "\n";
+}
+
+}  // namespace breakwater::cli

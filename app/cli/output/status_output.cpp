@@ -1,0 +1,198 @@
+#include "app/cli/output/status_output.hpp"
+
+#include <algorithm>
+#include <iomanip>
+
+#include "app/events/event.hpp"
+#include "app/admin/process/hosts.hpp"
+#include "app/node/os/process_table.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+std::string_view name_of(ReplicaProcess process) {
+  switch (process) {
+    case ReplicaProcess::runs: return "runs";
+    case ReplicaProcess::suspended: return "suspended";
+    case ReplicaProcess::gone: return "gone";
+    case ReplicaProcess::hidden:
+    case ReplicaProcess::elsewhere: return "elsewhere";
+  }
+  return "";
+}
+
+Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus& group) {
+  const ReplicaId id = replica.id;
+  const auto it = group.reports.find(id);
+  if (it == group.reports.end()) {
+    return {{"id", id.value},          {"up", false},
+            {"votes", false},          {"process", name_of(process_of(harbor, replica))},
+            {"role", nullptr},         {"version", nullptr},
+            {"view", nullptr},         {"chosen", nullptr},
+            {"executed", nullptr},     {"stable_checkpoint", nullptr},
+            {"state_digest", nullptr}, {"suspects", Json::array()},
+            {"byzantine", nullptr},    {"cut_off", Json::array()},
+            {"slowed", Json::array()}, {"uptime_s", nullptr},
+            {"rss_bytes", nullptr}};
+  }
+  const StatusReport& r = it->second;
+  Json counters = Json::object();
+  for (const auto& [name, value] : r.counters) counters[name] = value;
+  return {{"id", id.value},
+          {"up", true},
+          {"votes", group.voting().contains(id)},
+          {"role", r.role},
+          {"version", r.version.empty() ? Json(nullptr) : Json(r.version)},
+          {"configuration", std::max(r.configuration, 1u)},
+          {"view", r.view.value},
+          {"chosen", r.chosen.value},
+          {"executed", r.executed.value},
+          {"stable_checkpoint", r.stable_checkpoint.value},
+          {"state_digest", to_hex(r.state_digest.view())},
+          {"suspects", events::numbers_of(r.suspects)},
+          {"byzantine", r.byzantine.empty() ? Json(nullptr) : Json(r.byzantine)},
+          {"cut_off", events::numbers_of(r.cut_off)},
+          {"slowed", events::numbers_of(r.slowed)},
+          {"uptime_s", r.uptime_s},
+          {"rss_bytes", r.rss_bytes},
+          {"waiting_for", r.waiting_for},
+          {"counters", std::move(counters)}};
+}
+
+std::string spaced(const auto& ids) {
+  std::string text;
+  for (const ReplicaId id : ids) text += (text.empty() ? "" : " ") + std::to_string(id.value);
+  return text;
+}
+
+// Describes a replica that did not answer.
+std::string what_is_known(const Harbor& harbor, const Member& replica) {
+  if (replica.is_vacant() && !is_known_to_be_local(replica.host))
+    return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
+  if (replica.is_vacant())
+    return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
+  switch (process_of(harbor, replica)) {
+    case ReplicaProcess::runs:
+      return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();
+    case ReplicaProcess::suspended: {
+      const auto pid = running_replica(harbor.dir, replica.id.value);
+      return "suspended" + (pid ? ": 'kill -CONT " + std::to_string(*pid) + "' resumes it" : std::string());
+    }
+    case ReplicaProcess::gone: return "down";
+    case ReplicaProcess::hidden:
+    case ReplicaProcess::elsewhere: break;
+  }
+  return "no answer from " + replica.host;
+}
+
+void print_replica(std::ostream& out, const Harbor& harbor, const StatusReport& r, const GroupStatus& group) {
+  out << std::left << std::setw(13) << r.role << std::right << std::setw(6) << r.view.value << std::setw(10)
+      << r.chosen.value << std::setw(10) << r.executed.value << std::setw(10) << r.stable_checkpoint.value << "  "
+      << to_hex(r.state_digest.view()).substr(0, 8) << "  " << (r.version.empty() ? "older" : r.version) << "\n";
+  const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
+  if (!group.voting().contains(r.replica)) note("does not vote");
+  if (const auto astray = group.astray.find(r.replica); astray != group.astray.end()) {
+    const auto s = std::chrono::duration_cast<std::chrono::seconds>(astray->second).count();
+    note("its clock is " + std::to_string(std::abs(s)) + " s " + (s > 0 ? "ahead of" : "behind") +
+         " most others', so it cannot lead: let NTP set it");
+  }
+  if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
+  else if (group.deaf.contains(r.replica)) {
+    note("it hears too few others: check its firewall, and restart the others if its address has changed");
+  } else if (const auto others = group.out_of_touch.find(r.replica); others != group.out_of_touch.end()) {
+    note("it and replica " + spaced(others->second) + " have heard nothing from each other for some seconds");
+  }
+  if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
+  if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
+  if (!r.slowed.empty()) note("SLOWED to " + spaced(r.slowed));
+  const std::set<ReplicaId> liars = group.liars(harbor.quorums());
+  std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
+  for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);
+  if (!convicted.empty()) note("convicted: " + spaced(convicted));
+  if (!claimed.empty()) note("claims that replica " + spaced(claimed) + " lied; 'breakwater audit' checks that");
+  if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
+  const std::uint64_t ahead_ms = counter(r, "agreed_time_ahead_ms");
+  constexpr std::uint64_t kWorthTelling = 60'000;
+  if (ahead_ms > kWorthTelling) {
+    note("agreed time is " + std::to_string(ahead_ms / 1000) +
+         " s ahead of its clock: until then no hold and no lease ends by itself");
+  }
+}
+
+// Says in one line how many more faults the group survives.
+std::string outlook(const GroupStatus& group, const Quorums& q) {
+  const std::string votes = std::to_string(group.voting().size()) + " of " + std::to_string(q.n) + " vote";
+  const std::optional<std::uint32_t> spare = group.spare(q);
+  if (!spare && group.voting().size() >= q.quorum) return votes + ", but no quorum in one view: nothing is decided";
+  if (!spare && group.voting().size() + q.n - group.reports.size() >= q.quorum) {
+    return votes + ", and a quorum needs " + std::to_string(q.quorum) +
+           ": nothing is decided, unless the silent ones are only out of reach or slow (try --timeout)";
+  }
+  if (!spare) return votes + ", and a quorum needs " + std::to_string(q.quorum) + ": nothing is decided";
+  const std::set<ReplicaId> liars = group.liars(q);
+  std::string besides = liars.empty() ? "" : ", replica " + spaced(liars) + " proved to lie";
+  if (const std::set<ReplicaId> late = group.behind(q); !late.empty())
+    besides += ", replica " + spaced(late) + " far behind";
+  if (*spare == 0) return votes + besides + ": NO SPARE, the group stops if one more replica stops";
+  return votes + besides + ": " + std::to_string(*spare) + " more may stop";
+}
+
+}  // namespace
+
+void print_status(std::ostream& out, const Harbor& harbor, const GroupStatus& group) {
+  const Quorums q = harbor.quorums();
+  out << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  configuration " << harbor.config.number
+      << "  engine " << harbor.config.engine << "  n " << q.n << "  " << survives(harbor.config.kind(), q) << "\n"
+      << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  " << outlook(group, q)
+      << "\n";
+  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
+    out << "*** " << warning << " ***\n";
+  }
+  out << "  id  role           view    chosen  executed    stable  state     version\n";
+  for (const auto& [id, replica] : harbor.config.replicas) {
+    out << std::setw(4) << id.value << "  ";
+    const auto it = group.reports.find(id);
+    if (it != group.reports.end()) print_replica(out, harbor, it->second, group);
+    else out << what_is_known(harbor, replica) << "\n";
+  }
+  for (const auto& [id, report] : group.reports) {
+    const auto other = std::ranges::find_if(group.reports, [&](const auto& r) {
+      return r.first < id && r.second.executed == report.executed && r.second.state_digest != report.state_digest;
+    });
+    if (other == group.reports.end()) continue;
+    out << "WARNING: replicas " << other->first.value << " and " << id.value << " report different states after slot "
+        << report.executed.value << "; run 'breakwater audit'\n";
+  }
+  const bool is_any_gone = std::ranges::any_of(harbor.config.replicas, [&](const auto& replica) {
+    return !group.reports.contains(replica.first) && process_of(harbor, replica.second) == ReplicaProcess::gone;
+  });
+  if (is_any_gone) out << "Start the stopped replicas: " << start_command(harbor) << "\n";
+  out << std::flush;
+}
+
+Json status_json(const Harbor& harbor, const GroupStatus& group) {
+  const Quorums q = harbor.quorums();
+  const std::string warning = harbor.config.bench.warning();
+  const std::optional<std::uint32_t> spare = group.spare(q);
+  Json replicas = Json::array();
+  for (const auto& [id, replica] : harbor.config.replicas) replicas.push_back(replica_json(harbor, replica, group));
+  Json convicted = Json::array();
+  for (const ReplicaId id : group.liars(q)) convicted.push_back(id.value);
+  return {{"engine", harbor.config.engine},
+          {"configuration", harbor.config.number},
+          {"n", q.n},
+          {"f", q.f},
+          {"quorum", q.quorum},
+          {"quorum_healthy", group.quorum_healthy},
+          {"cluster", to_hex(harbor.config.cluster.view())},
+          {"survives", survives(harbor.config.kind(), q)},
+          {"voting", group.voting().size()},
+          {"absent", group.absent(q)},
+          {"spare", spare ? Json(*spare) : Json(nullptr)},
+          {"convicted", std::move(convicted)},
+          {"insecure", warning.empty() ? Json(nullptr) : Json(warning)},
+          {"replicas", std::move(replicas)}};
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,85 @@
+#include <algorithm>
+
+#include "app/cli/parser/command_tree.hpp"
+#include "app/node/version.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+std::string roff(const std::string& text) {
+  std::string out = text.starts_with('.') ? "\\&" : "";
+  for (const char c : text) {
+    out += c == '\\' ? "\\e" : c == '-' ? "\\-" : c == '\'' ? "\\(aq" : std::string(1, c);
+  }
+  return out;
+}
+
+std::string in_capitals(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  return text;
+}
+
+std::string usage_of(const OptionNode& option) {
+  std::string value;
+  for (const std::string& word : option.values) value += (value.empty() ? "" : "|") + word;
+  const bool has_dashes = option.name.starts_with('-');
+  if (value.empty()) value = has_dashes ? "VALUE" : in_capitals(option.name);
+  value = "\\fI" + roff(value) + "\\fR";
+  if (!has_dashes) return value;
+  return "\\fB" + roff(option.name) + "\\fR" + (option.takes_value ? " " + value : "");
+}
+
+std::string options_in_roff(const CommandNode& command) {
+  std::string out;
+  for (const OptionNode& option : command.options) {
+    out += ".TP\n" + usage_of(option) + "\n" + roff(option.help) +
+           (option.default_value.empty() ? "" : " (default: " + roff(option.default_value) + ")") + "\n";
+  }
+  return out;
+}
+
+std::string synopsis(const std::string& path, const CommandNode& command) {
+  std::string out = "\\fB" + roff(path) + "\\fR [\\fIOPTIONS\\fR]";
+  for (const OptionNode& option : command.options) {
+    if (option.is_required) out += " " + usage_of(option);
+    else if (!option.name.starts_with('-')) out += " [" + usage_of(option) + "]";
+  }
+  return out + (command.commands.empty() ? "" : " \\fICOMMAND\\fR") + "\n";
+}
+
+std::string commands_in_roff(const std::string& path, const CommandNode& command) {
+  std::string out;
+  for (const CommandNode& under : command.commands) {
+    const std::string name = path + " " + under.name;
+    out += ".SS " + roff(under.name) + "\n" + synopsis(name, under) + ".PP\n" + roff(under.help) + "\n" +
+           options_in_roff(under) + commands_in_roff(name, under);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string manual_page(const CommandNode& root, const CommandNode* command) {
+  const CommandNode& subject = command == nullptr ? root : *command;
+  const std::string title = root.name + (command == nullptr ? "" : "-" + command->name);
+  const std::string path = root.name + (command == nullptr ? "" : " " + command->name);
+  std::string out = ".TH " + in_capitals(title) + " 1 \"\" \"breakwater " + kVersion + "\"\n.ad l\n.nh\n.SH NAME\n" +
+                    roff(title) + " \\- " + roff(subject.help) + "\n.SH SYNOPSIS\n" + synopsis(path, subject);
+  if (!subject.options.empty()) out += ".SH OPTIONS\n" + options_in_roff(subject);
+  if (command != nullptr) {
+    if (!command->commands.empty()) out += ".SH COMMANDS\n" + commands_in_roff(path, *command);
+    return out + ".SH SEE ALSO\n.BR breakwater (1)\nhas the exit codes, and the options that every command takes.\n";
+  }
+  out += ".SH COMMANDS\n";
+  for (const CommandNode& under : root.commands)
+    out += ".TP\n.BR " + roff(root.name + "-" + under.name) + " (1)\n" + roff(under.help) + "\n";
+  return out +
+         ".SH EXIT STATUS\n.TP\n0\ndone\n.TP\n1\nthe system answered \"no\"\n.TP\n2\nthe command, a file or the "
+         "machine "
+         "is wrong; one line on stderr says how to mend it\n.TP\n3\nno quorum answered in time, so the outcome is "
+         "unknown\n"
+         ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operations.md\n";
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,28 @@
+// Asks for signed replies and saves the receipt, for `book --receipt FILE`.
+#pragma once
+
+#include "app/cli/app.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::cli {
+
+class ReceiptKeeper {
+ public:
+  // Throws UserError before anything is sent if the group does not sign replies, or the file exists or is unwritable.
+  ReceiptKeeper(const Harbor& harbor, const std::string& file);
+
+  void ask(HarborClient& client) const;
+  // Writes the receipt atomically, if the outcome has one.
+  void keep(const Outcome& outcome, const Chain& chain);
+  bool kept() const { return trouble_.empty(); }
+  const std::string& file() const { return file_; }
+  // Prints where the receipt is, or explains on stderr why there is none and how to fix that. Returns the exit code,
+  // which is `booked` if the receipt was saved or the command did not succeed anyway.
+  int report(const GlobalOptions& options, int booked) const;
+
+ private:
+  std::string file_;
+  std::string trouble_ = "no outcome yet";  // why there is no receipt
+};
+
+}  // namespace breakwater::cli

@@ -1,0 +1,114 @@
+#include "app/events/event_fields.hpp"
+
+#include <algorithm>
+
+namespace breakwater::events {
+
+namespace {
+
+constexpr std::size_t kMostCommandsShown = 4;
+
+std::string wish_for(const booking::Target& target, booking::BookingNumber number) {
+  return "Booking " + std::to_string(number) + " asks for " +
+         (target.suite ? "suite " + *target.suite : "a suite of class " + target.suite_class.value_or(""));
+}
+
+std::optional<booking::BookingNumber> booking_of(const booking::Command& command) {
+  return std::visit(
+      [](const auto& c) -> std::optional<booking::BookingNumber> {
+        if constexpr (requires { c.booking; }) return c.booking;
+        else return std::nullopt;
+      },
+      command);
+}
+
+std::string command_in_words(ByteView bytes) {
+  if (is_group_command(bytes)) return "A step in a change of the group";
+  const std::optional<booking::Command> command = booking::decode_command(bytes);
+  if (!command) return "A command that makes no sense";
+  if (const auto* reserve = std::get_if<booking::Reserve>(&*command))
+    return wish_for(reserve->target, reserve->booking);
+  if (const auto* hold = std::get_if<booking::Hold>(&*command)) return wish_for(hold->target, hold->booking);
+  if (const auto* open = std::get_if<booking::Open>(&*command)) return "Open voyage " + open->voyage;
+  std::string words(booking::kind_of(*command));
+  words[0] = static_cast<char>(std::toupper(words[0]));
+  const auto number = booking_of(*command);
+  return number ? words + " booking " + std::to_string(*number) : words;
+}
+
+}  // namespace
+
+std::map<std::string, Value> fields_of(const BatchPtr& batch) {
+  std::uint64_t count = 0;
+  Texts what;
+  for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
+    for (const ByteView command : decode_commands(batch->requests[i]->body).value_or(std::vector<ByteView>())) {
+      if (++count <= kMostCommandsShown) what.push_back(command_in_words(command));
+    }
+  }
+  return {{"commands", count}, {"what", std::move(what)}};
+}
+
+void for_each_outcome(const std::vector<Application::Answer>& answers,
+                      const std::function<bool(const booking::Command&, const booking::Result&)>& visit) {
+  for (const Application::Answer& answer : answers) {
+    const auto commands =
+        answer.verdict == SessionVerdict::fresh ? decode_commands(answer.request->body) : std::nullopt;
+    for (std::size_t i = 0; commands && i < commands->size(); ++i) {
+      const auto command = booking::decode_command((*commands)[i]);
+      const auto result = command ? booking::decode_result(answer.results[i]) : std::nullopt;
+      if (result && !visit(*command, *result)) return;
+    }
+  }
+}
+
+std::string outcome_in_words(const booking::Command& command, const booking::Result& result) {
+  std::string kind(booking::kind_of(command));
+  const auto number = booking_of(command);
+  if (!result.accepted) {
+    std::string reason(booking::name_of(result.reason));
+    std::ranges::replace(reason, '_', ' ');
+    return (number ? std::to_string(*number) : kind) + ": " + reason;
+  }
+  if (const auto* open = std::get_if<booking::OpenView>(&result.view)) return "open " + open->voyage;
+  const auto* view = std::get_if<booking::BookingView>(&result.view);
+  if (view == nullptr) return kind;
+  const bool takes = kind == "reserve" || kind == "hold";
+  return (takes ? view->suite + " →" : kind) + " " + std::to_string(view->booking);
+}
+
+std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
+                                                      AgreedTime now) {
+  const auto glance = machine.glance_at(voyage, kMostSuitesShown, now);
+  if (!glance) return std::nullopt;
+  Texts suites, bookings;
+  for (const booking::SuiteView& suite : glance->first.suites) {
+    suites.push_back(suite.suite);
+    bookings.push_back(suite.booking ? std::to_string(*suite.booking) : "");
+  }
+  const std::uint64_t more = glance->suites - suites.size();
+  return {{{"voyage", glance->first.voyage}, {"suites", suites}, {"bookings", bookings}, {"more", more}}};
+}
+
+Event group_event(const Era& era, std::uint64_t ms, bool has_real_keys) {
+  const Configuration& c = era.configuration;
+  const Quorums quorums = c.quorums();
+  Texts keys;
+  for (const auto& [id, member] : c.replicas) {
+    if (has_real_keys) keys.push_back(to_hex(member.key.view()));
+  }
+  return {"group",
+          ms,
+          std::nullopt,
+          {{"configuration", std::uint64_t{c.number}},
+           {"name", to_hex(era.name.view())},
+           {"engine", c.engine},
+           {"base", era.base.value},
+           {"members", numbers_of(quorums.ids())},
+           {"keys", keys},
+           {"first", std::uint64_t{c.first.value}},
+           {"quorum", std::uint64_t{quorums.quorum}},
+           {"faults", std::uint64_t{quorums.f}}}};
+}
+
+}  // namespace breakwater::events

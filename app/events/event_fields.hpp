@@ -1,0 +1,29 @@
+// Turns batches, results and configurations into the fields of events.
+#pragma once
+
+#include "booking/booking_machine.hpp"
+#include "replica/reconfig/chain.hpp"
+#include "app/events/event.hpp"
+#include "replica/application.hpp"
+
+namespace breakwater::events {
+
+inline constexpr std::size_t kMostSuitesShown = 120;
+
+// The number of commands, and the first few in words. `batch` may be null.
+std::map<std::string, Value> fields_of(const BatchPtr& batch);
+
+// Calls `visit` with each booking command that has just run, and its result, until it returns false.
+void for_each_outcome(const std::vector<Application::Answer>& answers,
+                      const std::function<bool(const booking::Command&, const booking::Result&)>& visit);
+std::string outcome_in_words(const booking::Command& command, const booking::Result& result);
+
+// The fields of `suites`, for the first suites of a voyage. An unknown name stands for the voyage that was opened last.
+// Returns nothing if there is no voyage.
+std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
+                                                      AgreedTime now);
+
+// Without `has_real_keys`, the event has no keys, and nobody can check the signatures.
+Event group_event(const Era& era, std::uint64_t ms, bool has_real_keys = true);
+
+}  // namespace breakwater::events

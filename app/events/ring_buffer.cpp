@@ -1,0 +1,31 @@
+#include "app/events/ring_buffer.hpp"
+
+#include <algorithm>
+
+namespace breakwater::events {
+
+void Ring::add(const Event& event, std::uint64_t n) {
+  const bool notable = is_notable(event);
+  Shelf& shelf = notable ? notable_ : usual_;
+  shelf.bytes += shelf.lines.emplace_back(n, line_of(event, n)).second.size();
+  while (shelf.lines.size() > (notable ? room_.notable : room_.usual) || shelf.bytes > room_.bytes) {
+    shelf.bytes -= shelf.lines.front().second.size();
+    shelf.lines.pop_front();
+  }
+}
+
+void Ring::collect(std::uint64_t n, std::size_t most, std::vector<const Line*>& out) const {
+  for (const Shelf* shelf : {&usual_, &notable_}) {
+    auto line = std::ranges::upper_bound(shelf->lines, n, {}, &Line::first);
+    for (std::size_t taken = 0; line != shelf->lines.end() && taken < most; ++line, ++taken) out.push_back(&*line);
+  }
+}
+
+std::string joined(std::vector<const Ring::Line*> lines, std::size_t most, std::size_t bytes) {
+  std::ranges::sort(lines, {}, &Ring::Line::first);
+  std::string text;
+  for (std::size_t i = 0; i < std::min(lines.size(), most) && text.size() < bytes; ++i) text += lines[i]->second + "\n";
+  return text;
+}
+
+}  // namespace breakwater::events

@@ -1,0 +1,40 @@
+// The latest events of one teller.
+#pragma once
+
+#include <deque>
+
+#include "app/events/event.hpp"
+
+namespace breakwater::events {
+
+// It never waits for a reader: the oldest event makes room. Usual events do not push out notable ones. A reader counts
+// what it has missed by the gaps in the numbers. One thread.
+class Ring {
+ public:
+  struct Room {
+    std::size_t usual, notable;
+    std::size_t bytes;  // for each of the two
+  };
+  using Line = std::pair<std::uint64_t, std::string>;  // with its number
+
+  explicit Ring(Room room) : room_(room) {}
+
+  // The caller guarantees that the numbers increase.
+  void add(const Event& event, std::uint64_t n);
+  // Appends the lines with higher numbers than `n`: the first `most` usual ones, and the first `most` notable ones.
+  // They are valid until the next add().
+  void collect(std::uint64_t n, std::size_t most, std::vector<const Line*>& out) const;
+
+ private:
+  struct Shelf {
+    std::deque<Line> lines;
+    std::size_t bytes = 0;
+  };
+  Room room_;
+  Shelf usual_, notable_;
+};
+
+// Joins the lines in the order of their numbers, each with a newline. Stops after `most` lines, or when it has `bytes`.
+std::string joined(std::vector<const Ring::Line*> lines, std::size_t most = SIZE_MAX, std::size_t bytes = SIZE_MAX);
+
+}  // namespace breakwater::events

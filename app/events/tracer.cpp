@@ -1,0 +1,192 @@
+#include "app/events/tracer.hpp"
+
+#include <algorithm>
+
+#include "pbft/evidence/evidence.hpp"
+#include "raft/messages.hpp"
+
+namespace breakwater::events {
+
+namespace {
+
+constexpr std::size_t kMostFollowed = 256, kMostToldOfSlot = 16, kMostHeard = 64;
+constexpr std::size_t kMostOutcomes = 4;       // of a live slot
+constexpr std::uint64_t kLeastBetweenMs = 50;  // between two live slots, whatever times a primary proposes
+
+// Enough to tell two digests apart, and the same as `log` shows.
+std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
+
+// Calls `visit` with the slot, view, digest and batch of each proposal in the message.
+void for_each_proposal(const Message& message, const auto& visit) {
+  const std::optional<Step> step = message.step();
+  if (!step || step->kind != Step::Kind::proposal) return;
+  if (const auto* m = dynamic_cast<const pbft::PrePrepare*>(&message)) {
+    visit(m->sequence(), m->view(), m->digest(), m->batch);
+  } else if (const auto* append = dynamic_cast<const raft::AppendEntries*>(&message)) {
+    SequenceNumber slot = append->previous_index;
+    for (const raft::Entry& entry : append->entries) {
+      slot = slot.next();
+      visit(slot, append->term, raft::digest_of(entry), entry.batch);
+    }
+  }
+}
+
+}  // namespace
+
+void Narrator::tell(const std::string& type, std::map<std::string, Value> fields) const {
+  tell_({type, clock_(), self_, std::move(fields)});
+}
+
+void Narrator::begin_configuration(SequenceNumber executed) {
+  executed_ = executed;
+  followed_.clear();
+  newest_ = {};
+  view_.reset();
+  convictions_.clear();
+}
+
+void Narrator::consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
+  if (slot <= executed_) return;
+  if (slots_ == Slots::one_a_second) {
+    if (batch == nullptr || (view == newest_.first && slot <= newest_.second)) return;
+    newest_ = {view, slot};
+    const std::uint64_t second = batch->time.value / 1'000'000;
+    if (std::exchange(second_, second) == second || clock_() - chosen_at_ < kLeastBetweenMs) return;
+    chosen_at_ = clock_();
+  }
+  followed_.try_emplace(slot);
+  if (followed_.size() <= kMostFollowed) return;
+  followed_.erase(followed_.begin()->first <= executed_ ? followed_.begin() : std::prev(followed_.end()));
+}
+
+bool Narrator::is_news(SequenceNumber slot, std::string what) {
+  const auto found = followed_.find(slot);
+  if (found == followed_.end() || found->second.told.size() >= kMostToldOfSlot) return false;
+  return found->second.told.insert(std::move(what)).second;
+}
+
+void Narrator::heard(const Message& message) {
+  for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
+    consider(slot, view, batch);
+    if (batch == nullptr || message.name() != "pre-prepare") return;
+    heard_.push_back({clock_(), digest, batch});
+    if (heard_.size() > kMostHeard) heard_.pop_front();
+  });
+}
+
+void Narrator::sent(const Message& message) {
+  if (message.sender() != self_) return;
+  for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
+    consider(slot, view, batch);
+    if (followed_.contains(slot)) proposed(slot, view, digest, batch);
+  });
+  if (const std::string_view name = message.name(); name == "prepare" || name == "commit") {
+    const auto* vote = dynamic_cast<const pbft::StatementMessage*>(&message);
+    if (vote == nullptr) return;
+    if (slots_ == Slots::all) consider(vote->sequence(), vote->view(), nullptr);  // a new-view may have proposed it
+    if (followed_.contains(vote->sequence()))
+      voted(vote->sequence(), vote->view(), std::string(name), short_hex(vote->digest()));
+  } else if (name == "append-entries-result") {
+    const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(&message);
+    if (result == nullptr || !result->success) return;
+    for (auto slot = followed_.upper_bound(result->previous_index);
+         slot != followed_.end() && slot->first <= result->index; ++slot) {
+      voted(slot->first, result->term, "store", "");  // its answer does not say what it has stored
+    }
+  }
+}
+
+void Narrator::proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
+  if (!is_news(slot, "proposed " + std::to_string(view.value) + " " + short_hex(digest))) return;
+  std::map<std::string, Value> fields = fields_of(batch);
+  fields.insert({{"slot", slot.value}, {"view", view.value}, {"digest", short_hex(digest)}});
+  tell("proposed", std::move(fields));
+}
+
+void Narrator::voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest) {
+  if (!is_news(slot, phase + " " + std::to_string(view.value) + " " + digest)) return;
+  tell("voted", {{"slot", slot.value}, {"view", view.value}, {"phase", phase}, {"digest", digest}});
+}
+
+void Narrator::decided(SequenceNumber slot) {
+  if (is_news(slot, "decided")) tell("decided", {{"slot", slot.value}});
+}
+
+void Narrator::executed(const Committed& slot, const std::vector<Application::Answer>& answers) {
+  if (slots_ == Slots::all) consider(slot.sequence, slot.view, slot.batch);
+  executed_ = slot.sequence;
+  if (!followed_.contains(slot.sequence)) return;
+  decided(slot.sequence);
+  std::map<std::string, Value> fields = fields_of(slot.batch);
+  Texts outcomes;
+  for_each_outcome(answers, [&](const booking::Command& command, const booking::Result& result) {
+    if (outcomes.size() < kMostOutcomes) outcomes.push_back(outcome_in_words(command, result));
+    if (result.accepted) tell_outcome(slot.sequence, command, result);
+    return slots_ == Slots::all || outcomes.size() < kMostOutcomes;
+  });
+  if (!outcomes.empty()) fields["what"] = std::move(outcomes);
+  fields.insert({{"slot", slot.sequence.value}, {"digest", short_hex(slot.batch ? slot.batch->digest : kNullDigest)}});
+  tell("executed", std::move(fields));
+}
+
+void Narrator::tell_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
+  if (const auto* open = std::get_if<booking::Open>(&command)) {
+    voyage_ = open->voyage;
+    if (slots_ != Slots::all) return;  // a live replica tells its suites when it is asked
+    Texts suites = open->names;
+    for (std::size_t i = 1; i <= std::min<std::size_t>(open->suites, kMostSuitesShown); ++i)
+      suites.push_back(open->suite_class + "-" + std::to_string(i));
+    const std::uint64_t more = open->suites - std::min<std::size_t>(open->suites, kMostSuitesShown);
+    return tell("suites", {{"slot", slot.value}, {"voyage", voyage_}, {"suites", suites}, {"more", more}});
+  }
+  const auto* view = std::get_if<booking::BookingView>(&result.view);
+  const std::string_view kind = booking::kind_of(command);
+  if (view == nullptr || kind == "show") return;
+  voyage_ = view->voyage;
+  const char* const state = kind == "cancel"    ? "free"
+                            : kind == "hold"    ? "held"
+                            : kind == "confirm" ? "confirmed"
+                                                : "reserved";
+  tell("booked", {{"slot", slot.value},
+                  {"voyage", view->voyage},
+                  {"suite", view->suite},
+                  {"booking", std::to_string(view->booking)},
+                  {"state", state},
+                  {"until", view->hold_expires_us.value_or(0) / 1000}});
+}
+
+void Narrator::observe(const EngineStatus& status) {
+  if (view_ && status.view > *view_) {
+    tell("view_left", {{"view", view_->value}, {"next", status.view.value}, {"why", std::string(status.why_view)}});
+  }
+  view_ = status.view;
+  if (followed_.contains(status.chosen)) decided(status.chosen);  // earlier ones may still be open
+}
+
+void Narrator::convicted(ByteView bytes) {
+  const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(bytes);
+  if (!evidence ||
+      !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), pbft::name_of(evidence->kind))
+           .second)
+    return;
+  Texts statements, signatures;
+  for (const std::optional<SignedStatement>& s : {std::optional(evidence->first), evidence->second}) {
+    if (!s) continue;
+    statements.push_back(to_hex(s->statement.encode()));
+    signatures.push_back(to_hex(s->signature.view()));
+    const auto heard = std::ranges::find(heard_, s->statement.digest, &Heard::digest);
+    const BatchPtr batch = heard == heard_.end() ? nullptr : heard->batch.lock();
+    if (batch == nullptr) continue;
+    std::map<std::string, Value> fields = fields_of(batch);
+    fields.insert({{"slot", s->statement.sequence.value},
+                   {"digest", short_hex(heard->digest)},
+                   {"stamp_us", std::to_string(batch->time.value)}});
+    tell_({"heard", heard->ms, self_, std::move(fields)});
+  }
+  tell("convicted", {{"accused", std::uint64_t{evidence->accused().value}},
+                     {"kind", std::string(pbft::name_of(evidence->kind))},
+                     {"statements", statements},
+                     {"signatures", signatures}});
+}
+
+}  // namespace breakwater::events

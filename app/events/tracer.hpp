@@ -1,0 +1,67 @@
+// Tells what one replica does. A replica speaks only for itself, so a liar cannot put votes into the mouths of others.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <set>
+
+#include "app/events/event_fields.hpp"
+
+namespace breakwater::events {
+
+// Its memory is bounded. One thread.
+class Narrator {
+ public:
+  // A live replica follows only the first slot of each second of agreed time. So all replicas choose the same slots
+  // without a message, and the cost does not grow with the load.
+  enum class Slots : std::uint8_t { one_a_second, all };
+  using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
+  using Tell = std::function<void(const Event&)>;
+
+  Narrator(ReplicaId self, Slots slots, Clock clock, Tell tell)
+      : self_(self), slots_(slots), clock_(std::move(clock)), tell_(std::move(tell)) {}
+
+  // Views count from 0 again, and a slot after the border may be proposed anew.
+  void begin_configuration(SequenceNumber executed);
+  void heard(const Message& message);  // a message that came from its sender
+  void sent(const Message& message);
+  void executed(const Committed& slot, const std::vector<Application::Answer>& answers);
+  void observe(const EngineStatus& status);
+  // Tells the evidence, and what this replica heard of the proposals in it. Once for each configuration, liar and kind.
+  void convicted(ByteView evidence);
+  // The voyage of the last booking that it told of; empty if there was none.
+  const std::string& voyage() const { return voyage_; }
+
+ private:
+  struct Followed {
+    std::set<std::string> told;  // so that a message that is sent again is not told again
+  };
+  struct Heard {
+    std::uint64_t ms;
+    Digest digest;
+    std::weak_ptr<const Batch> batch;
+  };
+
+  void consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
+  bool is_news(SequenceNumber slot, std::string what);
+  void proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch);
+  void voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest);
+  void decided(SequenceNumber slot);
+  void tell_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result);
+  void tell(const std::string& type, std::map<std::string, Value> fields) const;
+
+  const ReplicaId self_;
+  const Slots slots_;
+  Clock clock_;
+  Tell tell_;
+  std::map<SequenceNumber, Followed> followed_;
+  std::pair<ViewNumber, SequenceNumber> newest_;  // proposal
+  SequenceNumber executed_;
+  std::uint64_t second_ = 0, chosen_at_ = 0;
+  std::deque<Heard> heard_;  // the latest signed proposals
+  std::optional<ViewNumber> view_;
+  std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, liar, kind
+  std::string voyage_;
+};
+
+}  // namespace breakwater::events

@@ -1,0 +1,347 @@
+#include "app/feed/embedded_learner.hpp"
+
+#include <iostream>
+#include <thread>
+
+#include "app/admin/file_lock.hpp"
+#include "sdk/client/client.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "sdk/config/key_files.hpp"
+#include "app/node/monitoring/log.hpp"
+#include "app/node/node.hpp"
+#include "app/node/os/process_table.hpp"
+#include "app/node/program.hpp"
+#include "store/lmdb/store_guard.hpp"
+#include "core/assert.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater::feed {
+
+namespace {
+
+constexpr ReplicaId kSelf(kUnnamedLearner);
+constexpr auto kTimeToAnswer = std::chrono::milliseconds(700), kTimeAlone = std::chrono::milliseconds(2000);
+constexpr auto kBetweenTries = std::chrono::seconds(1);
+
+std::string following_client(const Harbor& harbor, const std::string& given) {
+  for (const ClientRole role : {ClientRole::reader, ClientRole::operator_role}) {
+    const auto name = given.empty() ? client_here(harbor.dir, harbor.config.clients, role) : given;
+    if (!name) continue;
+    keys_of_client(harbor, *name);
+    if (harbor.config.client_named(*name)->second.role == role) return *name;
+  }
+  throw UserError(
+      "following the log needs the key of a reader or an operator; see 'breakwater client add NAME --role reader'");
+}
+
+Restores restores_in(const Harbor& harbor) {
+  Restores restores;
+  const Chain chain = harbor.config.chain();
+  for (const Border& border : chain.borders()) {
+    if (border.is_break) restores.lines[border.slot.value] = border.next.number;
+  }
+  return restores;
+}
+
+}  // namespace
+
+class Follower::Inner {
+ public:
+  Inner(Harbor harbor, Options options) : options_(std::move(options)), harbor_(std::move(harbor)) {
+    options_.client = following_client(harbor_, options_.client);
+    take_home();
+    try {
+      journal_.emplace(journal_file()).check();
+    } catch (const UserError&) {  // damaged; if the disk is at fault, the second try says so
+      journal_.reset();
+      for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
+      journal_.emplace(journal_file());
+    }
+    auto opened = open_trusted(home_ / "store", store_identity(harbor_.config, kSelf), [] { return false; });
+    if (opened) {
+      disk_ = std::move(opened->disk);
+      store_.emplace(opened->store);
+    }
+    ledger_.listen([this](booking::Event event) { events_.push_back({{}, ledger_.now(), std::move(event)}); });
+  }
+  ~Inner() {
+    is_stopping_ = true;
+    if (thread_.joinable()) thread_.join();
+  }
+
+  void start(std::function<void()> on_news) {
+    on_news_ = std::move(on_news);
+    if (options_.ends_holds)
+      alarm_.emplace(harbor_, TellerOptions{harbor_.dir, options_.client, std::chrono::seconds(2)});
+    thread_ = std::thread([this] { work(); });
+  }
+  Progress progress() const {
+    const std::lock_guard lock(mutex_);
+    return progress_;
+  }
+  const Ledger& ledger() const { return ledger_; }
+  std::filesystem::path journal_file() const { return home_ / "events.sqlite"; }
+  FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
+
+  Checkpoint checkpoint() const {
+    return ledger_.look([&](const booking::BookingMachine& machine, std::uint64_t slot) {
+      const std::lock_guard lock(mutex_);
+      const AgreedTime now = kSystemClocks.wall_time();
+      Checkpoint state{progress_.restores.end_of(slot), ""};
+      machine.tell_state(
+          [&](const booking::Event& event) { state.lines += event_json(event, {slot}, now, owner_of(event)) + "\n"; });
+      return state;
+    });
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Untold {
+    EventId id;  // slot 0 until its slot has ended
+    AgreedTime time;
+    booking::Event event;
+  };
+
+  void take_home() {
+    for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
+      home_ = harbor_.dir / "followers" / (options_.purpose + "-" + std::to_string(number));
+      std::error_code refused;  // the lock then says what is wrong
+      std::filesystem::create_directories(home_, refused);
+      lock_.emplace(home_ / "lock");
+    }
+  }
+
+  void work() {
+    for (std::string told; !is_stopping_;) {
+      try {
+        follow();
+      } catch (const std::runtime_error& trouble) {  // UserError, or a file
+        if (told != trouble.what()) std::cerr << "breakwater: following the log: " + printable(trouble.what()) + "\n";
+        told = trouble.what();
+        lose_state();
+        for (int i = 0; i < 10 && !is_stopping_; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      }
+    }
+  }
+
+  // The ledger may hold half of a slot.
+  void lose_state() {
+    ledger_.clear();
+    next_.is_connected = next_.has_caught_up = next_.is_alone = false;
+    publish();
+    ledger_.settle(0);
+  }
+
+  // A new file needs no check, so this does not fork.
+  void begin_afresh() {
+    next_.span = {.line = next_.restores.latest()};
+    next_.last_event_slot = 0;
+    lose_state();
+    {
+      const std::lock_guard lock(mutex_);
+      names_.clear();
+    }
+    store_.reset();
+    disk_.reset();
+    std::filesystem::remove_all(home_ / "store");
+    journal_->clear(next_.span);
+    auto disk = LmdbDisk::open(home_ / "store", OpenMode::read_write);
+    if (!disk) throw UserError(disk.error().message);
+    disk_ = std::move(*disk);
+    auto store = Store::open(*disk_, store_identity(harbor_.config, kSelf));
+    if (!store) throw UserError(store.error().message);
+    store_.emplace(*store);
+  }
+
+  [[noreturn]] void give_up(const StoreError& error) {
+    if (!error.store_is_sound && !error.no_room) store_.reset();
+    throw UserError(error.message);
+  }
+
+  void note_restores() {
+    next_.restores = restores_in(harbor_);
+    // A journal that was made anew lacks the slots before the store's checkpoint.
+    const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
+    const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
+    if (!store_ || has_gap || next_.restores.latest() != next_.span.line) begin_afresh();
+  }
+
+  // Returns when it should stop, or when cluster.toml has news that no member can tell.
+  void follow() {
+    harbor_ = open_again(harbor_);
+    keys_ = keys_of_client(harbor_, options_.client);
+    next_.span = journal_->span();
+    next_.last_event_slot = next_.span.last;
+    note_restores();
+    events_.clear();
+    ended_ = 0;
+    ledger_.clear();
+    const std::shared_ptr<spdlog::logger> log = make_log(kSelf, harbor_.config.log);
+    log->set_level(spdlog::level::err);
+    KeyFiles no_keys(home_);
+    ProcessHost host(harbor_.config, {kSelf, {}, this_program().latest_rules, home_, kSystemClocks}, *log);
+    const auto on_replay = [this](const Committed& slot, const auto&) { end_slot(slot.sequence.value); };
+    const auto recovered = Succession::recover(
+        {kSelf, *store_, ledger_, host.outlet(), no_keys, host, keys_, "", Learner::kNever, on_replay},
+        harbor_.config.chain());
+    if (!recovered) give_up(recovered.error());
+    Succession& succession = **recovered;
+    Replica& replica = succession.replica();
+    learn_names(replica);
+    ledger_.settle(replica.executed().value);
+    if (const auto admitted = host.admit(replica.group()); !admitted) throw UserError(admitted.error());
+    if (const auto error = host.transport().listen()) throw UserError(error->message);
+    Vitals vitals(kSystemClocks);
+    heard_at_ = Clock::now();
+    const auto stop_signal = [&] { return goes_on(succession) ? std::nullopt : std::optional(0); };
+    Node node({kSelf, harbor_.config, harbor_.cluster_file(), *store_, host, succession, kSystemClocks, stop_signal,
+               *log, vitals, ledger_, false});
+    watch(replica);
+    const auto code = node.run();
+    if (!code) throw UserError(code.error().message);
+    if (*code != 0) throw UserError("the learner has stopped, and starts again");
+  }
+
+  void watch(Replica& replica) {
+    replica.on_execute = [this, &replica, of_node = replica.on_execute](const Committed& slot, const auto& answers) {
+      end_slot(slot.sequence.value);
+      learn_names(replica);
+      ledger_.settle(slot.sequence.value);
+      of_node(slot, answers);
+      if (!slot.checkpoint_due) return;
+      // Once the store has saved this checkpoint, it cannot tell the earlier events again.
+      write_journal(replica);
+      journal_->sync();
+    };
+    replica.on_install = [this, &replica](SequenceNumber slot) {
+      learn_names(replica);
+      ledger_.settle(slot.value);
+      events_.clear();
+      ended_ = 0;
+      if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value, next_.span.line});
+    };
+  }
+
+  void end_slot(std::uint64_t slot) {
+    for (std::uint64_t index = next_.restores.line_of(slot) * Restores::kIndexes; ended_ < events_.size(); ++index)
+      events_[ended_++].id = {slot, index};
+  }
+
+  // Within one history, clients are only added.
+  void learn_names(const Replica& replica) {
+    if (names_.size() == replica.group().clients().size()) return;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, client] : replica.group().clients()) names_[id] = client.name;
+  }
+  std::string_view owner_of(const booking::Event& event) const {
+    const auto name = event.owner ? names_.find(*event.owner) : names_.end();
+    return name == names_.end() ? std::string_view() : name->second;
+  }
+
+  // After a restart, the learner executes some slots again. The journal has their events already.
+  void write_journal(const Replica& replica) {
+    std::vector<Journal::Line> lines;
+    for (const auto& [id, time, event] : std::exchange(events_, {})) {
+      if (id.slot > next_.span.last) lines.push_back({id, event_json(event, id, time, owner_of(event))});
+    }
+    ended_ = 0;
+    const std::uint64_t last = replica.executed().value, kept = harbor_.config.protocol.archive_retention;
+    if (last <= next_.span.last) return;
+    const Journal::Span now{std::max(next_.span.gone_to, last - std::min(last, kept)), last, next_.span.line};
+    journal_->append(lines, next_.span, now);
+    next_.span = now;
+    if (!lines.empty()) next_.last_event_slot = lines.back().id.slot;
+  }
+
+  bool goes_on(const Succession& succession) {
+    write_journal(succession.replica());
+    const Clock::time_point now = Clock::now();
+    judge_distance(succession, now);
+    if (was_restored()) return false;
+    publish();
+    if (now < next_try_ || is_stopping_) return !is_stopping_;
+    const std::optional<AgreedTime> expiry = ledger_.next_expiry();
+    if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
+      next_try_ = now + kBetweenTries;
+      alarm_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Teller::Answer&) {});
+    }
+    if (!next_.is_alone) return true;
+    next_try_ = now + kBetweenTries;
+    const Harbor latest = open_again(harbor_);
+    return keys_of_client(latest, options_.client) == keys_ &&
+           succession.chain().named(latest.config.chain().latest().name) != nullptr;
+  }
+
+  // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
+  bool was_restored() {
+    const FileStamp stamp = cluster_file_stamp();
+    if (stamp == next_.cluster_file_stamp) return false;
+    if (file_tells_of_a_restore()) return true;
+    next_.cluster_file_stamp = stamp;
+    return false;
+  }
+  bool file_tells_of_a_restore() const {
+    try {
+      return restores_in(open_again(harbor_)).latest() > next_.restores.latest();
+    } catch (const UserError&) {  // somebody is editing it; goes_on() reports that when the file is needed
+      return false;
+    }
+  }
+
+  // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it takes their
+  // word after the others had time to answer.
+  void judge_distance(const Succession& succession, Clock::time_point now) {
+    const auto [heard, not_ahead] = succession.learner()->sources();
+    const Quorums quorums = succession.chain().latest().configuration.quorums();
+    if (heard > 0 && !next_.is_connected) connected_at_ = now;
+    if (heard > 0) heard_at_ = now;
+    next_.is_connected = heard > 0;
+    next_.is_alone = now - heard_at_ > kTimeAlone;
+    next_.has_caught_up |=
+        not_ahead >= quorums.n - quorums.f || (heard > 0 && not_ahead == heard && now - connected_at_ > kTimeToAnswer);
+    next_.group_slot = succession.replica().status().chosen.value;
+  }
+
+  void publish() {
+    BW_ASSERT(next_.span.line == next_.restores.latest());  // or a void slot would get an id of the restored history
+    {
+      const std::lock_guard lock(mutex_);
+      if (std::exchange(progress_, next_) == next_) return;
+    }
+    on_news_();
+  }
+
+  Options options_;
+  Harbor harbor_;
+  const std::filesystem::path cluster_file_ = harbor_.cluster_file();
+  SecretKeys keys_;
+  std::filesystem::path home_;
+  std::optional<FileLock> lock_;
+  std::optional<Journal> journal_;
+  std::unique_ptr<LmdbDisk> disk_;
+  std::optional<Store> store_;  // nothing if it cannot be trusted
+  Ledger ledger_{random_u64()};
+  std::vector<Untold> events_;
+  std::size_t ended_ = 0;  // how many of them have their id
+  Progress next_;
+  Clock::time_point heard_at_, connected_at_, next_try_;
+  std::optional<Teller> alarm_;
+  std::function<void()> on_news_;
+  mutable std::mutex mutex_;  // for the next two; the follower's own thread reads them without it
+  Progress progress_;
+  std::map<ClientId, std::string> names_;
+  std::atomic<bool> is_stopping_ = false;
+  std::thread thread_;
+};
+
+Follower::Follower(Harbor harbor, Options options)
+    : inner_(std::make_unique<Inner>(std::move(harbor), std::move(options))) {}
+Follower::~Follower() = default;
+void Follower::start(std::function<void()> on_news) { inner_->start(std::move(on_news)); }
+Follower::Progress Follower::progress() const { return inner_->progress(); }
+const Ledger& Follower::ledger() const { return inner_->ledger(); }
+std::filesystem::path Follower::journal_file() const { return inner_->journal_file(); }
+FileStamp Follower::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
+Follower::Checkpoint Follower::checkpoint() const { return inner_->checkpoint(); }
+
+}  // namespace breakwater::feed

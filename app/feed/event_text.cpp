@@ -1,0 +1,82 @@
+#include "app/feed/event_text.hpp"
+
+#include <array>
+#include <charconv>
+#include <ctime>
+
+namespace breakwater::feed {
+
+namespace {
+constexpr std::array kTypeNames = {"opened",     "extended",     "reserved",       "held",
+                                   "confirmed",  "changed",      "cancelled",      "hold_expired",
+                                   "waitlisted", "suite_closed", "suite_reopened", "closed"};
+static_assert(kTypeNames.size() == static_cast<std::size_t>(booking::Event::Type::closed) + 1);
+}  // namespace
+
+JsonObject& JsonObject::text(std::string_view key, std::string_view value) { return raw(key, json_text(value)); }
+
+JsonObject& JsonObject::raw(std::string_view key, std::string_view json) {
+  constexpr std::size_t kUsualBytes = 200;
+  if (out_.empty()) out_.reserve(kUsualBytes);
+  out_.append(out_.empty() ? "{\"" : ",\"").append(key).append("\":").append(json);
+  return *this;
+}
+
+std::string json_text(std::string_view text) {
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') out += '\\';
+    out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+  }
+  return out += '"';
+}
+
+std::string iso_time(std::uint64_t us) {
+  const auto seconds = static_cast<std::time_t>(us / 1'000'000);
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  std::array<char, 64> text{};
+  const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &parts);
+  return std::string(text.data(), size) + std::to_string(1'000'000 + us % 1'000'000).substr(1) + "Z";
+}
+
+std::optional<std::uint64_t> parse_number(std::string_view digits) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
+  return error == std::errc() && end == digits.end() ? std::optional(number) : std::nullopt;
+}
+
+std::optional<EventId> EventId::parse(std::string_view text) {
+  const std::size_t slash = text.find('/');
+  const auto slot = parse_number(text.substr(0, slash));
+  const auto index = slash == std::string_view::npos ? kEnd : parse_number(text.substr(slash + 1));
+  if (!slot || !index || *slot > kEnd || *index > kEnd) return std::nullopt;
+  return EventId{*slot, *index};
+}
+
+std::string event_json(const booking::Event& event, EventId id, AgreedTime time, std::string_view client) {
+  JsonObject json;
+  json.text_or_null("id", id.index == EventId::kEnd ? "" : id.text()).number("slot", id.slot);
+  json.text("time", iso_time(time.value)).text("type", kTypeNames[static_cast<std::size_t>(event.type)]);
+  json.text("voyage", event.voyage).text_or_null("class", event.suite_class).text_or_null("suite", event.suite);
+  json.raw("booking", event.booking ? std::to_string(*event.booking) : "null").text_or_null("client", client);
+  if (event.hold_expires_us != 0) json.text("hold_expires", iso_time(event.hold_expires_us));
+  if (!event.from_suite.empty()) json.text("from_voyage", event.from_voyage).text("from_suite", event.from_suite);
+  if (!event.suites.empty()) {
+    std::string suites = "[";
+    for (const std::string& suite : event.suites) add_item(suites, json_text(suite));
+    json.raw("suites", suites + "]");
+  }
+  return json.close();
+}
+
+std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot) {
+  return JsonObject()
+      .text("type", "heartbeat")
+      .number("slot", is_within_slot && end.slot > 0 ? end.slot - 1 : end.slot)
+      .text("after", end.text())
+      .raw("connected", is_connected ? "true" : "false")
+      .close();
+}
+
+}  // namespace breakwater::feed

@@ -1,0 +1,160 @@
+// The change feed over HTTP. A stream holds only its place, and gets the next page when it has taken the last one.
+#include <iostream>
+
+#include "app/gateway/http/shared_bodies.hpp"
+#include "app/gateway/api/reads.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
+
+struct Feed {
+  Mirror& mirror;
+  feed::Journal journal{mirror.follower().journal_file()};
+  // All callers share one checkpoint, because it may be large. It is made again only when it is old.
+  struct Checkpoint {
+    std::shared_ptr<LongTexts::Text> text;  // its last line is a heartbeat
+    std::uint64_t slot, line;
+    bool is_connected;  // as its heartbeat says
+    std::chrono::steady_clock::time_point until;
+  };
+  std::optional<Checkpoint> checkpoint = {};
+  LongTexts texts = {};   // also earlier checkpoints, while callers read them
+  std::string told = {};  // the last trouble
+};
+
+// The follower has told of events after that place. Returns nothing if the journal cannot be read, or lacks them.
+std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId place) {
+  try {
+    return feed.journal.read(place, feed.mirror.progress().span.line, kFeedPageBytes);
+  } catch (const std::runtime_error& trouble) {
+    if (std::exchange(feed.told, trouble.what()) != trouble.what())
+      std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
+    return std::nullopt;
+  }
+}
+
+class EventStream {
+ public:
+  EventStream(std::shared_ptr<Feed> feed, feed::EventId after, bool is_sse, bool follows)
+      : feed_(std::move(feed)),
+        at_(after),
+        is_sse_(is_sse),
+        follows_(follows),
+        line_(progress().span.line),
+        end_(follows ? UINT64_MAX : progress().span.last) {}
+
+  // When it is cut off, the caller asks again with its last id, and learns why.
+  std::optional<std::string> operator()() {
+    if (is_over_) return std::nullopt;
+    if (progress().span.line != line_) throw CutOff();
+    return has_told_all() ? heartbeat() : next_page();
+  }
+
+ private:
+  const feed::Follower::Progress& progress() const { return feed_->mirror.progress(); }
+  bool has_told_all() const { return at_ >= feed::EventId{std::min(end_, progress().last_event_slot)}; }
+  std::string framed(const std::string& json) const { return is_sse_ ? "data: " + json + "\n\n" : json + "\n"; }
+
+  std::string next_page() {
+    const std::optional<feed::Journal::Page> page = page_after(*feed_, at_);
+    if (!page || page->is_gone) throw CutOff();
+    at_ = page->end;
+    std::string text;
+    for (const feed::Journal::Line& line : page->lines) {
+      if (line.id.slot <= end_) text += (is_sse_ ? "id: " + line.id.text() + "\n" : "") + framed(line.json);
+    }
+    return text.empty() && has_told_all() ? heartbeat() : text;
+  }
+
+  std::string heartbeat() {
+    if (progress().span.has_lost(at_) || (!follows_ && progress().span.last < end_)) throw CutOff();
+    const std::uint64_t slot = std::min(end_, progress().span.last);
+    at_ = std::max(at_, feed::EventId{slot});
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_heartbeat_) return "";
+    next_heartbeat_ = now + feed::kBetweenHeartbeats;
+    is_over_ = !follows_;
+    return framed(feed::heartbeat_json(progress().restores.end_of(slot), progress().is_connected));
+  }
+
+  std::shared_ptr<Feed> feed_;
+  feed::EventId at_;
+  bool is_sse_, follows_, is_over_ = false;
+  std::uint64_t line_, end_;  // it tells no slot after `end_`
+  std::chrono::steady_clock::time_point next_heartbeat_;
+};
+
+const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
+  constexpr std::chrono::seconds kLasts{60};
+  const auto now = std::chrono::steady_clock::now();
+  const feed::Journal::Span& span = feed.mirror.progress().span;
+  std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
+  const bool is_connected = feed.mirror.progress().is_connected;
+  if (kept && kept->line == span.line && kept->is_connected == is_connected && kept->slot >= span.gone_to &&
+      (kept->slot == span.last || now < kept->until))
+    return *kept;
+  kept.reset();
+  feed::Follower::Checkpoint made = feed.mirror.follower().checkpoint();
+  made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
+  return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, is_connected, now + kLasts});
+}
+
+HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why) {
+  const std::uint64_t slot = recent_checkpoint(feed).slot;
+  return problem(410, reason, why + "; read /v1/checkpoint, and go on from its last line",
+                 ",\"checkpoint\":" + feed::JsonObject().text("url", "/v1/checkpoint").number("slot", slot).close());
+}
+
+// A browser sends Last-Event-ID when it connects again, with the address that it first used.
+void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
+  const std::string& resumed = call.request.last_event_id;
+  const auto after = feed::EventId::parse(resumed.empty() ? call.parameter("after").value_or("0") : resumed);
+  const std::string follow = call.parameter("follow").value_or("true");
+  if (!after || (follow != "true" && follow != "false"))
+    return call.respond(
+        problem(400, "malformed", "ask with ?after=SLOT or ?after=SLOT/INDEX, and perhaps &follow=false"));
+  const bool is_sse = call.request.accept.contains("text/event-stream");
+  feed->mirror.await(0, [=, respond = call.respond](bool is_ready) {
+    if (!is_ready) return respond(Mirror::too_old());
+    const feed::Journal::Span& span = feed->mirror.progress().span;
+    if (feed->mirror.progress().restores.is_news(*after))
+      return respond(unavailable("behind", "that id comes from a restore that this gateway has not heard of"));
+    const std::optional<feed::EventId> place = feed->mirror.progress().restores.place_of(*after);
+    if (!place) return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
+    if (span.has_lost(*place))
+      return respond(
+          gone(*feed, "history_gone", "the events up to slot " + std::to_string(span.gone_to) + " are no longer kept"));
+    if (*place < feed::EventId{feed->mirror.progress().last_event_slot} && !page_after(*feed, *place))
+      return respond(unavailable("journal", "this gateway cannot read its events; its log says why"));
+    respond({200,
+             is_sse ? "text/event-stream" : "application/jsonl",
+             "",
+             {{"X-Accel-Buffering", "no"}},
+             {},
+             EventStream(feed, *place, is_sse, follow == "true")});
+  });
+}
+
+HttpResponse checkpoint_of(Feed& feed) {
+  const Feed::Checkpoint& checkpoint = recent_checkpoint(feed);
+  return LongTexts::response("application/jsonl", checkpoint.text, checkpoint.slot);
+}
+
+}  // namespace
+
+std::vector<Route> feed_routes(Mirror& mirror) {
+  const auto feed = std::make_shared<Feed>(Feed{mirror});
+  const auto get_checkpoint = [feed](const Call& call) {
+    feed->mirror.await(0, [feed, respond = call.respond](bool is_ready) {
+      respond(is_ready ? checkpoint_of(*feed) : Mirror::too_old());
+    });
+  };
+  return {{"GET", "/v1/changes", [feed](const Call& call) { get_changes(feed, call); }},
+          {"GET", "/v1/checkpoint", get_checkpoint}};
+}
+
+}  // namespace breakwater::gateway

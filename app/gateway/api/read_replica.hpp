@@ -1,0 +1,50 @@
+// The follower, as the server's thread sees it.
+#pragma once
+
+#include <map>
+
+#include "app/feed/embedded_learner.hpp"
+#include "app/gateway/http/server.hpp"
+
+namespace breakwater::gateway {
+
+// It lets requests wait until the state is new enough. For the server's thread. It must end before the server does, and
+// the server must not run after that.
+class Mirror {
+ public:
+  static constexpr std::size_t kMostWaiting = 4 * HttpServer::kMostConnections;  // some have lost their connection
+
+  Mirror(HttpServer& server, std::unique_ptr<feed::Follower> follower, std::chrono::milliseconds patience);
+
+  const feed::Follower& follower() const { return *follower_; }
+  const feed::Follower::Progress& progress() const { return progress_; }
+  // A follower that has just started is far behind. Its old state counts only if no member answers.
+  bool has(std::uint64_t slot) const;
+  // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
+  void await(std::uint64_t slot, std::function<void(bool)> then);
+  // Call it several times a second.
+  void tick();
+
+  static HttpResponse too_old();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Waiter {
+    Clock::time_point until;
+    std::function<void(bool)> then;
+  };
+  void take_news();
+  void serve_waiters();
+  bool has_read_cluster_file() const;
+
+  HttpServer& server_;
+  const std::chrono::milliseconds patience_;
+  feed::Follower::Progress progress_;
+  mutable FileStamp cluster_file_stamp_;
+  mutable Clock::time_point next_look_;           // at that file
+  std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
+  std::atomic<bool> has_news_ = false;
+  std::unique_ptr<feed::Follower> follower_;  // last, so that its thread ends first
+};
+
+}  // namespace breakwater::gateway

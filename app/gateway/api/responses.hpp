@@ -1,0 +1,34 @@
+// The bodies of the booking API. app/gateway/api/openapi.json describes them.
+#pragma once
+
+#include "booking/booking_machine.hpp"
+#include "app/gateway/http/server.hpp"
+
+namespace breakwater::gateway {
+
+// A booking, as `show` or `cancel` has told it.
+struct Booked {
+  booking::BookingNumber number;
+  std::string voyage, suite_class, suite;  // no suite while it waits
+  std::string_view state;
+  std::uint64_t hold_expires_us = 0;
+  std::uint32_t place = 0;  // on the waitlist
+
+  // Returns nothing for a refusal. The class is empty if `machine` does not have that suite.
+  static std::optional<Booked> of(const booking::Result& result, const booking::BookingMachine& machine);
+  std::string json() const;
+};
+
+std::string suite_json(const booking::SuiteView& suite);
+// With `suites`, it lists them all.
+std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr);
+
+HttpResponse json_response(unsigned status, std::string json, std::uint64_t slot);
+HttpResponse refusal_response(const booking::Result& result, std::uint64_t slot);
+// The same for a question: whatever is not there gets 404.
+HttpResponse absence_response(const booking::Result& result, std::uint64_t slot);
+
+// Answers 400 unless `text` is one.
+std::optional<booking::BookingNumber> booking_number(std::string_view text, const HttpServer::Respond& respond);
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,24 @@
+// The routes that send commands to the group.
+#pragma once
+
+#include "app/gateway/http/call.hpp"
+#include "app/gateway/api/read_replica.hpp"
+#include "sdk/client/client.hpp"
+
+namespace breakwater::gateway {
+
+// The gateway remembers no request. Each write comes with a `show` in the same slot, and the answer follows from those
+// two results alone. So any gateway of the same client answers a repeated request alike.
+struct WriteParts {
+  HttpServer& server;
+  Mirror& mirror;
+  Teller& desk;
+  Teller& notary;                    // the same client, with receipts
+  Teller* office;                    // an operator; null unless this gateway may open and close
+  std::optional<std::string> token;  // that callers need
+};
+
+// The parts must outlive the use of the routes.
+std::vector<Route> write_routes(const WriteParts& parts);
+
+}  // namespace breakwater::gateway

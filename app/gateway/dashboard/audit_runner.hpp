@@ -1,0 +1,43 @@
+// Gets the board its verdicts. The gateway judges nothing itself: it runs `audit` and `contrast`.
+#pragma once
+
+#include <set>
+
+#include "app/gateway/dashboard/event_buffer.hpp"
+#include "app/gateway/dashboard/job.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::gateway {
+
+// One thread. `chronicle` must outlive it.
+class Judge {
+ public:
+  // An audit reads the whole log. While the group is busy, audits take at most one part in this many of the time.
+  static constexpr int kRestWhileBusy = 200;
+  static constexpr std::uint64_t kBusySlotsPerLook = 20;
+
+  explicit Judge(Chronicle& chronicle) : chronicle_(chronicle) {}
+
+  // Call it after each look at the group. `strategies` are those that the replicas have announced. Throws UserError.
+  void look(const Harbor& harbor, SequenceNumber executed, const std::set<std::string>& strategies);
+  // Tells the results of the commands that have ended.
+  void collect();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  void tell_audit(const Job::End& end);
+  void tell_contrast(const Job::End& end);
+
+  Chronicle& chronicle_;
+  std::optional<Job> audit_, contrast_;
+  SequenceNumber seen_;
+  std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began
+  int repeats_ = 0;                        // of audits that did not reach that slot
+  bool needs_quiet_ = false;               // the running audit ends if the group gets busy
+  Clock::time_point audit_ended_, busy_at_;
+  Clock::duration audit_took_{};
+  std::set<std::string> contrasted_;
+  std::string strategy_;  // of the running contrast
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,45 @@
+// The events that the board can ask for: the latest ones of a live group, or all of a recording.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <mutex>
+
+#include "app/events/ring_buffer.hpp"
+
+namespace breakwater::gateway {
+
+std::uint64_t wall_ms();
+
+// Each replica has a ring of its own, so a liar pushes out only its own events. Any thread.
+class Chronicle {
+ public:
+  static constexpr std::size_t kMostInAnswer = 2000, kMostBytesInAnswer = 256 * 1024;
+
+  Chronicle();
+  // Reads a whole file of events. Throws UserError.
+  explicit Chronicle(const std::filesystem::path& recording);
+
+  void add(const events::Event& event);
+  void note(const std::string& text) { add({"note", wall_ms(), std::nullopt, {{"text", text.substr(0, 1000)}}}); }
+
+  // The next lines, for a viewer.
+  std::string after(std::uint64_t n);
+  std::string all() const;
+  // True for some seconds after a viewer has asked.
+  bool is_watched() const;
+  // Differs with each start of a gateway. Events of two runs must not be mixed.
+  const std::string& run() const { return run_; }
+
+ private:
+  const std::string run_ = std::to_string(wall_ms());
+  std::string lines(std::uint64_t n, std::size_t most, std::size_t bytes) const;
+
+  mutable std::mutex mutex_;
+  const events::Ring::Room room_;
+  std::map<std::optional<ReplicaId>, events::Ring> rings_;
+  std::uint64_t last_;  // a live one begins with the time, so that a link into an earlier run finds no wrong moment
+  std::optional<std::chrono::steady_clock::time_point> asked_at_;
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,41 @@
+// Does what a viewer of the board asks for, to the real group. It exists only in a harbor with fault injection.
+#pragma once
+
+#include <deque>
+#include <expected>
+#include <thread>
+
+#include "app/gateway/dashboard/event_buffer.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::gateway {
+
+// docs/dashboard.md lists the actions.
+struct Wish {
+  std::string action;
+  ReplicaId replica;
+  std::string strategy;
+};
+// Reads a hostile body. The error is a line that JSON need not escape.
+std::expected<Wish, std::string> read_wish(const std::string& body);
+
+// A JSON object with the strategies of each engine.
+std::string strategies_json();
+
+// It works on a thread of its own, and tells what happened as notes. `chronicle` must outlive it.
+class Stage {
+ public:
+  Stage(Harbor harbor, Chronicle& chronicle);
+
+  // Returns false if too many wishes wait. Any thread.
+  bool ask(Wish wish);
+
+ private:
+  std::optional<Wish> next();
+
+  std::mutex mutex_;
+  std::deque<Wish> wishes_;
+  std::jthread thread_;
+};
+
+}  // namespace breakwater::gateway

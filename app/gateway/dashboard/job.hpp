@@ -1,0 +1,38 @@
+// One command of this program, run as a child process. So the board does exactly what a user could type.
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <optional>
+#include <vector>
+
+#include "app/admin/temporary_directory.hpp"
+
+namespace breakwater::gateway {
+
+// The destructor interrupts a command that still runs, and waits for it.
+class Job {
+ public:
+  // Throws UserError.
+  explicit Job(std::vector<std::string> words);
+  ~Job();
+  Job(const Job&) = delete;
+  Job& operator=(const Job&) = delete;
+
+  void give_way() const;  // to the replicas, if they need the processors
+  struct End {
+    int code;
+    std::string last_line;  // of its output; with --json, the answer
+    std::chrono::steady_clock::duration took;
+  };
+  // Returns nothing while it runs. Do not call it again after that.
+  std::optional<End> end();
+
+ private:
+  TemporaryDirectory place_;
+  std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  std::optional<pid_t> pid_;
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,78 @@
+#include "app/gateway/dashboard/page.hpp"
+
+#include "crypto/box.hpp"
+#include "app/feed/event_text.hpp"
+#include "core/assert.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+std::string as_address(std::string_view module) {
+  std::string address = "data:text/javascript;charset=utf-8,";
+  for (const char c : module) {
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("(){}[].,;:=+-*/_!|").contains(c))
+      address += c;
+    else address += "%" + to_hex(as_bytes({&c, 1}));
+  }
+  return address;
+}
+
+// In JSON, '<' occurs only inside strings. It must not end the script element.
+std::string for_script(std::string_view json) {
+  std::string safe;
+  for (const char c : json) {
+    if (c == '<') safe += "\\u003c";
+    else safe += c;
+  }
+  return safe;
+}
+
+std::string filled(std::string_view rest, const std::map<std::string_view, std::string>& parts) {
+  std::string page;
+  for (std::size_t open = 0; (open = rest.find("{{")) != std::string_view::npos;) {
+    const std::size_t close = rest.find("}}", open);
+    BW_ASSERT(close != std::string_view::npos);
+    page.append(rest.substr(0, open)).append(parts.at(rest.substr(open + 2, close - open - 2)));
+    rest.remove_prefix(close + 2);
+  }
+  return page.append(rest);
+}
+
+}  // namespace
+
+std::string board_page(const std::string& settings, const std::string& events) {
+  const auto files = board_files();
+  std::string modules;
+  for (const auto& [name, text] : files) {
+    if (!name.ends_with(".js") || name.starts_with("dygraph")) continue;
+    modules +=
+        std::string(modules.empty() ? "" : ",") + "\"dashboard/" + std::string(name) + "\":\"" + as_address(text) + "\"";
+  }
+  const std::map<std::string_view, std::string> parts = {
+      {"nonce", to_hex(random_bytes(16))},
+      {"style", std::string(files.at("dygraph.min.css")) + std::string(files.at("dashboard.css"))},
+      {"dygraphs", std::string(files.at("dygraph.min.js"))},
+      {"modules", "{\"imports\":{" + modules + "}}"},
+      {"settings", for_script(settings)},
+      {"events", for_script(events)}};
+  return filled(files.at("index.html"), parts);
+}
+
+std::string receipt_page(const Chain& trusted) {
+  std::string eras = "[";
+  for (const Era& era : trusted.eras()) {
+    feed::JsonObject keys, json;
+    for (const auto& [id, member] : era.configuration.replicas)
+      keys.text(std::to_string(id.value), to_hex(member.key.view()));
+    json.text("name", to_hex(era.name.view()))
+        .number("number", era.configuration.number)
+        .text("base", std::to_string(era.base.value));
+    feed::add_item(eras, json.text("engine", era.configuration.engine).raw("keys", keys.close()).close());
+  }
+  const std::string trust =
+      feed::JsonObject().number("settings", all_settings().size()).raw("eras", eras + "]").close();
+  return filled(board_files().at("receipt.html"), {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
+}
+
+}  // namespace breakwater::gateway

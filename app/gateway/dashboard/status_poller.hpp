@@ -1,0 +1,23 @@
+// Asks the replicas for their events and their status, but only while somebody looks at the board.
+#pragma once
+
+#include <thread>
+
+#include "app/gateway/dashboard/event_buffer.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::gateway {
+
+// It has a thread of its own. `chronicle` must outlive it.
+class Watcher {
+ public:
+  static constexpr std::chrono::milliseconds kBetweenLooks{500};
+  static constexpr std::chrono::seconds kSilence{2};  // after this, a replica counts as down
+
+  Watcher(Harbor harbor, Chronicle& chronicle);
+
+ private:
+  std::jthread thread_;
+};
+
+}  // namespace breakwater::gateway

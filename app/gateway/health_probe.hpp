@@ -1,0 +1,44 @@
+// Asks the group on a thread of its own, so that the server never waits for a replica.
+#pragma once
+
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "app/gateway/http/server.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::gateway {
+
+// These read cluster.toml each time, because the keys may have changed. `patience` is for each step that waits for
+// replicas. They throw UserError.
+HttpResponse measure_metrics(const Harbor& known, std::chrono::milliseconds patience);
+// 200 only if the group has just ordered a command.
+HttpResponse measure_readiness(const Harbor& known, std::chrono::milliseconds patience);
+
+// Each answer is measured after its question came. All who wait share one measurement, and the lookout rests between
+// two of them. So no number of callers loads the group more than a few do. Any thread may ask.
+class Lookout {
+ public:
+  static constexpr std::chrono::milliseconds kRest{100};
+  static constexpr std::size_t kMostWaiting = 2 * HttpServer::kMostConnections;  // some have lost their connection
+
+  explicit Lookout(std::function<HttpResponse()> measure);
+  ~Lookout();  // those that still wait are told that it stops
+
+  void ask(HttpServer::Respond respond);
+
+ private:
+  void work();
+  HttpResponse measure() const;
+
+  const std::function<HttpResponse()> measure_;
+  std::mutex mutex_;  // for the next two
+  std::vector<HttpServer::Respond> waiting_;
+  bool is_stopping_ = false;
+  std::condition_variable has_news_;
+  std::thread thread_;
+};
+
+}  // namespace breakwater::gateway

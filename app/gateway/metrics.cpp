@@ -1,0 +1,188 @@
+#include "app/gateway/metrics.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "app/node/monitoring/metrics.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+constexpr std::size_t kMostCauses = 16;
+
+struct Plain {
+  const char *name, *type, *help, *counter;
+};
+constexpr Plain kPlain[] = {
+    {"slots_total", "counter", "Slots that the replica has executed.", "slots"},
+    {"requests_total", "counter", "Requests that the replica has executed.", "requests"},
+    {"commands_total", "counter", "Commands that the replica has executed.", "commands"},
+    {"received_bytes_total", "counter", "Bytes from replicas and clients.", "bytes_in"},
+    {"sent_bytes_total", "counter", "Bytes to replicas and clients.", "bytes_out"},
+    {"dropped_sends_total", "counter", "Messages that were dropped because a link was down or full.", "dropped_sends"},
+    {"refused_handshakes_total", "counter", "Connections without a key of the group.", "refused_handshakes"},
+    {"fetching_state", "gauge", "1 while the replica fetches the others' state.", "fetches_state"},
+};
+
+// The caller guarantees printable ASCII.
+std::string label(const std::string& name, const std::string& value) {
+  std::string out = name + "=\"";
+  for (const char c : value) out += c == '"' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
+  return out + '"';
+}
+
+std::string seconds(double us) {
+  char text[64];
+  return {text, std::to_chars(text, text + sizeof text, us / 1e6, std::chars_format::fixed).ptr};
+}
+
+class Page {
+ public:
+  Page(const Configuration& configuration, const GroupStatus& group)
+      : configuration_(configuration), quorums_(configuration.quorums()), group_(group) {}
+
+  std::string text() && {
+    add_group();
+    add_members();
+    add_progress();
+    add_peers();
+    add_troubles();
+    add_histogram("commit_seconds", "From the proposal of a slot until the replica has executed it.", "commit");
+    add_histogram("store_sync_seconds", "One durable write of the store.", "store_sync");
+    for (const Plain& metric : kPlain)
+      of_replicas(metric.name, metric.type, metric.help,
+                  [&](const StatusReport& r) { return counter(r, metric.counter); });
+    return std::move(out_);
+  }
+
+ private:
+  static std::string of(ReplicaId id) { return label("replica", std::to_string(id.value)); }
+  void begin(const std::string& name, const std::string& type, const std::string& help) {
+    name_ = "breakwater_" + name;
+    out_ += "# HELP " + name_ + " " + help + "\n# TYPE " + name_ + " " + type + "\n";
+  }
+  void put(const std::string& labels, const std::string& value, const std::string& ending = "") {
+    out_ += name_ + ending + (labels.empty() ? "" : "{" + labels + "}") + " " + value + "\n";
+  }
+  void put(const std::string& labels, std::uint64_t value) { put(labels, std::to_string(value)); }
+  void of_replicas(const std::string& name, const std::string& type, const std::string& help,
+                   const std::function<std::uint64_t(const StatusReport&)>& value) {
+    begin(name, type, help);
+    for (const auto& [id, report] : group_.reports) put(of(id), value(report));
+  }
+  void of_members(const std::string& name, const std::string& help, const auto& those) {
+    begin(name, "gauge", help);
+    for (const ReplicaId id : quorums_.ids()) put(of(id), those.contains(id));
+  }
+  void each_link(
+      const std::function<void(const StatusReport&, ReplicaId peer, const std::string& labels)>& visit) const {
+    for (const auto& [id, report] : group_.reports) {
+      for (const ReplicaId peer : quorums_.ids()) {
+        if (peer != id) visit(report, peer, of(id) + "," + label("peer", std::to_string(peer.value)));
+      }
+    }
+  }
+
+  void add_group() {
+    begin("faults_left", "gauge", "How many more replicas may fail. -1 if no working quorum is seen.");
+    const std::optional<std::uint32_t> spare = group_.spare(quorums_);
+    put("", spare ? std::to_string(*spare) : "-1");
+    begin("faults_tolerated", "gauge", "How many replicas of a whole group may fail.");
+    put("", quorums_.n - quorums_.quorum);
+    begin("configuration", "gauge", "The number of the group's latest configuration.");
+    put(label("engine", configuration_.engine), configuration_.number);
+  }
+
+  void add_members() {
+    of_members("up", "1 if the replica answered the gateway.", group_.reports);
+    of_members("voting", "1 if the replica takes part in decisions.", group_.voting());
+    of_members("convicted", "1 if enough replicas hold proof that this one lied.", group_.liars(quorums_));
+    of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.astray);
+    begin("replica_info", "gauge", "The replica's role and its program's version.");
+    for (const auto& [id, r] : group_.reports)
+      put(of(id) + "," + label("role", r.role) + "," + label("version", r.version), 1);
+    begin("clock_offset_seconds", "gauge", "How far the replica's clock is ahead of the gateway's.");
+    for (const auto& [id, ahead] : group_.clocks_ahead) put(of(id), seconds(1e3 * static_cast<double>(ahead.count())));
+    of_replicas("uptime_seconds", "gauge", "Since the replica started.", &StatusReport::uptime_s);
+    of_replicas("resident_memory_bytes", "gauge", "The replica's memory.", &StatusReport::rss_bytes);
+  }
+
+  void add_progress() {
+    of_replicas("chosen_slot", "gauge", "The highest slot that the replica knows a quorum has decided.",
+                [](const StatusReport& r) { return r.chosen.value; });
+    of_replicas("executed_slot", "gauge", "The highest slot that the replica has executed.",
+                [](const StatusReport& r) { return r.executed.value; });
+    of_replicas("stable_checkpoint_slot", "gauge", "The replica's latest stable checkpoint.",
+                [](const StatusReport& r) { return r.stable_checkpoint.value; });
+    of_replicas("view", "gauge", "The replica's view, or its term under Raft.",
+                [](const StatusReport& r) { return r.view.value; });
+    begin("view_changes_total", "counter", "How often the replica went on to a later view.");
+    constexpr std::string_view kPrefix = "view_changes: ";
+    for (const auto& [id, report] : group_.reports) {
+      std::map<std::string, std::uint64_t> causes = {
+          {configuration_.kind().needs_a_leader ? "an election" : "others left it", 0}};
+      for (const auto& [name, count] : report.counters) {
+        if (name.starts_with(kPrefix) && causes.size() < kMostCauses) causes[name.substr(kPrefix.size())] = count;
+      }
+      for (const auto& [cause, count] : causes) put(of(id) + "," + label("cause", cause), count);
+    }
+  }
+
+  void add_peers() {
+    begin("peer_round_trip_seconds", "gauge", "To a peer and back, as TCP measures it. Absent while the link is down.");
+    each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
+      const std::uint64_t us = counter(report, "round_trip_us_to_" + std::to_string(peer.value));
+      if (us > 0) put(labels, seconds(static_cast<double>(us)));
+    });
+    begin("peer_silent", "gauge", "1 if the replica expects to hear this peer, and has not for some seconds.");
+    each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
+      put(labels, misses(configuration_.kind(), report, peer));
+    });
+    begin("missed_votes_total", "counter",
+          "Executed slots for which the peer's last vote had not come a second later.");
+    each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
+      put(labels, counter(report, "missed_votes_of_" + std::to_string(peer.value)));
+    });
+  }
+
+  void add_troubles() {
+    of_replicas("suspects", "gauge", "How many replicas this one says it can prove to have lied.",
+                [](const StatusReport& r) { return r.suspects.size(); });
+    begin("rejected_total", "counter", "Messages and requests that the replica dropped.");
+    for (const auto& [id, report] : group_.reports) {
+      for (const std::string_view name : kRejectReasonNames) {
+        const std::string reason(name);
+        put(of(id) + "," + label("reason", reason), counter(report, "rejected_" + reason));
+      }
+    }
+  }
+
+  void add_histogram(const std::string& name, const std::string& help, const std::string& counters) {
+    begin(name, "histogram", help);
+    for (const auto& [id, report] : group_.reports) {
+      std::uint64_t count = 0;
+      for (std::size_t bucket = 0; bucket <= Histogram::kBoundsUs.size(); ++bucket) {
+        count += std::min(counter(report, Histogram::bucket_name(counters, bucket)), UINT64_MAX - count);
+        const bool has_bound = bucket < Histogram::kBoundsUs.size();
+        const std::string bound = has_bound ? seconds(static_cast<double>(Histogram::kBoundsUs[bucket])) : "+Inf";
+        put(of(id) + "," + label("le", bound), std::to_string(count), "_bucket");
+      }
+      put(of(id), seconds(static_cast<double>(counter(report, counters + "_sum_us"))), "_sum");
+      put(of(id), std::to_string(count), "_count");
+    }
+  }
+
+  const Configuration& configuration_;
+  const Quorums quorums_;
+  const GroupStatus& group_;
+  std::string out_, name_;
+};
+
+}  // namespace
+
+std::string metrics_text(const Configuration& configuration, const GroupStatus& group) {
+  return Page(configuration, group).text();
+}
+
+}  // namespace breakwater::gateway

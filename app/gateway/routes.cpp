@@ -1,0 +1,111 @@
+#include "app/gateway/routes.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "app/gateway/dashboard/page.hpp"
+#include "net/transport/tcp_connection.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+std::string in_small_letters(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return text;
+}
+
+bool is_our_host(const std::string& header, const std::set<std::string>& names) {
+  const std::string host =
+      header.starts_with('[') ? header.substr(1, header.find(']') - 1) : header.substr(0, header.find(':'));
+  const auto is_it = [&](const std::string& name) { return in_small_letters(name) == in_small_letters(host); };
+  return (!host.contains('%') && !address_of(host).empty()) || is_it("localhost") || std::ranges::any_of(names, is_it);
+}
+
+// A foreign page that loads an image sends no Origin. It may only link to the two pages.
+bool is_foreign(const HttpRequest& request) {
+  if (request.path != "/" && request.path != "/receipt" && request.fetch_site.ends_with("-site")) return true;
+  return !request.origin.empty() && request.origin != "http://" + request.host &&
+         request.origin != "https://" + request.host;
+}
+
+std::string settings_of(const Site& site) {
+  std::string settings =
+      R"({"run":")" + site.chronicle.run() + R"(","live":)" + (site.lookouts.empty() ? "false" : "true");
+  if (site.stage != nullptr) settings += R"(,"strategies":)" + strategies_json();
+  if (site.stage != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
+  return settings + "}";
+}
+
+// A foreign page must not show the board in a frame, and trick the viewer into a click.
+HttpResponse page_of(const Site& site) {
+  return {200,
+          "text/html; charset=utf-8",
+          board_page(settings_of(site)),
+          {{"Content-Security-Policy", "frame-ancestors 'none'"}, {"Referrer-Policy", "same-origin"}}};
+}
+
+HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
+  constexpr std::string_view kAfter = "after=";
+  const std::string query = request.query.empty() ? "after=0" : request.query;
+  const char* const end = query.data() + query.size();
+  std::uint64_t after = 0;
+  const auto read =
+      query.starts_with(kAfter) ? std::from_chars(query.data() + kAfter.size(), end, after) : std::from_chars_result{};
+  if (read.ec != std::errc() || read.ptr != end) return problem(400, "malformed", "ask with ?after=NUMBER");
+  return {200,
+          "application/jsonl",
+          chronicle.after(after),
+          {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", chronicle.run()}}};
+}
+
+void play(const Call& call, const Site& site) {
+  if (!has_token(call, site.token, "each start of the gateway makes a new token; load the address that it printed"))
+    return;
+  auto wish = read_wish(call.request.body);
+  if (!wish) call.respond(problem(400, "malformed", wish.error()));
+  else if (!site.stage->ask(std::move(*wish)))
+    call.respond(problem(429, "overloaded", "earlier wishes still wait; try again"));
+  else call.respond({202, "text/plain", "the events will say what happened\n"});
+}
+
+std::vector<Route> routes_of(const Site& site) {
+  std::vector<Route> routes = site.more_routes;
+  routes.push_back({"GET", "/", [page = page_of(site)](const Call& call) { call.respond(page); }});
+  routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
+  routes.push_back(
+      {"GET", "/board/events", [site](const Call& call) { call.respond(events_for(call.request, site.chronicle)); }});
+  if (site.stage != nullptr) routes.push_back({"POST", "/board/play", [site](const Call& call) { play(call, site); }});
+  for (const auto& [path, lookout] : site.lookouts)
+    routes.push_back({"GET", path, [asked = lookout](const Call& call) { asked->ask(call.respond); }});
+  return routes;
+}
+
+void route(const std::vector<Route>& routes, const HttpRequest& request, const HttpServer::Respond& respond) {
+  std::string allowed;
+  for (const Route& route : routes) {
+    auto words = match(route.pattern, request.path);
+    if (!words) continue;
+    if (route.method == request.method) return route.handler({request, std::move(*words), respond});
+    allowed += (allowed.empty() ? "" : ", ") + (route.method == "GET" ? "GET, HEAD" : route.method);
+  }
+  if (allowed.empty()) return respond(problem(404, "unknown_path", "this gateway has no such path; the board is at /"));
+  HttpResponse refusal = problem(405, "unknown_method", "use " + allowed);
+  refusal.headers["Allow"] = allowed;
+  respond(refusal);
+}
+
+}  // namespace
+
+HttpServer::Handler make_routes(const Site& site) {
+  return
+      [routes = routes_of(site), names = site.names](const HttpRequest& request, const HttpServer::Respond& respond) {
+        if (!is_our_host(request.host, names))
+          return respond(problem(403, "foreign_host", "the gateway does not know this name; start it with --name"));
+        if (is_foreign(request))
+          return respond(problem(403, "foreign_origin", "pages of other origins may not call the gateway"));
+        route(routes, request, respond);
+      };
+}
+
+}  // namespace breakwater::gateway

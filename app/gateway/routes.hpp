@@ -1,0 +1,26 @@
+// Decides who may call the gateway, and what each path does.
+#pragma once
+
+#include <set>
+
+#include "app/gateway/http/call.hpp"
+#include "app/gateway/health_probe.hpp"
+#include "app/gateway/dashboard/fault_injector.hpp"
+
+namespace breakwater::gateway {
+
+// What it refers to must outlive the handler's use.
+struct Site {
+  Chronicle& chronicle;
+  std::map<std::string, Lookout*> lookouts;  // by path; empty for a recording
+  Stage* stage;                              // null unless the harbor allows fault injection
+  // A foreign page in the user's browser can reach loopback, too. It either shows its Origin, or comes under a name
+  // that its owner points here. So callers may use any address, "localhost", and these names, but no other name.
+  std::set<std::string> names;
+  std::string token;    // for the stage
+  bool page_has_token;  // only where nobody but this machine's users can get the page
+  std::vector<Route> more_routes = {};
+};
+HttpServer::Handler make_routes(const Site& site);
+
+}  // namespace breakwater::gateway

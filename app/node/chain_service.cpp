@@ -1,0 +1,104 @@
+#include "app/node/chain_service.hpp"
+
+#include "net/codec/codec.hpp"
+
+namespace breakwater {
+
+ChainService::Taken ChainService::take(const FromClient& from, ByteView frame) {
+  if (is_chain_frame(frame)) {
+    const auto body = decode_chain_frame(frame);
+    return body ? take(from, *body) : refuse(body.error());
+  }
+  if (is_transfer_frame(frame)) {
+    const auto message = decode_transfer_frame(frame);
+    if (!message) return refuse(message.error());
+    const auto* const request = dynamic_cast<const StateRequest*>(message->get());
+    if (request == nullptr) return refuse(RejectReason::unexpected_message);
+    return take_from_learner(from, [&](ReplicaId as) {
+      return std::make_shared<StateRequest>(as, request->id, request->checkpoint, request->part, request->wants);
+    });
+  }
+  if (from.client > kLastClient) return refuse(RejectReason::not_permitted);
+  if (parts_.succession.duty() != Duty::leaves) return Taken::no;
+  const Chain& chain = parts_.succession.chain();
+  return take(from, ChainQuestion{chain.era_with(parts_.host.address()->curve_key)->name});
+}
+
+ChainService::Taken ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
+  if (std::holds_alternative<Follow>(body)) {
+    return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
+  }
+  ChainMessage::Body answer;
+  if (const auto* about_chain = std::get_if<ChainQuestion>(&body)) {
+    answer = parts_.succession.answer(*about_chain);
+  } else if (const auto* question = std::get_if<GroupQuestion>(&body);
+             question != nullptr && from.client <= kLastClient) {
+    const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
+    answer = parts_.succession.answer(is_operator ? *question : GroupQuestion{question->with_clients});
+  } else {
+    return refuse(RejectReason::not_permitted);
+  }
+  parts_.host.transport().reply(from.route, encode_chain_frame(answer));
+  return Taken::wasted;  // it costs this replica, and decides nothing
+}
+
+// The log shows every desk's bookings, and learners share what is served to peers. So desks may not follow it.
+ChainService::Taken ChainService::take_from_learner(const FromClient& from,
+                                                    const std::function<MessagePtr(ReplicaId as)>& message) {
+  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
+      !parts_.host.has_role(from.client, ClientRole::operator_role))
+    return refuse(RejectReason::not_permitted);
+  const ReplicaId as = parts_.host.outlet().learner_at(from);
+  Replica& replica = parts_.succession.replica();
+  const auto admitted = replica.admit(message(as));
+  if (!admitted) return refuse(admitted.error());
+  const std::uint64_t& dropped = replica.counters().rejected[static_cast<std::size_t>(RejectReason::throttled)];
+  const std::uint64_t before = dropped;
+  replica.step(ChannelAuthenticator().authenticate(*admitted, as));
+  return dropped == before ? Taken::useful : Taken::wasted;
+}
+
+ChainService::Taken ChainService::refuse(RejectReason reason) {
+  parts_.succession.replica().count_rejected(reason);
+  return Taken::wasted;
+}
+
+bool ChainService::tick() {
+  constexpr std::chrono::milliseconds kBetweenSaves{250};
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now >= next_save_) {
+    next_save_ = now + kBetweenSaves;
+    save();
+  }
+  return inquire(now);
+}
+
+bool ChainService::inquire(Clock::time_point now) {
+  Succession& succession = parts_.succession;
+  const std::size_t reached = parts_.host.transport().open_links() + (succession.duty() == Duty::votes ? 1 : 0);
+  // A liar may have given its end vote to only one member, who has crossed with it.
+  const bool waits_at_border = succession.duty() == Duty::votes && succession.replica().group().end();
+  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_border) forget_inquiries();
+  if (!anybody_ && now - reached_quorum_at_ >= Inquiry::kAfter) {
+    anybody_.emplace(succession.chain(), Inquiry::Asks::anybody, parts_.cluster.limits);
+  }
+  if (!members_ && succession.duty() == Duty::leaves) {
+    members_.emplace(succession.chain(), Inquiry::Asks::members, parts_.cluster.limits);
+  }
+  bool has_learned = false;
+  if (anybody_)
+    anybody_->poll(now, {}, [&](ReplicaId, const ChainAnswer& answer) { has_learned |= succession.take(answer); });
+  if (members_)
+    members_->poll(now, {}, [&](ReplicaId from, const ChainAnswer& answer) { succession.take(answer, from); });
+  return has_learned;
+}
+
+void ChainService::save() {
+  const Chain& chain = parts_.succession.chain();
+  const std::pair known(chain.borders().size(), parts_.succession.replica().group().changes());
+  if (std::exchange(saved_, known) == known) return;
+  const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients());
+  if (!saved) parts_.log.warn("{}; this replica goes on, because its store holds the chain", saved.error().message);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,52 @@
+// A replica process's dealings with the chain: it answers questions, looks for borders that it has missed, and keeps
+// cluster.toml up to date.
+#pragma once
+
+#include "net/discovery.hpp"
+#include "app/node/os/clocks.hpp"
+#include "app/node/process_host.hpp"
+
+namespace breakwater {
+
+// One thread. The parts must outlive it.
+class ChainService {
+ public:
+  struct Parts {
+    Succession& succession;
+    ProcessHost& host;
+    const ClusterConfig& cluster;
+    std::filesystem::path cluster_file;
+    Clocks clocks;
+    spdlog::logger& log;
+  };
+  explicit ChainService(Parts parts) : parts_(std::move(parts)) {}
+
+  // Returns true if the frame from the clients' door was for this class: about the chain, or from a learner or a guest.
+  // A replica that has left takes every frame, and answers it with the borders.
+  enum class Taken : std::uint8_t { no, useful, wasted };
+  Taken take(const FromClient& from, ByteView frame);
+  // Returns true if it has learned of a border.
+  bool tick();
+  // Call it when the station changes.
+  void forget_inquiries() {
+    anybody_.reset();
+    members_.reset();
+    reached_quorum_at_ = parts_.clocks.steady();
+  }
+  // Writes what cluster.toml lacks. A failure is logged.
+  void save();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  Taken take(const FromClient& from, const ChainMessage::Body& body);
+  Taken take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
+  Taken refuse(RejectReason reason);
+  bool inquire(Clock::time_point now);
+
+  Parts parts_;
+  std::optional<Inquiry> anybody_, members_;
+  Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
+  std::pair<std::size_t, std::uint64_t> saved_{};  // the borders, and the changes of the state
+};
+
+}  // namespace breakwater

@@ -1,0 +1,61 @@
+// What a replica process does differently for each engine. Everything else in app/node/ knows the contract only.
+#pragma once
+
+#include <memory>
+
+#include "faults/adversary/strategies.hpp"
+#include "crypto/authenticator.hpp"
+#include "crypto/keys.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "app/node/startup/history_probe.hpp"
+
+namespace breakwater {
+
+// One engine's parts for one replica. One thread, apart from the authenticator, which any thread may use.
+class EngineKit {
+ public:
+  virtual ~EngineKit() = default;
+
+  virtual EngineFactory& factory() = 0;
+  virtual const GateAuthenticator& authenticator() const = 0;
+  // Returns the signer for replies to clients, or null if replies are not signed.
+  virtual Signer* reply_signer() = 0;
+
+  // Returns the check of an archived slot's certificate, for learners. Empty if the engine's slots have none.
+  virtual std::function<bool(ByteView record)> slot_checker() const = 0;
+
+  // Frames between replicas. The caller guarantees that `message` is one of this engine's, of state transfer, or about
+  // the chain. `from` is the channel's sender.
+  Bytes encode(const Message& message) const;
+  std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
+
+  // question() returns the message that a replica sends to its peers before it has begun. The peers take it as evidence
+  // that the sender has no history, and answer. report_of() reads from a peer's message, if
+  // possible, whether the peer knows of any.
+  virtual MessagePtr question(bool has_joined) const = 0;
+  virtual std::optional<PeerReport> report_of(const Message& message) const = 0;
+  // How long a replica with an empty store waits for its last peer. No value means forever.
+  virtual std::optional<std::uint64_t> probe_grace_ms() const = 0;
+
+  // Fault injection: wraps the engine so that it lies. The caller guarantees that parse_strategy() accepted `strategy`.
+  virtual std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) = 0;
+
+  struct SignatureCounts {
+    std::uint64_t made = 0, verified = 0;
+  };
+  virtual SignatureCounts signatures() const = 0;
+
+ private:
+  virtual Bytes encode_own(const Message& message) const = 0;
+  virtual std::expected<MessagePtr, RejectReason> decode_own(ByteView frame) const = 0;
+};
+
+// Makes the kit for the engine that `era` names. `cluster` and `roster` must outlive the kit.
+std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self,
+                                           const Seed& seed, const Roster& roster);
+
+// Parses a strategy that the configuration's engine supports. The error is one line.
+std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,
+                                                               const std::string& text);
+
+}  // namespace breakwater

@@ -1,0 +1,68 @@
+#include "app/node/engines/engine_config.hpp"
+
+#include "replica/audit/audited_group.hpp"
+#include "crypto/digest.hpp"
+
+namespace breakwater {
+
+pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
+  const ProtocolSettings& p = era.configuration.protocol;
+  pbft::Config config = audit::judging_config(group, era);
+  config.self = self;
+  config.lowest_request = RequestNumber(p.lowest_request);
+  config.archive_retention = p.archive_retention;
+  config.pipeline = p.pipeline;
+  config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
+  config.recollection_ticks = p.ticks(1200);  // idle peers send their status every second
+  config.tick_us = std::uint64_t{1000} * p.tick_ms;
+  config.view_change_timeout_ticks = p.ticks(p.view_change_timeout_ms);
+  config.view_change_timeout_cap_ticks = p.ticks(p.view_change_timeout_cap_ms);
+  config.status_interval_ticks = p.ticks(100);
+  config.idle_status_interval_ticks = p.ticks(1000);
+  return config;
+}
+
+raft::Config raft_config(const Era& era, ReplicaId self) {
+  const ProtocolSettings& p = era.configuration.protocol;
+  raft::Config config;
+  config.quorums = era.configuration.quorums();
+  config.base = era.base;
+  config.self = self;
+  config.checkpoint_interval = p.checkpoint_interval;
+  config.log_window = p.log_window;
+  config.archive_retention = p.archive_retention;
+  config.max_batch_requests = p.max_batch_requests;
+  config.pipeline = p.pipeline;
+  config.tick_us = std::uint64_t{1000} * p.tick_ms;
+  config.election_timeout_ticks = p.ticks(p.election_timeout_ms);
+  config.heartbeat_ticks = p.ticks(p.heartbeat_ms);
+  config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
+  return config;
+}
+
+StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
+  const Configuration& first = cluster.history ? cluster.history->eras().front().configuration : cluster;
+  const ProtocolSettings& p = first.protocol;
+  Rules rules = {{"engine", first.engine},
+                 {"rules", std::to_string(first.rules)},
+                 {"replicas", std::to_string(first.replicas.size())},
+                 {"checkpoint_interval", std::to_string(p.checkpoint_interval)},
+                 {"log_window", std::to_string(p.log_window)},
+                 {"max_batch_requests", std::to_string(p.max_batch_requests)},
+                 {"max_hold_seconds", std::to_string(p.service.max_hold_seconds)},
+                 {"max_holds_per_client", std::to_string(p.service.max_holds_per_client)}};
+  if (cluster.service != kBookingService) rules["service"] = cluster.service;  // so that peers compare it too
+  if (p.operators_needed > 1) rules["operators_needed"] = std::to_string(p.operators_needed);
+  for (const auto& [id, client] : founders_among(cluster.clients)) {
+    rules["client " + std::to_string(id.value)] = std::string(name_of(client.role)) + " " + to_hex(client.key.view());
+  }
+  return {cluster.cluster, self, std::move(rules), cluster.service};
+}
+
+std::uint32_t mark_of(const Rules& rules) {
+  Writer out;
+  for (const auto& [name, rule] : rules) out.text(name).text(rule);
+  return Reader(hash("rules", out.take()).view()).u32();
+}
+
+}  // namespace breakwater

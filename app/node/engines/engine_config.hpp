@@ -1,0 +1,20 @@
+// Derives an engine's configuration from an era's. Milliseconds become ticks here, rounded up.
+#pragma once
+
+#include "sdk/config/cluster_config.hpp"
+#include "pbft/config.hpp"
+#include "raft/config.hpp"
+#include "store/store.hpp"
+
+namespace breakwater {
+
+// The caller guarantees that the era has this engine. `group` is the group's id.
+pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self);
+raft::Config raft_config(const Era& era, ReplicaId self);
+
+// The identity includes the rules that the group began with. The chain names all later ones.
+StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);
+// Returns a fingerprint of the rules. Replicas compare it to detect that their rules differ.
+std::uint32_t mark_of(const Rules& rules);
+
+}  // namespace breakwater

@@ -1,0 +1,93 @@
+// PBFT in a replica process.
+#include <algorithm>
+
+#include "crypto/keys.hpp"
+#include "crypto/unsigned.hpp"
+#include "net/codec/codec.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "app/node/engines/engine_adapters.hpp"
+#include "pbft/engine.hpp"
+#include "pbft/factory.hpp"
+#include "pbft/validation.hpp"
+
+namespace breakwater {
+
+namespace {
+
+bool waives(const BenchSettings& bench) { return bench.insecure_unsigned_votes || bench.insecure_unsigned_requests; }
+
+class PbftKit final : public EngineKit {
+ public:
+  PbftKit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed, const Roster& roster)
+      : config_(pbft_config(cluster.cluster, era, self)),
+        ed25519_signer_(SigningKey::from_seed(seed), config_.signatory(self)),
+        ed25519_checker_(roster),
+        remembering_signer_(ed25519_signer_, ed25519_checker_),
+        placeholder_(ed25519_signer_.identity()),
+        signer_(cluster.bench.insecure_unsigned_votes ? static_cast<Signer&>(placeholder_) : remembering_signer_),
+        waiving_checker_(ed25519_checker_,
+                         {cluster.bench.insecure_unsigned_votes, cluster.bench.insecure_unsigned_requests}),
+        authenticator_(
+            waives(cluster.bench) ? static_cast<const SignatureChecker&>(waiving_checker_) : ed25519_checker_,
+            cluster.cluster, [this](const Message& m) { return pbft::is_sound(m, config_); }),
+        factory_(config_, signer_) {}
+
+  EngineFactory& factory() override { return factory_; }
+  const GateAuthenticator& authenticator() const override { return authenticator_; }
+  Signer* reply_signer() override { return &signer_; }
+
+  std::function<bool(ByteView)> slot_checker() const override {
+    return [this](ByteView record) { return factory_.proves(record, authenticator_); };
+  }
+
+  MessagePtr question(bool has_joined) const override {
+    auto status = std::make_shared<pbft::Status>(config_.self);
+    status->joining = !has_joined;
+    return status;
+  }
+  std::optional<PeerReport> report_of(const Message& message) const override {
+    const auto* status = dynamic_cast<const pbft::Status*>(&message);
+    if (status == nullptr) return std::nullopt;
+    // Votes without a proposal do not count as history, nor does a view change: a single liar can cause both.
+    const bool has_proposals = std::ranges::any_of(status->slots, [](const auto& slot) { return slot.has != 0; });
+    const bool has_history = status->decided.value > 0 || status->stable_checkpoint.value > 0 || has_proposals;
+    return PeerReport{status->sender(), has_history, !status->joining};
+  }
+  std::optional<std::uint64_t> probe_grace_ms() const override { return 5000; }
+
+  std::unique_ptr<Engine> corrupt(std::unique_ptr<Engine> correct, const adversary::Strategy& strategy) override {
+    if (auto* engine = dynamic_cast<pbft::PbftEngine*>(correct.get())) engine->cling_to_lead();
+    return adversary::decorate(std::move(correct), strategy, config_, signer_);
+  }
+  SignatureCounts signatures() const override {
+    return {ed25519_signer_.signatures(), ed25519_checker_.verifications()};
+  }
+
+ private:
+  Bytes encode_own(const Message& message) const override {
+    return encode_frame(dynamic_cast<const pbft::PbftMessage&>(message));
+  }
+  std::expected<MessagePtr, RejectReason> decode_own(ByteView frame) const override {
+    return decode_pbft_frame(frame, longest_bodies_);
+  }
+
+  pbft::Config config_;
+  const pbft::BodyLimits longest_bodies_ = pbft::body_limits(config_.quorums.quorum, config_.log_window);
+  Ed25519Signer ed25519_signer_;
+  Ed25519Checker ed25519_checker_;
+  RememberingSigner remembering_signer_;
+  PlaceholderSigner placeholder_;
+  Signer& signer_;
+  WaivingChecker waiving_checker_;
+  SignatureAuthenticator authenticator_;
+  pbft::PbftFactory factory_;
+};
+
+}  // namespace
+
+std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
+                                         const Roster& roster) {
+  return std::make_unique<PbftKit>(cluster, era, self, seed, roster);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,74 @@
+// Fault injection: cuts a replica's links to its peers and clients, or makes them slow or lossy.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "net/codec/codec.hpp"
+#include "core/random.hpp"
+
+namespace breakwater {
+
+// A cut works in both directions. Between replicas, delay and loss hit what this replica sends. For clients they hit
+// both directions. As on TCP, frames keep their order. A restart forgets all of it. One thread.
+class Links {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Send = std::function<void(ReplicaId to, ByteView frame)>;
+  using ClientSend = std::function<void(const FromClient& client, ByteView frame)>;
+  enum class Way : std::uint8_t { from_clients, to_clients };
+  static constexpr std::size_t kMostHeldBytes = std::size_t{32} << 20;  // for each peer or way; more is lost
+
+  explicit Links(std::uint64_t seed) : random_(seed) {}
+
+  // Changes the named links. Returns false if they were like that already.
+  bool set(const LinkOrder& order);
+  void keep_only(const Quorums& members) {
+    std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });
+  }
+  bool is_cut(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).fault.is_cut(); }
+  bool is_faulty(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).is_faulty(); }
+  bool is_faulty(Way way) const { return clients_[std::to_underlying(way)].is_faulty(); }
+  std::set<ReplicaId> peers(bool cut) const;  // those that are cut off, or else those whose link is slow or lossy
+
+  // These take a frame for a faulty link. Unless it is lost, release() hands it out.
+  void hold(ReplicaId to, ByteView frame, Clock::time_point now) { hold(peers_[to], {}, frame, now); }
+  void hold(Way way, const FromClient& client, ByteView frame, Clock::time_point now) {
+    hold(clients_[std::to_underlying(way)], client, frame, now);
+  }
+  void release(Clock::time_point now, const Send& send);
+  void release(Way way, Clock::time_point now, const ClientSend& send) {
+    clients_[std::to_underlying(way)].release(now, send);
+  }
+  void drop(Way way) {
+    clients_[std::to_underlying(way)].release(Clock::time_point::max(), [](auto&&...) {});
+  }
+  Clock::time_point due() const;
+
+ private:
+  struct Held {
+    Clock::time_point due;
+    FromClient client;
+    Bytes frame;
+  };
+  struct Line {
+    LinkFault fault;
+    std::deque<Held> held;
+    std::size_t bytes = 0;
+
+    bool is_faulty() const { return fault != LinkFault{} || !held.empty(); }
+    bool set(LinkFault next);
+    void release(Clock::time_point now, const ClientSend& send);
+    Clock::time_point due() const { return held.empty() ? Clock::time_point::max() : held.front().due; }
+  };
+  void hold(Line& line, const FromClient& client, ByteView frame, Clock::time_point now);
+
+  std::map<ReplicaId, Line> peers_;
+  std::array<Line, 2> clients_;
+  Random random_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,68 @@
+#include "app/node/monitoring/event_log.hpp"
+#include "app/node/monitoring/log.hpp"
+
+namespace breakwater {
+
+void EventLog::observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now) {
+  if (last_ && (last_->view != status.view || last_->role != status.role)) {
+    const auto level = status.role == "quarantined" ? spdlog::level::err
+                       : status.role == "paused"    ? spdlog::level::warn
+                                                    : spdlog::level::info;
+    const std::string why = status.waiting_for.empty() ? "" : ", waiting for " + status.waiting_for;
+    log_event(log_, level, "view",
+              fmt::format("view {}: {} (was view {}: {}), executed {}{}", status.view.value, status.role,
+                          last_->view.value, last_->role, status.executed.value, why),
+              {{"view", status.view.value}, {"role", status.role}, {"executed", status.executed.value}});
+  }
+  last_ = status;
+  if (!next_summary_) next_summary_ = now + kSummaryInterval;
+  if (now < *next_summary_) return;
+  next_summary_ = now + kSummaryInterval;
+  summarise(counters);
+}
+
+void EventLog::evidence(const EvidenceFound& found) {
+  log_event(log_, spdlog::level::warn, "evidence",
+            fmt::format("evidence against replica {}: {} ({} bytes kept)", found.accused.value, found.kind,
+                        found.bytes.size()),
+            {{"accused", found.accused.value}, {"kind", found.kind}});
+}
+
+void EventLog::observe_silence(const std::set<ReplicaId>& unheard) {
+  for (const ReplicaId id : unheard) {
+    if (unheard_.contains(id)) continue;
+    log_event(log_, spdlog::level::warn, "peer_silent",
+              fmt::format("replica {} has been silent for some seconds", id.value), {{"peer", id.value}});
+  }
+  for (const ReplicaId id : unheard_) {
+    if (unheard.contains(id)) continue;
+    log_event(log_, spdlog::level::info, "peer_back", fmt::format("replica {} is no longer missed", id.value),
+              {{"peer", id.value}});
+  }
+  unheard_ = unheard;
+}
+
+void EventLog::executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients) {
+  if (!log_.should_log(spdlog::level::debug)) return;
+  for (const Application::Answer& a : answers) {
+    if (a.verdict != SessionVerdict::fresh) continue;
+    const auto client = clients.find(a.request->client);
+    const std::string id = (client == clients.end() ? std::to_string(a.request->client.value) : client->second.name) +
+                           "/" + std::to_string(a.request->number.value);
+    log_event(log_, spdlog::level::debug, "executed", fmt::format("request {} executed in slot {}", id, slot.value),
+              {{"request", id}, {"slot", slot.value}, {"commands", a.results.size()}});
+  }
+}
+
+void EventLog::summarise(const ReplicaCounters& counters) {
+  std::string line;
+  for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
+    const std::uint64_t fresh = counters.rejected[reason] - told_[reason];
+    if (fresh == 0) continue;
+    line += (line.empty() ? "" : ", ") + std::string(kRejectReasonNames[reason]) + " " + std::to_string(fresh);
+  }
+  told_ = counters.rejected;
+  if (!line.empty()) log_.info("rejected in the last {} s: {}", kSummaryInterval.count(), line);
+}
+
+}  // namespace breakwater

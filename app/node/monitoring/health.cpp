@@ -1,0 +1,77 @@
+#include "app/node/monitoring/health.hpp"
+
+#include <unistd.h>
+
+#include "app/node/os/unix_address.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr int kAskersAtOnce = 32;
+constexpr std::size_t kMostHealthBytes = 1024;
+
+UnixAddress health_address(pid_t pid) { return UnixAddress("@breakwater-health-" + std::to_string(pid)); }
+
+}  // namespace
+
+Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard, const Quorums& quorums) {
+  const std::string& role = status.role;
+  const bool has_a_part =
+      role == "primary" || role == "backup" || role == "leader" || role == "follower" || role == "learner";
+  const bool is_alone = unheard.size() > quorums.n - quorums.quorum;
+  const bool is_without_source =
+      (role == "learner" || role == "follower") && !status.waiting_for.empty() && status.executed >= status.chosen;
+  Health health{
+      has_a_part && !is_alone && !is_without_source && !status.fetches_state,
+      role + ", view " + std::to_string(status.view.value) + ", executed " + std::to_string(status.executed.value)};
+  std::string silent;
+  for (const ReplicaId id : unheard) silent += " " + std::to_string(id.value);
+  if (!silent.empty()) health.line += "; hears nothing from replica" + silent;
+  if (!health.is_well && !status.waiting_for.empty()) health.line += "; waits for " + printable(status.waiting_for);
+  return health;
+}
+
+HealthDoor::HealthDoor() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
+  const UnixAddress address = health_address(::getpid());
+  if (listener_ < 0 ||
+      (::bind(listener_, address.get(), address.size()) == 0 && ::listen(listener_, kAskersAtOnce) == 0))
+    return;
+  ::close(listener_);
+  listener_ = -1;
+}
+
+HealthDoor::~HealthDoor() {
+  if (is_open()) ::close(listener_);
+}
+
+void HealthDoor::answer(const Health& health) const {
+  for (int i = 0; is_open() && i < kAskersAtOnce; ++i) {
+    const int asker = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (asker < 0) return;
+    const std::string packet = (health.is_well ? '+' : '-') + health.line.substr(0, kMostHealthBytes - 1);
+    ::send(asker, packet.data(), packet.size(), MSG_NOSIGNAL);
+    ::close(asker);
+  }
+}
+
+// Anybody can take an abstract name, so it checks which process listens there.
+std::optional<Health> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
+  const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+  if (fd < 0) return std::nullopt;
+  const timeval patience{timeout.count() / 1000, timeout.count() % 1000 * 1000};
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO}) ::setsockopt(fd, SOL_SOCKET, option, &patience, sizeof patience);
+  const UnixAddress address = health_address(pid);
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  const bool is_it = ::connect(fd, address.get(), address.size()) == 0 &&
+                     ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == pid;
+  char packet[kMostHealthBytes];
+  const ssize_t got = is_it ? ::recv(fd, packet, sizeof packet, 0) : 0;
+  ::close(fd);
+  if (got <= 0) return std::nullopt;
+  return Health{packet[0] == '+', printable(std::string(packet + 1, packet + got))};
+}
+
+}  // namespace breakwater

@@ -1,0 +1,103 @@
+#include "app/node/monitoring/log.hpp"
+
+#include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/stdout_sinks.h>
+
+#include <algorithm>
+#include <bit>
+
+#include "sdk/config/cluster_config.hpp"
+#include "app/node/monitoring/systemd.hpp"
+#include "core/printable.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// In spdlog's payload, the fields follow the message after this byte, ready for JSON. No message contains it: a
+// path cannot, and all texts of peers are made printable.
+constexpr char kBeforeFields = '\0';
+
+// Bytes beyond ASCII pass only as whole UTF-8 characters, because a path may be in any encoding.
+std::string as_json_text(std::string_view text) {
+  std::string out = "\"";
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto byte = static_cast<unsigned char>(text[i]);
+    const auto ones = static_cast<std::size_t>(std::countl_one(byte));
+    const std::string_view character = text.substr(i, std::max<std::size_t>(ones, 1));
+    const auto continues = [](char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; };
+    const bool is_whole =
+        byte >= 0xC2 && byte <= 0xF4 && character.size() == ones && std::ranges::all_of(character.substr(1), continues);
+    if (byte == '"' || byte == '\\') out += '\\';
+    if (byte < ' ' || (byte >= 0x80 && !is_whole)) {
+      out += '?';
+      continue;
+    }
+    out += character;
+    i += character.size() - 1;
+  }
+  return out + '"';
+}
+
+Severity severity_of(spdlog::level::level_enum level) {
+  switch (level) {
+    case spdlog::level::critical: return Severity::critical;
+    case spdlog::level::err: return Severity::error;
+    case spdlog::level::warn: return Severity::warning;
+    case spdlog::level::info: return Severity::info;
+    default: return Severity::debug;
+  }
+}
+
+class LineFormatter final : public spdlog::formatter {
+ public:
+  LineFormatter(ReplicaId self, bool is_json) : self_(self), is_json_(is_json) {}
+
+  void format(const spdlog::details::log_msg& event, spdlog::memory_buf_t& out) override {
+    const std::string_view payload(event.payload.data(), event.payload.size());
+    const std::size_t end = std::min(payload.find(kBeforeFields), payload.size());
+    const std::string_view fields = payload.substr(std::min(end + 1, payload.size()));
+    const std::string message = printable(std::string(payload.substr(0, end)));
+    const spdlog::string_view_t level = spdlog::level::to_string_view(event.level);
+    spdlog::memory_buf_t time;
+    time_.format(event, time);
+    const auto to = std::back_inserter(out);
+    if (is_journal_) fmt::format_to(to, "{}", journal_prefix(severity_of(event.level)));
+    if (is_json_) {
+      fmt::format_to(to, R"({{"time":"{}","level":"{}","replica":{},"message":{}{}}})", fmt::to_string(time), level,
+                     self_.value, as_json_text(message), fields);
+    } else {
+      fmt::format_to(to, "{} [replica {}] {}: {}", fmt::to_string(time), self_.value, level, message);
+    }
+    out.push_back('\n');
+  }
+  std::unique_ptr<spdlog::formatter> clone() const override { return std::make_unique<LineFormatter>(self_, is_json_); }
+
+ private:
+  ReplicaId self_;
+  bool is_json_;
+  bool is_journal_ = is_stderr_journal();
+  spdlog::pattern_formatter time_{"%Y-%m-%dT%H:%M:%S.%eZ", spdlog::pattern_time_type::utc, ""};
+};
+
+}  // namespace
+
+std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& settings) {
+  auto log = std::make_shared<spdlog::logger>("replica", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+  log->set_formatter(std::make_unique<LineFormatter>(self, settings.format == "json"));
+  log->set_level(spdlog::level::from_str(settings.level));
+  return log;
+}
+
+void log_event(spdlog::logger& log, spdlog::level::level_enum level, std::string_view event, const std::string& message,
+               std::initializer_list<LogField> fields) {
+  std::string payload = printable(message) + kBeforeFields + ",\"event\":" + as_json_text(event);
+  for (const auto& [name, value] : fields) {
+    const auto* const number = std::get_if<std::uint64_t>(&value);
+    payload += "," + as_json_text(name) + ":" +
+               (number != nullptr ? std::to_string(*number) : as_json_text(std::get<std::string_view>(value)));
+  }
+  log.log(level, spdlog::string_view_t(payload.data(), payload.size()));
+}
+
+}  // namespace breakwater

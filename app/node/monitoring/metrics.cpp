@@ -1,0 +1,80 @@
+#include "app/node/monitoring/metrics.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace breakwater {
+
+std::string Histogram::bucket_name(std::string_view name, std::size_t bucket) {
+  return std::string(name) +
+         (bucket < kBoundsUs.size() ? "_to_" + std::to_string(kBoundsUs[bucket]) + "_us" : "_longer");
+}
+
+void Histogram::add(std::chrono::nanoseconds duration) {
+  const auto us = static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(duration).count());
+  ++counts_[std::ranges::lower_bound(kBoundsUs, us) - kBoundsUs.begin()];
+  latest_us_[count_++ % latest_us_.size()] = us;
+  sum_us_ += us;
+}
+
+void Histogram::report(std::string_view name, NamedCounts& out) const {
+  for (std::size_t bucket = 0; bucket < counts_.size(); ++bucket) {
+    if (counts_[bucket] > 0) out.emplace_back(bucket_name(name, bucket), counts_[bucket]);
+  }
+  auto sorted = latest_us_;
+  std::ranges::sort(sorted);
+  out.emplace_back(std::string(name) + "_sum_us", sum_us_);
+  out.emplace_back(std::string(name) + "_lately_us", sorted[sorted.size() / 2]);
+}
+
+void Vitals::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed) {
+  std::erase_if(peers_, [&](const auto& peer) { return std::ranges::count(peers, peer.first) == 0; });
+  for (const ReplicaId id : peers) peers_[id].voted = executed;
+  executed_ = judged_ = due_ = executed;
+  proposals_.clear();
+  view_.reset();
+}
+
+void Vitals::note_proposal(const Message& message) {
+  const std::optional<Step> step = message.step();
+  if (!step || step->kind != Step::Kind::proposal || proposals_.size() >= kMostProposals) return;
+  const SequenceNumber newest = proposals_.empty() ? executed_ : proposals_.back().first;
+  if (step->slot > newest) proposals_.emplace_back(step->slot, clocks_.steady());
+}
+
+void Vitals::note_vote(ReplicaId from, const Message& message) {
+  const std::optional<Step> step = message.step();
+  if (!step || step->kind != Step::Kind::last_vote) return;
+  const auto peer = peers_.find(from);
+  if (peer != peers_.end() && step->slot <= executed_.plus(kMostProposals))
+    peer->second.voted = std::max(peer->second.voted, step->slot);
+}
+
+// One proposal may name several slots; the last of them stands for all.
+void Vitals::executed(SequenceNumber slot) {
+  executed_ = slot;
+  for (; !proposals_.empty() && proposals_.front().first <= slot; proposals_.pop_front()) {
+    if (proposals_.front().first == slot) commits_.add(clocks_.steady() - proposals_.front().second);
+  }
+}
+
+void Vitals::observe(const EngineStatus& status) {
+  if (view_ && status.view > *view_) ++view_changes_[status.why_view.empty() ? "others left it" : status.why_view];
+  view_ = status.view;
+  // A replica that catches up has not seen the votes on those slots.
+  if (!status.answers || status.silent || status.fetches_state) judged_ = due_ = status.chosen;
+  const Clock::time_point now = clocks_.steady();
+  if (now < next_count_) return;
+  next_count_ = now + kPatience;
+  for (auto& [id, peer] : peers_) peer.missed += due_.value - std::clamp(peer.voted, judged_, due_).value;
+  judged_ = std::exchange(due_, std::max(due_, executed_));
+}
+
+void Vitals::report(NamedCounts& out) const {
+  commits_.report("commit", out);
+  syncs_.report("store_sync", out);
+  for (const auto& [id, peer] : peers_) out.emplace_back("missed_votes_of_" + std::to_string(id.value), peer.missed);
+  for (const auto& [cause, count] : view_changes_) out.emplace_back("view_changes: " + std::string(cause), count);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,74 @@
+// Measures how well a replica works: how long slots and writes take, whose votes are missing, and why views end.
+#pragma once
+
+#include <array>
+#include <deque>
+#include <map>
+
+#include "app/node/os/clocks.hpp"
+#include "core/engine.hpp"
+
+namespace breakwater {
+
+using NamedCounts = std::vector<std::pair<std::string, std::uint64_t>>;
+
+// Counts durations by their size.
+class Histogram {
+ public:
+  static constexpr std::array<std::uint64_t, 14> kBoundsUs = {250,     500,       1'000,     2'500,     5'000,
+                                                              10'000,  25'000,    50'000,    100'000,   250'000,
+                                                              500'000, 1'000'000, 2'500'000, 10'000'000};
+  // The counter of the durations above the previous bound and up to kBoundsUs[bucket]. The last bucket has no bound.
+  static std::string bucket_name(std::string_view name, std::size_t bucket);
+
+  void add(std::chrono::nanoseconds duration);
+  // Adds NAME_sum_us, NAME_lately_us (the median of the last five), and the buckets that are not empty.
+  void report(std::string_view name, NamedCounts& out) const;
+
+ private:
+  std::array<std::uint64_t, kBoundsUs.size() + 1> counts_{};
+  std::array<std::uint64_t, 5> latest_us_{};
+  std::uint64_t sum_us_ = 0, count_ = 0;
+};
+
+// The figures are for people and alarms. Nothing in the protocol depends on them, and a liar can falsify only what is
+// said about itself. Its memory is bounded. One thread.
+class Vitals {
+ public:
+  // A vote that has not come this long after its slot was executed is missed.
+  static constexpr std::chrono::seconds kPatience{1};
+  static constexpr std::size_t kMostProposals = 1024;
+
+  explicit Vitals(Clocks clocks) : clocks_(clocks) {}
+
+  void begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed);
+  // Takes a message that this replica sent, or that its engine admitted.
+  void note_proposal(const Message& message);
+  // Takes any message that came over the channel of `from`.
+  void note_vote(ReplicaId from, const Message& message);
+  void executed(SequenceNumber slot);
+  void synced(std::chrono::nanoseconds duration) { syncs_.add(duration); }
+  // Call it once a tick. Only a replica that answers clients hears the others' votes.
+  void observe(const EngineStatus& status);
+
+  void report(NamedCounts& out) const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Peer {
+    SequenceNumber voted;
+    std::uint64_t missed = 0;
+  };
+
+  Clocks clocks_;
+  Histogram commits_, syncs_;
+  std::deque<std::pair<SequenceNumber, Clock::time_point>> proposals_;  // of slots that have not executed, in order
+  std::map<ReplicaId, Peer> peers_;
+  SequenceNumber executed_;
+  SequenceNumber judged_, due_;  // the votes on the slots in (judged_, due_] are counted at next_count_
+  Clock::time_point next_count_;
+  std::optional<ViewNumber> view_;
+  std::map<std::string_view, std::uint64_t> view_changes_;  // by cause
+};
+
+}  // namespace breakwater

@@ -1,0 +1,100 @@
+#include "app/node/monitoring/status_report.hpp"
+
+#include <unistd.h>
+
+#include <fstream>
+
+#include "app/node/version.hpp"
+
+namespace breakwater {
+
+namespace {
+
+void add_replica(NamedCounts& out, const ReplicaCounters& c) {
+  out.emplace_back("transactions", c.transactions);
+  out.emplace_back("records", c.records);
+  out.emplace_back("slots", c.slots);
+  out.emplace_back("requests", c.requests);
+  out.emplace_back("commands", c.commands);
+  out.emplace_back("messages_sent", c.messages_sent);
+  out.emplace_back("replies", c.replies);
+  out.emplace_back("evidence", c.evidence);
+}
+
+void add_transport(NamedCounts& out, const TransportCounters& c) {
+  out.emplace_back("frames_in", c.frames_in);
+  out.emplace_back("frames_out", c.frames_out);
+  out.emplace_back("bytes_in", c.bytes_in);
+  out.emplace_back("bytes_out", c.bytes_out);
+  out.emplace_back("refused_handshakes", c.refused_handshakes);
+  out.emplace_back("malformed_frames", c.malformed_frames);
+  out.emplace_back("dropped_sends", c.dropped_sends);
+  out.emplace_back("unread_sends", c.unread_sends);
+  out.emplace_back("displaced_connections", c.displaced_connections);
+  out.emplace_back("slowed_clients", c.slowed_clients);
+  out.emplace_back("slowed_peers", c.slowed_peers);
+  out.emplace_back("early_guest_messages", c.early_guest_messages);
+  out.emplace_back("parts_under_other_rules", c.parts_under_other_rules);
+}
+
+void add_links(NamedCounts& out, const ReplicaTransport& transport) {
+  for (const auto& [peer, time] : transport.round_trips())
+    out.emplace_back("round_trip_us_to_" + std::to_string(peer.value), time.count());
+  for (const ReplicaId peer : transport.under_other_rules())
+    out.emplace_back("other_rules_at_" + std::to_string(peer.value), 1);
+}
+
+void add_rejections(NamedCounts& out, const ReplicaCounters& c) {
+  for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
+    if (c.rejected[reason] == 0) continue;
+    out.emplace_back("rejected_" + std::string(kRejectReasonNames[reason]), c.rejected[reason]);
+  }
+}
+
+}  // namespace
+
+StatusReport make_status_report(const ReportSources& sources, bool with_state_digest) {
+  EngineStatus status = sources.replica.status();
+  StatusReport report;
+  report.replica = sources.self;
+  report.engine = sources.host.latest().engine;
+  report.configuration = sources.host.latest().number;
+  report.version = kVersion;
+  report.open = sources.replica.open_slot();
+  report.role = std::move(status.role);
+  report.view = status.view;
+  report.chosen = status.chosen;
+  report.executed = sources.replica.executed();
+  report.stable_checkpoint = status.stable_checkpoint;
+  if (with_state_digest) report.state_digest = sources.replica.state_digest();
+  report.suspects = {status.suspects.begin(), status.suspects.end()};
+  report.byzantine = sources.host.byzantine();
+  report.waiting_for = std::move(status.waiting_for);
+  const auto uptime = sources.clocks.steady() - sources.started;
+  report.uptime_s = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(uptime).count());
+  report.rss_bytes = resident_bytes();
+  report.cut_off = sources.host.links().peers(true);
+  report.slowed = sources.host.links().peers(false);
+  add_replica(report.counters, sources.replica.counters());
+  const EngineKit::SignatureCounts signatures = sources.host.kit().signatures();
+  const auto clock = sources.clocks.wall().time_since_epoch();
+  report.counters.emplace_back("clock_ms", std::chrono::duration_cast<std::chrono::milliseconds>(clock).count());
+  report.counters.emplace_back("agreed_time_ahead_ms", sources.replica.time_ahead_us() / 1000);
+  report.counters.emplace_back("signatures_made", signatures.made);
+  report.counters.emplace_back("verifications_done", signatures.verified);
+  add_transport(report.counters, sources.host.transport().counters());
+  add_rejections(report.counters, sources.replica.counters());
+  add_links(report.counters, sources.host.transport());
+  report.counters.emplace_back("fetches_state", status.fetches_state);
+  sources.vitals.report(report.counters);
+  return report;
+}
+
+std::uint64_t resident_bytes() {
+  std::ifstream statm("/proc/self/statm");
+  std::uint64_t total_pages = 0, resident_pages = 0;
+  if (!(statm >> total_pages >> resident_pages)) return 0;
+  return resident_pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+}  // namespace breakwater

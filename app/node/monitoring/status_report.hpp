@@ -1,0 +1,32 @@
+// What a replica answers to a status query.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "net/codec/codec.hpp"
+#include "app/node/os/clocks.hpp"
+#include "app/node/process_host.hpp"
+#include "app/node/monitoring/metrics.hpp"
+#include "replica/replica.hpp"
+
+namespace breakwater {
+
+// The sources of a report's figures. They must outlive this struct.
+struct ReportSources {
+  ReplicaId self;
+  Replica& replica;
+  ProcessHost& host;
+  std::chrono::steady_clock::time_point started;
+  Clocks clocks;
+  const Vitals& vitals;
+};
+
+// Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ... A rejection that never happened
+// is left out. The state digest costs a Merkle update, and is zero unless requested. Call this on the replica's thread.
+StatusReport make_status_report(const ReportSources& sources, bool with_state_digest);
+
+// Returns this process's resident memory, or 0 if the system does not report it.
+std::uint64_t resident_bytes();
+
+}  // namespace breakwater

@@ -1,0 +1,30 @@
+#include "app/node/monitoring/systemd.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdlib>
+
+#include "app/node/os/unix_address.hpp"
+
+namespace breakwater {
+
+void notify_systemd(const std::string& lines) {
+  const char* const name = std::getenv("NOTIFY_SOCKET");
+  if (name == nullptr) return;
+  const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return;
+  const UnixAddress address(name);
+  ::sendto(fd, lines.data(), lines.size(), MSG_DONTWAIT | MSG_NOSIGNAL, address.get(), address.size());
+  ::close(fd);
+}
+
+// Children inherit the variable, also where their stderr goes elsewhere.
+bool is_stderr_journal() {
+  const char* const journal = std::getenv("JOURNAL_STREAM");
+  struct stat own{};
+  return journal != nullptr && ::fstat(STDERR_FILENO, &own) == 0 &&
+         std::to_string(own.st_dev) + ":" + std::to_string(own.st_ino) == journal;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,52 @@
+// Encodes a replica's messages and replies, and hands them to the transport.
+#pragma once
+
+#include <vector>
+
+#include "net/transport/transport.hpp"
+#include "app/node/client_routes.hpp"
+#include "app/node/os/clocks.hpp"
+#include "app/node/engines/engine_adapter.hpp"
+#include "app/node/link_faults.hpp"
+#include "replica/replica.hpp"
+
+namespace breakwater {
+
+// Encodes each message once, however many peers it goes to. Faulty links get their frames late, or never. All arguments
+// except `peers` must outlive their use. One thread.
+class NetOutlet final : public Outlet {
+ public:
+  NetOutlet(const ClientRoutes& routes, Links& links, Clocks clocks)
+      : routes_(routes), links_(links), clocks_(clocks) {}
+  std::function<void(const Message&)> on_send;
+  // Call it before any other function, and for each new kit. `peers`: every other replica of the group.
+  void connect(ReplicaTransport& transport, const EngineKit& kit, std::vector<ReplicaId> peers);
+  // Returns an id that no member has. A message to it goes to this connection at the clients' door.
+  ReplicaId learner_at(const FromClient& from);
+
+  // The caller guarantees that `message` belongs to the kit's engine.
+  void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
+  // A reply to a client that this replica never heard is dropped: the client asks again.
+  void reply(const Reply& reply) override;
+  bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override;
+  std::uint64_t bytes_sent() const override { return bytes_sent_; }
+  void flush() override { transport_->flush(); }
+  // These two send a frame over a link that may be faulty.
+  void send_frame(ReplicaId to, ByteView frame);
+  void send_frame(const ClientRoute& route, ByteView frame);
+  // Sends the frames that slow links have held back until then.
+  void release(Links::Clock::time_point until);
+
+ private:
+  ReplicaTransport* transport_ = nullptr;
+  const ClientRoutes& routes_;
+  const EngineKit* kit_ = nullptr;
+  Links& links_;
+  Clocks clocks_;
+  std::vector<ReplicaId> peers_;
+  std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last
+  std::vector<ClientRoute> learner_routes_;              // by id, from kFirstLearner on
+  std::uint64_t bytes_sent_ = 0;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,375 @@
+#include "app/node/node.hpp"
+
+#include <algorithm>
+
+#include "sdk/config/suggested_commands.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "app/node/startup/first_start.hpp"
+#include "app/node/monitoring/systemd.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// A tick this late means that the process was paused (suspended, or a slow disk). Handle the queued input first, or the
+// timers would wrongly conclude that the peers were silent. This work is bounded, so that a flood cannot stop time.
+constexpr int kPauseTicks = 20;
+constexpr std::uint32_t kMaxDrainRounds = 64;
+
+// The time for one unit of execution work (core/state_machine.hpp). Each replica charges a client for executing
+// its requests, whichever replica they were sent to.
+constexpr std::uint64_t kNanosecondsPerWork = 500;
+constexpr std::uint64_t kNanosecondsPerReceivedByte = 3;
+
+// Replicas of a PBFT group say something every second.
+constexpr auto kSilence = std::chrono::seconds(3);
+
+constexpr auto kBetweenHealthChecks = std::chrono::milliseconds(100);
+constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
+
+std::string mend_of_a_lost_store(const NodeParts& parts) {
+  return "run: " + rejoin_command(parts.store.where(), parts.self);
+}
+
+}  // namespace
+
+Node::Node(NodeParts parts)
+    : parts_(std::move(parts)),
+      replica_(parts_.succession.replica()),
+      sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks, parts_.vitals},
+      chain_service_({parts_.succession, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
+      events_(parts_.log),
+      diary_(parts_.self, parts_.clocks, parts_.machine) {
+  parts_.host.on_leaving = [this] {
+    transport().watch(-1);
+    pool_.reset();
+    // An id may belong to other keys next.
+    for (ReplicaId id; id.value < kMostReplicas; id = id.next()) intake_.forget(Payer::of(id));
+  };
+  parts_.host.on_equipped = [this] { take_station(); };
+  parts_.host.outlet().on_send = [this](const Message& message) {
+    parts_.vitals.note_proposal(message);
+    diary_.narrator().sent(message);
+  };
+  if (!health_door_.is_open())
+    parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
+  take_station();
+  watch_replica();
+  recall_evidence();
+}
+
+// Damaged evidence is not told. The check of the store has reported it.
+void Node::recall_evidence() {
+  std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
+    diary_.narrator().convicted(evidence);
+    return true;
+  });
+}
+
+void Node::take_station() {
+  const ProtocolSettings& protocol = parts_.host.latest().protocol;
+  quorums_ = parts_.host.latest().quorums();
+  tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
+  pool_.emplace(parts_.host.kit().authenticator(), protocol.verify_threads, parts_.clocks);
+  transport().watch(pool_->wake_fd());
+  station_since_ = parts_.clocks.steady();
+  last_heard_.clear();
+  report_.reset();
+  chain_service_.forget_inquiries();
+  std::vector<ReplicaId> peers;
+  std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
+  pace_meter_ = PaceMeter(quorums_, peers);
+  parts_.vitals.begin_configuration(std::move(peers), replica_.executed());
+  diary_.narrator().begin_configuration(replica_.executed());
+}
+
+void Node::watch_replica() {
+  replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
+    for (const Application::Answer& a : answers) {
+      intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
+      if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
+    }
+    parts_.vitals.executed(slot.sequence);
+    pace_meter_.slot_cost().slot_executed();
+    diary_.narrator().executed(slot, answers);
+    events_.executed(slot.sequence, answers, parts_.host.clients());
+    const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
+                                   (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
+    for (const ReplicaId id : quorums_.ids()) intake_.forgive_waste(Payer::of(id), of_peers);
+    if (parts_.host.kit().reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
+  };
+  replica_.on_read = [this](const Request& read, const Application::Done& done) {
+    intake_.charge(Payer::of(read.client), done.work * kNanosecondsPerWork);
+  };
+  replica_.on_bad_hearsay = [this](const Message& proposal) {
+    parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
+                    proposal.sender().value, proposal.step()->slot.value);
+  };
+  replica_.on_evidence = [this](const EvidenceFound& found) {
+    events_.evidence(found);
+    diary_.narrator().convicted(found.bytes);
+  };
+}
+
+std::expected<int, ConfigError> Node::run() {
+  const auto start = start_of(parts_.store);
+  if (!start) return stop_after(start.error());
+  if (*start != Start::begun && votes() && parts_.host.latest().number == 1) {
+    beginning_.emplace(Beginning::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store, parts_.host.kit(),
+                                        parts_.host.outlet(), mend_of_a_lost_store(parts_)},
+                       *start == Start::joined);
+    parts_.log.info("the store is new: asking the other replicas whether the group has a history");
+  }
+  tell_systemd("READY=1");  // not only when the group works: its hosts start one after the other
+  const auto code = run_until_stopped();
+  tell_systemd("STOPPING=1");
+  chain_service_.save();
+  return code;
+}
+
+std::expected<int, ConfigError> Node::run_until_stopped() {
+  next_tick_ = parts_.clocks.steady();
+  if (auto done = tick(); !done) return stop_after(done.error());  // an engine needs the time before it can propose
+  for (;;) {
+    if (const std::optional<int> signal = parts_.stop_signal()) {
+      parts_.log.info("stopping on signal {} at slot {}", *signal, replica_.executed().value);
+      return 0;
+    }
+    if (parts_.succession.is_released()) {
+      parts_.log.info("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
+                      parts_.host.latest().number, replica_.executed().value);
+      return 0;
+    }
+    const bool drained = take_input();
+    if (auto done = perform(); !done) return stop_after(done.error());
+    if (!tick_is_due(drained)) continue;
+    if (auto done = tick(); !done) return stop_after(done.error());
+    if (std::optional<ConfigError> refusal = judge_beginning()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = judge_memory()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = judge_rules()) return std::unexpected(std::move(*refusal));
+  }
+}
+
+// --- one round
+
+// Returns true if no input is left for another round.
+bool Node::take_input() {
+  peer_was_heard_ = false;
+  serving_time_.begin_round(std::exchange(effects_time_, {}));
+  std::size_t taken = read_sockets(true);
+  const Clock::time_point end = parts_.clocks.steady() + kLongestRound;
+  for (;;) {
+    charged_to_ = parts_.clocks.steady();
+    for (VerificationPool::Done& done : pool_->collect()) on_checked(std::move(done));
+    serve();
+    if (peer_was_heard_ || parts_.clocks.steady() >= end) break;
+    taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
+    if (intake_.empty()) break;
+  }
+  return taken < kMaxFramesAtOnce && intake_.empty() && pool_->pending() == 0;
+}
+
+// With `may_wait`, waits for input if there is nothing else to do before the next tick.
+std::size_t Node::read_sockets(bool may_wait) {
+  const Clock::time_point now = parts_.clocks.steady();
+  parts_.host.outlet().release(now);
+  Links& links = parts_.host.links();
+  links.release(Links::Way::from_clients, now, [this](const FromClient& from, ByteView frame) {
+    on_arrival(Payer::of(from.client), frame, from.route);
+  });
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
+  const std::chrono::microseconds none(0);
+  const bool waits = may_wait && intake_.empty();
+  const std::size_t frames = transport().poll(
+      waits ? std::max(left, none) : none, kMaxFramesAtOnce,
+      [this](FromReplica from, ByteView frame) { on_arrival(Payer::of(from.replica), frame, {}); },
+      [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
+  if (waits) pace_meter_.slot_cost().waited(parts_.clocks.steady() - now);
+  return frames;
+}
+
+void Node::serve() {
+  const Clock::time_point begun = charged_to_, end = begun + serving_time_.allowed();
+  while (charged_to_ < end) {
+    const auto input = intake_.take();
+    if (!input) break;
+    const Payer& payer = input->key;
+    was_submitted_ = false;
+    if (payer.is_replica) on_replica_frame(ReplicaId(payer.id), input->item.frame);
+    else on_client_frame({ClientId(payer.id), input->item.route}, input->item.frame);
+    const Clock::duration cost = charge(payer);
+    if (!was_submitted_) waste(payer, cost, input->bytes);
+  }
+  serving_time_.served_for(charged_to_ - begun);
+}
+
+// Charges the sender for the time that its input takes: first to receive it, and later to handle it once it is checked.
+// On a busy host this includes time used by other processes. That affects all senders alike, and reading the CPU clock
+// would take longer than receiving a vote.
+Node::Clock::duration Node::charge(const Payer& payer) {
+  const Clock::time_point now = parts_.clocks.steady();
+  intake_.charge(payer, nanoseconds(now - charged_to_));
+  return now - std::exchange(charged_to_, now);
+}
+
+void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
+  const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
+  // Also charge the time to receive and decrypt the bytes. For clients, the door limits that cost.
+  const std::uint64_t per_byte = payer.is_replica ? kNanosecondsPerReceivedByte : 0;
+  const std::size_t waiting = intake_.bytes_of(payer);
+  const std::size_t dropped = intake_.waste(payer, nanoseconds(cost) + bytes * per_byte, bytes, now);
+  if (dropped > 0) intake_.waste(payer, waiting * per_byte, waiting, now);  // these were received in vain too
+  count_throttled(dropped);
+  if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_->drop(payer));
+}
+
+std::expected<void, StoreError> Node::perform() {
+  if (beginning_) return {};  // the engine got no input, and must send nothing
+  const Clock::time_point begun = parts_.clocks.steady();
+  if (begun >= wake_at_) wake_at_ = Clock::time_point::max();
+  replica_.keep_pace(pace_meter_.pace(begun));
+  auto done = parts_.succession.run();
+  const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
+  if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
+  const Clock::duration took = parts_.clocks.steady() - begun;
+  effects_time_ += took;
+  pace_meter_.slot_cost().worked_on_slots(took);
+  return done;
+}
+
+bool Node::tick_is_due(bool drained) {
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now < next_tick_) return false;
+  const bool paused = now - next_tick_ > kPauseTicks * tick_length_;
+  if (paused && !drained && drain_rounds_ < kMaxDrainRounds) {
+    ++drain_rounds_;
+    return false;
+  }
+  drain_rounds_ = 0;
+  // Missed ticks coalesce into this one.
+  next_tick_ = std::max(next_tick_ + tick_length_, now);
+  return true;
+}
+
+std::expected<void, StoreError> Node::tick() {
+  report_.reset();
+  tell_health();
+  if (chain_service_.tick() && beginning_) {  // the first configuration has ended without this replica
+    if (auto claimed = note_joined(parts_.store); !claimed) return claimed;
+    beginning_.reset();
+    return perform();
+  }
+  if (beginning_) {
+    const auto may_work = beginning_->tick();
+    if (!may_work) return std::unexpected(may_work.error());
+    if (!*may_work) return {};
+    parts_.log.info("the group is new: taking part");
+    beginning_.reset();
+  }
+  if (auto kept = keep_rules(); !kept) return kept;
+  if (const auto echo = pace_meter_.tick(parts_.clocks.steady()); echo && votes())
+    parts_.host.outlet().send_frame(echo->first, encode_frame(echo->second));
+  replica_.check_late(parts_.host.kit().authenticator());
+  parts_.succession.tick(parts_.clocks.wall_time());
+  auto done = perform();
+  if (!done) return done;
+  const EngineStatus status = replica_.status();
+  events_.observe(status, replica_.counters(), parts_.clocks.steady());
+  parts_.vitals.observe(status);
+  diary_.narrator().observe(status);
+  return {};
+}
+
+std::set<ReplicaId> Node::unheard() const {
+  std::set<ReplicaId> peers;
+  for (const ReplicaId peer : quorums_.ids()) {
+    const auto heard = last_heard_.find(peer);
+    const Clock::time_point since = heard == last_heard_.end() ? station_since_ : heard->second;
+    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilence) peers.insert(peer);
+  }
+  return peers;
+}
+
+void Node::tell_systemd(const std::string& text) const {
+  if (parts_.is_the_service) notify_systemd(text);
+}
+
+void Node::tell_health() {
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now < next_health_) return;
+  next_health_ = now + kBetweenHealthChecks;
+  EngineStatus status = replica_.status();
+  if (beginning_) {
+    status.role = "joining";
+    status.waiting_for = beginning_->waiting_for();
+  }
+  // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
+  const std::set<ReplicaId> silent = parts_.host.latest().kind().needs_a_leader ? std::set<ReplicaId>() : unheard();
+  events_.observe_silence(silent);
+  const Health health = health_of(status, silent, quorums_);
+  health_door_.answer(health);
+  if (now < next_notice_ || health.line == told_systemd_) return;
+  next_notice_ = now + std::chrono::seconds(1);
+  told_systemd_ = health.line;
+  tell_systemd("STATUS=" + health.line);
+}
+
+int Node::stop_after(const StoreError& failure) {
+  if (failure.store_is_sound) {
+    parts_.log.critical("{}", failure.message);
+    return 2;
+  }
+  parts_.log.critical("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
+                      failure.message, replica_.executed().value);
+  return 2;
+}
+
+// --- who may vote
+
+std::optional<ConfigError> Node::judge_beginning() {
+  if (!beginning_) return std::nullopt;
+  if (auto refused = beginning_->why_refused()) return ConfigError{std::move(*refused)};
+  if (++ticks_waited_ % parts_.host.latest().protocol.ticks(kWaitingReportMs) == 0) {
+    parts_.log.info("still waiting for {}", beginning_->waiting_for());
+  }
+  return std::nullopt;
+}
+
+std::optional<ConfigError> Node::judge_memory() const {
+  const EngineStatus status = replica_.status();
+  if (!status.old_copy) return std::nullopt;
+  refuse_for_good(parts_.store.where());
+  return ConfigError{parts_.store.where() + " is an old copy (it needs " + status.waiting_for +
+                     "): a replica that forgot what it promised must not vote again; " + mend_of_a_lost_store(parts_)};
+}
+
+// With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
+// different rules do not hear each other. This replica stops if more peers differ than liars alone could explain.
+std::optional<ConfigError> Node::judge_rules() {
+  if (!votes()) return std::nullopt;
+  const std::set<ReplicaId>& others = transport().under_other_rules();
+  const bool is_told = std::ranges::includes(under_other_rules_, others);
+  const bool is_alone = others.size() > quorums_.n - quorums_.quorum;
+  if (is_told && !is_alone) return std::nullopt;
+  under_other_rules_.insert(others.begin(), others.end());
+  std::string names;
+  for (const ReplicaId id : others) names += (names.empty() ? "" : ", ") + std::to_string(id.value);
+  if (is_alone) {
+    return ConfigError{"cluster.toml has other rules than that of replicas " + names +
+                       "; copy theirs: the values under " +
+                       "'Settings that stay' in docs/operations.md must be the same everywhere"};
+  }
+  parts_.log.warn("replica {} uses other rules: its cluster.toml differs from this one", names);
+  return std::nullopt;
+}
+
+// Saves the rules in the store once a quorum with the same rules has been heard.
+std::expected<void, StoreError> Node::keep_rules() {
+  if (are_rules_kept_ || !votes() || last_heard_.size() + 1 < quorums_.quorum) return {};
+  auto kept = parts_.store.keep_rules(store_identity(parts_.cluster, parts_.self).rules);
+  if (!kept && !kept.error().no_room) return kept;
+  are_rules_kept_ = kept.has_value();
+  return {};
+}
+
+}  // namespace breakwater

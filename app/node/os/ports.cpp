@@ -1,0 +1,34 @@
+#include "app/node/os/ports.hpp"
+
+#include <arpa/inet.h>
+#include <unistd.h>
+
+namespace breakwater {
+
+bool can_listen(const std::string& host, std::uint16_t port) {
+  sockaddr_in v4{};
+  v4.sin_family = AF_INET;
+  v4.sin_port = htons(port);
+  sockaddr_in6 v6{};
+  v6.sin6_family = AF_INET6;
+  v6.sin6_port = htons(port);
+  const bool is_v6 = ::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1;
+  ::inet_pton(AF_INET, host.c_str(), &v4.sin_addr);
+  const int fd = ::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int reuses = host.empty() ? 0 : 1;  // as a replica does
+  ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
+  const bool is_bound = is_v6 ? ::bind(fd, reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
+                              : ::bind(fd, reinterpret_cast<sockaddr*>(&v4), sizeof v4) == 0;
+  ::close(fd);
+  return is_bound;
+}
+
+bool may_overlap(const std::string& one, const std::string& other) {
+  const auto is_name = [](const std::string& host) {
+    in6_addr address{};
+    return ::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1;
+  };
+  return one == other || is_name(one) || is_name(other);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,83 @@
+// The parts of a replica process that change with its configuration: the engine's kit and the connections.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include "app/node/client_routes.hpp"
+#include "app/node/net_sender.hpp"
+#include "replica/membership/reconfigurator.hpp"
+#include "net/transport/connection_table.hpp"
+
+namespace breakwater {
+
+// The transport knows learners that are no clients by these ids, plus the id of their replica.
+inline constexpr ClientId kFirstLateMember{Connections::kFirstLearner},
+    kFirstNewcomer{Connections::kFirstLearner + 256};
+inline bool is_learner_only(ClientId id) { return Connections::is_learner(id.value); }
+
+// One thread. `cluster` and `log` must outlive it.
+class ProcessHost final : public Host {
+ public:
+  struct Options {
+    ReplicaId self;
+    std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
+    std::uint32_t latest_rules;
+    std::filesystem::path home;
+    Clocks clocks;
+  };
+  ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
+
+  std::expected<Equipment, std::string> equip(const Station& station) override;
+  std::uint32_t latest_rules() const override { return options_.latest_rules; }
+  std::string why_not(const Member& self, const Configuration& next) const override;
+
+  // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
+  // has changed. The error is one line.
+  std::expected<void, std::string> admit(const GroupState& group);
+  // As the state and cluster.toml know them together.
+  const Clients& clients() const { return clients_; }
+  bool has_role(ClientId id, ClientRole role) const;
+
+  // These are valid after the first equip(). The kit and the settings change with each one.
+  EngineKit& kit() { return *kit_; }
+  const Configuration& latest() const { return latest_.configuration; }
+  ReplicaTransport& transport() { return *transport_; }
+  NetOutlet& outlet() { return outlet_; }
+  ClientRoutes& routes() { return routes_; }
+  Links& links() { return links_; }
+  const std::optional<Member>& address() const { return address_; }
+  std::string byzantine() const { return strategy_ ? strategy_->text : ""; }
+
+  // Called before the kit is replaced, and after.
+  std::function<void()> on_leaving, on_equipped;
+
+ private:
+  ReplicaTransportConfig transport_config() const;
+  std::map<ClientId, CurvePublicKey> admitted() const;
+  std::expected<void, std::string> connect(ByteView farewell);
+  void announce(const Station& station, std::optional<Duty> before, bool has_crossed) const;
+
+  const ClusterConfig& cluster_;
+  const Options options_;
+  spdlog::logger& log_;
+  const Roster group_;  // all rosters of this process share its later keys
+  Clients clients_;
+  std::optional<std::uint64_t> changes_;  // of the state, when it was last admitted
+  std::map<ReplicaId, Member> newcomers_;
+
+  Era latest_;
+  std::vector<Member> leavers_;
+  std::optional<Duty> duty_;
+  CurveKeyPair keys_;
+  std::optional<Member> address_;  // where it listens
+  std::optional<Roster> roster_;
+  std::unique_ptr<EngineKit> kit_;
+  std::optional<adversary::Strategy> strategy_;
+
+  std::unique_ptr<ReplicaTransport> transport_;
+  ClientRoutes routes_;
+  Links links_{random_u64()};
+  NetOutlet outlet_{routes_, links_, options_.clocks};
+};
+
+}  // namespace breakwater

@@ -1,0 +1,177 @@
+#include "app/node/replica_process.hpp"
+
+#include <signal.h>
+
+#include <algorithm>
+
+#include "sdk/config/suggested_commands.hpp"
+#include "app/node/engines/engine_config.hpp"
+#include "app/node/startup/first_start.hpp"
+#include "sdk/config/key_files.hpp"
+#include "app/node/monitoring/log.hpp"
+#include "app/node/node.hpp"
+#include "app/node/os/pid_file.hpp"
+#include "app/node/os/process_table.hpp"
+#include "app/node/os/scheduling.hpp"
+#include "app/node/os/stop_signals.hpp"
+#include "store/lmdb/store_guard.hpp"
+#include "app/node/monitoring/systemd.hpp"
+#include "app/node/version.hpp"
+#include "store/layout.hpp"
+#include "store/memory_disk.hpp"
+
+namespace breakwater {
+
+namespace {
+
+std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(ConfigError{std::move(line)}); }
+
+// One replica's settings, read from the harbor's files.
+struct Inputs {
+  const ReplicaOptions& options;
+  ClusterConfig cluster;
+  std::filesystem::path home;  // replica-N/
+  std::optional<adversary::Strategy> strategy;
+};
+
+std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(const ReplicaOptions& options,
+                                                                             const ClusterConfig& cluster) {
+  if (!options.byzantine) return std::nullopt;
+  if (!cluster.fault_injection) {
+    return fault("--byzantine needs fault_injection = true in " + (options.harbor / "cluster.toml").string() +
+                 "; make such a harbor with 'breakwater init --fault-injection'");
+  }
+  auto strategy = parse_strategy(cluster, *options.byzantine);
+  if (!strategy) return fault("--byzantine: " + strategy.error());
+  strategy->tick_ms = cluster.protocol.tick_ms;
+  return std::move(*strategy);
+}
+
+// The succession judges the keys. This refuses only what needs no store, so that none is made in vain.
+std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
+                                        const std::filesystem::path& home) {
+  std::error_code none;
+  if (options.reader) return std::nullopt;
+  if (std::filesystem::exists(home / "key", none)) {
+    const auto keys = load_secret_keys(home / "key");
+    return keys ? std::nullopt : std::optional(keys.error());
+  }
+  if (!KeyFiles(home).spares().empty()) return std::nullopt;
+  if (cluster.member(options.id) == nullptr) {
+    return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.harbor / "cluster.toml").string() +
+                       " has replicas " + ids_of(cluster) + "; name one of them"};
+  }
+  return ConfigError{(home / "key").string() +
+                     ": the key is missing; restore it, or run: " + rejoin_command(home / "store", options.id)};
+}
+
+std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
+  auto cluster = load_cluster_config(options.harbor / "cluster.toml");
+  if (!cluster) return std::unexpected(cluster.error());
+  const std::filesystem::path home = options.harbor / ("replica-" + std::to_string(options.id.value));
+  if (auto lack = lack_of_keys(options, *cluster, home)) return std::unexpected(std::move(*lack));
+  auto strategy = read_strategy(options, *cluster);
+  if (!strategy) return std::unexpected(strategy.error());
+  return Inputs{options, std::move(*cluster), home, std::move(*strategy)};
+}
+
+void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
+  const std::optional<Member>& self = host.address();
+  const std::string doors = self ? "replicas at " + tcp_endpoint(self->host, self->replica_port) + ", clients at " +
+                                       tcp_endpoint(self->host, self->client_port)
+                                 : "not listening";
+  log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
+           kVersion, in.options.id.value, host.latest().engine, host.latest().replicas.size(),
+           to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, doors, replica.status().view.value,
+           replica.executed().value);
+  if (in.strategy) {
+    log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", in.strategy->text);
+  }
+  if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
+}
+
+// Creates the parts in dependency order, owns them and runs them.
+std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log,
+                                         Vitals& vitals) {
+  const ReplicaOptions& options = in.options;
+  if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
+  const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
+  KeyFiles keys(in.home);
+  ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home, options.clocks},
+                   log);
+  const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(host.outlet(), *in.strategy) : nullptr;
+  notify_systemd("STATUS=loading its state");
+  const auto succession = Succession::recover({options.id, store, *machine, liar ? *liar : host.outlet(), keys, host,
+                                               options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
+                                              in.cluster.chain());
+  if (!succession) return fault(succession.error().message);
+  if (const auto admitted = host.admit((*succession)->replica().group()); !admitted) return fault(admitted.error());
+  if (const auto error = host.transport().listen()) return fault(error->message);
+  // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.
+  const PidFile pid_file(in.home / "pid");
+  if (!pid_file.is_written()) {
+    log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
+             (in.home / "pid").string());
+  }
+  announce(log, in, host, (*succession)->replica());
+  return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks,
+               [&] { return signals.take(); }, log, vitals, *machine})
+      .run();
+}
+
+// Checking a large store takes many seconds.
+void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
+  constexpr std::uintmax_t kWorthTellingMib = 64;
+  std::error_code is_missing;
+  const std::uintmax_t mib = std::filesystem::file_size(store / "data.mdb", is_missing) >> 20;
+  if (is_missing) return;
+  const std::string line = "checking its store of " + std::to_string(mib) + " MiB";
+  notify_systemd("STATUS=" + line);
+  if (mib >= kWorthTellingMib) log.info("{}", line);
+}
+
+// Runs from the store on disk, after checking it.
+std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
+                                            spdlog::logger& log) {
+  bool stopped = false;
+  const StoreIdentity identity = store_identity(in.cluster, options.id);
+  const auto stop = [&] { return stopped = stopped || signals.take().has_value(); };
+  announce_check(log, in.home / "store");
+  Vitals vitals(options.clocks);
+  auto opened = open_trusted(in.home / "store", identity, stop);
+  if (stopped) return 0;
+  if (!opened) return fault(opened.error().message);
+  for (const std::string& line : opened->mended) log.warn("{}", line);
+  opened->disk->on_commit = [&](std::chrono::nanoseconds time) { vitals.synced(time); };
+  return run_over(in, opened->store, signals, log, vitals);
+}
+
+// Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
+std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOptions& options, StopSignals& signals,
+                                              spdlog::logger& log) {
+  MemoryDisk disk;
+  auto store = Store::open(disk, store_identity(in.cluster, options.id));
+  if (!store) return fault(store.error().message);
+  Vitals vitals(options.clocks);
+  return run_over(in, *store, signals, log, vitals);
+}
+
+}  // namespace
+
+std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
+  StopSignals signals;         // before any thread starts
+  prefer_throughput();         // also before any thread starts
+  ::signal(SIGPIPE, SIG_IGN);  // keep running if the reader of the log exits
+  const auto in = read_inputs(options);
+  if (!in) return std::unexpected(in.error());
+  const std::shared_ptr<spdlog::logger> log = make_log(options.id, in->cluster.log);
+
+  wait_for_predecessor(options.harbor, options.id.value);
+  auto code = in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)
+                                          : run_on_disk(*in, options, signals, *log);
+  if (code || in->cluster.log.format != "json") return code;
+  log->critical("{}", code.error().message);  // the caller's line would not be JSON
+  return 2;
+}
+
+}  // namespace breakwater

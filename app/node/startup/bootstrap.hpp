@@ -1,0 +1,45 @@
+// Starts a replica whose store holds no promises yet: it asks its peers, joins the group, and begins to work.
+#pragma once
+
+#include "app/node/engines/engine_adapter.hpp"
+#include "app/node/startup/history_probe.hpp"
+#include "replica/replica.hpp"
+#include "store/start_mark.hpp"
+
+namespace breakwater {
+
+// One thread. The parts must outlive this object.
+class Beginning {
+ public:
+  struct Parts {
+    ReplicaId self;
+    Quorums quorums;
+    const ProtocolSettings& protocol;
+    Store& store;
+    const EngineKit& kit;
+    Outlet& outlet;
+    std::string mend_of_a_lost_store = {};  // tells the operator how to fix a lost store
+  };
+  Beginning(Parts parts, bool has_joined);
+
+  // Handles a peer's message. The caller guarantees that the channel authenticated the sender.
+  void heard(const Message& message);
+  // Advances one tick. Returns true once the replica may begin to work and its store has recorded that. Fails like
+  // Store::commit(), except that it waits if the disk is full.
+  std::expected<bool, StoreError> tick();
+
+  // Returns one line that says why the replica may not join, and how to fix that.
+  std::optional<std::string> why_refused() const;
+  std::string waiting_for() const;
+
+ private:
+  void ask() { parts_.outlet.send(std::nullopt, parts_.kit.question(probe_.has_joined())); }
+  // Returns false if the disk is full.
+  std::expected<bool, StoreError> is_noted(std::expected<void, StoreError> done);
+
+  Parts parts_;
+  HistoryProbe probe_;
+  std::optional<StoreError> shortage_;  // set while the disk is full
+};
+
+}  // namespace breakwater

@@ -1,0 +1,68 @@
+#include "app/node/startup/former_stores.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+
+namespace breakwater {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kFormer = "store.former", kGivenUp = "store.given-up-at-";
+
+}  // namespace
+
+fs::path unused(const fs::path& path) {
+  fs::path free = path;
+  for (int i = 1; fs::exists(free); ++i) free = path.string() + "-" + std::to_string(i);
+  return free;
+}
+
+static std::vector<FormerDirectory> all_former_stores(const fs::path& replica_directory, std::error_code& error) {
+  std::vector<FormerDirectory> found;
+  for (const auto& entry : fs::directory_iterator(replica_directory, error)) {
+    const std::string name = entry.path().filename().string();
+    if (name.starts_with(kFormer)) found.push_back({entry.path(), SequenceNumber(0)});
+    if (!name.starts_with(kGivenUp)) continue;
+    const std::uint64_t checkpoint = std::strtoull(name.c_str() + kGivenUp.size(), nullptr, 10);
+    if (checkpoint > 0) found.push_back({entry.path(), SequenceNumber(checkpoint)});
+  }
+  return found;
+}
+
+FormerStores former_stores(const fs::path& replica_directory) {
+  std::error_code error;
+  FormerStores stores{all_former_stores(replica_directory, error), {}};
+  std::vector<FormerDirectory>& found = stores.found;
+  if (error && error != std::errc::no_such_file_or_directory) {
+    stores.incomplete = replica_directory.string() + " cannot be read: " + error.message() + "; run this as its owner";
+  }
+  if (found.size() > FormerStores::kMost) {
+    stores.incomplete = replica_directory.string() + " has " + std::to_string(found.size()) + " former stores, and " +
+                        std::to_string(FormerStores::kMost) +
+                        " of them were read; move away those that are not real stores";
+    const auto number = [](const FormerDirectory& d) { return std::pair(d.path.string().size(), d.path.string()); };
+    std::ranges::sort(found, std::greater(), number);
+    found.resize(FormerStores::kMost);
+  }
+  return stores;
+}
+
+fs::path place_for_former_store(const fs::path& replica_directory) { return unused(replica_directory / kFormer); }
+
+fs::path place_for_given_up_store(const fs::path& replica_directory, SequenceNumber checkpoint) {
+  return unused(replica_directory / (std::string(kGivenUp) + std::to_string(checkpoint.value)));
+}
+
+void give_up_former_stores(const fs::path& replica_directory, SequenceNumber checkpoint) {
+  std::error_code unread;
+  for (const FormerDirectory& former : all_former_stores(replica_directory, unread)) {
+    if (former.given_up_at > SequenceNumber(0)) continue;
+    std::error_code error;  // if the rename fails, audits keep comparing this store with the others
+    fs::rename(former.path, place_for_given_up_store(replica_directory, checkpoint), error);
+  }
+}
+
+}  // namespace breakwater

@@ -1,0 +1,82 @@
+// The rungs of the cost ladder: the configurations that are measured and compared.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/quorum.hpp"
+
+namespace breakwater::bench {
+
+enum class Protocol { raft, pbft };
+std::string_view name_of(Protocol protocol);  // as cluster.toml writes it
+
+// A group and what it signs.
+struct Kind {
+  Protocol protocol = Protocol::pbft;
+  std::uint32_t replicas = 4;
+  bool signed_votes = true, signed_requests = true;
+
+  bool operator==(const Kind&) const = default;
+  Quorums quorums() const;
+  // PBFT without all its signatures does not tolerate liars. It exists only to measure what the signatures cost.
+  bool is_insecure() const { return protocol == Protocol::pbft && !(signed_votes && signed_requests); }
+  // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4".
+  std::string name() const;
+  // "PBFT n=4, signed votes and requests (the product)".
+  std::string title() const;
+};
+
+struct Rung {
+  Kind kind;
+  bool durable = true;
+  std::uint32_t bundle = 1;          // commands in a request
+  std::uint32_t outstanding = 256;   // commands in flight, of all clients together
+  std::uint32_t payload_bytes = 16;  // the mean size of a command
+  std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
+  std::uint32_t loss_ppm = 0;        // of the messages on every link
+
+  bool operator==(const Rung&) const = default;
+  bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
+  std::uint32_t requests_in_flight() const { return outstanding / bundle; }
+  // The name that --only matches, such as "pbft-4 durable b1 o256 16B". For an open loop, the commands per second
+  // replace the number outstanding: "pbft-4 durable b1 1000/s 16B". A round trip comes last: "... 16B 40ms".
+  std::string name(double open_loop_per_s = 0) const;
+};
+
+inline constexpr std::uint32_t kBundles[] = {1, 16, 64};
+inline constexpr std::uint32_t kPayloads[] = {16, 1024};
+inline constexpr std::uint32_t kOutstanding[] = {1, 16, 64, 256, 1600};
+
+// The kinds run from no safeguards to the product, and then to the product in larger groups. Neighbours differ in one
+// thing, so comparing them shows its cost.
+const std::vector<Kind>& kinds();
+const Rung& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
+
+// These rungs take a few minutes, and cover each step of the ladder.
+std::vector<Rung> default_rungs();
+// Every combination, except those with fewer outstanding commands than one bundle holds. Then the rungs over 40 ms.
+std::vector<Rung> all_rungs();
+
+// Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.
+bool is_part_of(std::string_view pattern, std::string_view name);
+
+// The user's choice of rungs.
+struct Choice {
+  bool full = false;
+  std::optional<Protocol> protocol;                           // every kind of this protocol
+  std::vector<std::uint32_t> replicas;                        // every kind of these sizes
+  std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
+  std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
+  std::uint32_t loss_ppm = 0;
+  bool in_memory = false;  // instead of durable
+  std::string pattern;     // a part of a rung's name, in which * stands for anything; empty: all
+
+  bool is_by_hand() const;
+};
+// If the user chose kinds or parameters, combines each kind (by default the product) with each parameter value.
+// Otherwise takes the default rungs, or all rungs if a pattern or `full` is set. Returns those that match the pattern.
+std::vector<Rung> choose(const Choice& choice);
+
+}  // namespace breakwater::bench

@@ -1,0 +1,137 @@
+#include "bench/live/attacks/attacker.hpp"
+
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <sstream>
+
+#include <array>
+#include <fstream>
+
+#include "bench/live/attacks/attacks.hpp"
+#include "app/admin/process/live_group.hpp"
+#include "app/admin/process/process.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// The protocol between the two processes: the attacker sends kReady once. The parent sends kGo, and later ends the
+// attacker's input. The attacker then sends its figures.
+constexpr char kReady = 'r', kGo = 'g';
+constexpr auto kExitPatience = std::chrono::seconds(5);  // how long the attacker may take to exit
+
+bool has_input(int fd, std::chrono::milliseconds wait) {
+  pollfd item{fd, POLLIN, 0};
+  return ::poll(&item, 1, static_cast<int>(wait.count())) > 0;
+}
+
+// Reads one byte. Returns nothing once the other side has ended or hung up.
+std::optional<char> next_word(int fd) {
+  char word = 0;
+  return ::read(fd, &word, 1) == 1 ? std::optional(word) : std::nullopt;
+}
+
+void say(int fd, std::string_view text) {
+  // The send fails if the other process has ended. That is detected elsewhere.
+  [[maybe_unused]] const ssize_t sent = ::send(fd, text.data(), text.size(), MSG_NOSIGNAL);
+}
+
+}  // namespace
+
+AttackerProcess::AttackerProcess(const Harbor& harbor, const bench::Attack& attack)
+    : log_(harbor.dir / "attacker.log") {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    throw UserError("cannot talk to another process; raise this user's limit of open files (ulimit -n)");
+  }
+  channel_ = ends[0];
+  pid_ = spawn_program({"bench", "--dir", harbor.dir.string(), "--attacker", std::string(attack.name)}, log_, ends[1]);
+  ::close(ends[1]);
+}
+
+AttackerProcess::~AttackerProcess() {
+  ::close(channel_);
+  if (pid_ > 0) stop_processes({pid_}, kExitPatience);
+}
+
+void AttackerProcess::failed() const {
+  std::string line, last;
+  for (std::ifstream in(log_); std::getline(in, line);) last = line;
+  throw ExperimentFailed("the attacker ended: " + last);
+}
+
+bool AttackerProcess::is_ready() {
+  if (!has_input(channel_, std::chrono::milliseconds(0))) return false;
+  if (next_word(channel_) != kReady) failed();
+  return true;
+}
+
+void AttackerProcess::attack() { say(channel_, std::string_view(&kGo, 1)); }
+
+bench::FloodFigures AttackerProcess::stop() {
+  ::shutdown(channel_, SHUT_WR);
+  std::string text;
+  while (has_input(channel_, kExitPatience)) {
+    const std::optional<char> next = next_word(channel_);
+    if (!next) break;
+    text += *next;
+  }
+  double requests = 0, bytes = 0, seconds = 0;
+  if (!(std::istringstream(text) >> requests >> bytes >> seconds)) failed();
+  return {requests / seconds, bytes / seconds};
+}
+
+// --- the process itself
+
+namespace {
+
+std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attack& attack) {
+  // The last desks attack. The other desks carry the honest load.
+  DeskNames names;
+  const std::size_t desks = harbor.config.clients.size() - 1;
+  for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back("desk-" + std::to_string(i));
+  if (attack.name == "flood-bad") return make_flood(harbor, names, false);
+  if (attack.name == "flood-good") return make_flood(harbor, names, true);
+  if (attack.name == "questions") return make_questions(harbor, names);
+  if (attack.name == "impatient") return make_full_windows(harbor, names, {.pause = std::chrono::milliseconds(0)});
+  if (attack.name == "greedy-desks") return make_full_windows(harbor, names, {});
+  if (attack.name == "great-requests") {
+    // 60 MB a second. Sending more would take processor time away from the group.
+    const FullWindow window{.body = encode_commands(std::vector<Bytes>(60, Bytes(4090))),
+                            .repetition = std::chrono::seconds(10),
+                            .tells_all = true,
+                            .gap = std::chrono::milliseconds(16)};
+    return make_full_windows(harbor, names, window);
+  }
+  if (attack.name == "favour") return make_listings(harbor, names);
+  if (attack.name == "heavy-requests") return make_heavy_requests(harbor, names);
+  if (attack.name == "unread-answers") return make_repeated_request(harbor, names, false);
+  if (attack.name == "long-answers") return make_repeated_request(harbor, names, true);
+  if (attack.name == "connections") return make_connections(harbor, names);
+  if (attack.name == "handshakes") return make_handshakes(harbor);
+  if (attack.name == "far-behind") return make_far_behind(harbor, names);
+  if (attack.name == "stuffed-view-changes") return make_stuffed_view_changes(harbor);
+  throw UserError("there is no attacker process for " + std::string(attack.name));
+}
+
+}  // namespace
+
+void play_attacker(const Harbor& harbor, const std::string& name) {
+  const bench::Attack* attack = bench::find_attack(name);
+  if (attack == nullptr || harbor.config.clients.size() <= attack->desks) {
+    throw UserError("--attacker " + name + ": no such attack, or too few desks; use 'bench --attack' instead");
+  }
+  const std::unique_ptr<LiveAttack> playing = make_attack(harbor, *attack);
+  say(STDIN_FILENO, std::string_view(&kReady, 1));
+  while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) playing->lurk();
+  if (next_word(STDIN_FILENO) != kGo) return;
+  const auto begun = Client::Clock::now();
+  while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) playing->turn();
+  const double seconds = std::chrono::duration<double>(Client::Clock::now() - begun).count();
+  say(STDIN_FILENO,
+      std::to_string(playing->requests()) + " " + std::to_string(playing->bytes()) + " " + std::to_string(seconds));
+  ::shutdown(STDIN_FILENO, SHUT_WR);  // disconnecting from the group may take longer
+}
+
+}  // namespace breakwater

@@ -1,0 +1,70 @@
+#include "bench/live/attacks/attacks.hpp"
+
+#include <thread>
+
+#include "booking/commands.hpp"
+#include "crypto/batch.hpp"
+
+namespace breakwater {
+
+namespace {
+constexpr booking::BookingNumber kNobodys = 1ULL << 62U;  // no workload uses this booking number
+}
+
+LiveAttack::LiveAttack(const Harbor& harbor) {
+  for (const auto& [id, replica] : harbor.config.replicas) replicas_.push_back(id);
+}
+
+void LiveAttack::lurk() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
+
+void LiveAttack::send(HarborClient& desk, ReplicaId to, ByteView frame) {
+  bytes_ += frame.size();
+  desk.transport().send(to, frame);
+}
+
+void LiveAttack::send_to_all(HarborClient& desk, ByteView frame) {
+  for (const ReplicaId id : replicas_) send(desk, id, frame);
+}
+
+void LiveAttack::flush(HarborClient& desk) {
+  ClientTransport::wait_any({&desk.transport()}, std::chrono::milliseconds(0));
+}
+
+std::uint64_t Cadence::await() {
+  constexpr auto kStep = std::chrono::milliseconds(1);
+  std::this_thread::sleep_for(kStep);
+  const Clock::time_point now = Clock::now();
+  const double seconds = last_ ? std::chrono::duration<double>(now - *last_).count() : 0;
+  last_ = now;
+  due_ += per_s_ * std::min(seconds, 0.1);
+  const auto whole = static_cast<std::uint64_t>(due_);
+  due_ -= static_cast<double>(whole);
+  return whole;
+}
+
+ClientIdentity identity_of(const Harbor& harbor, const std::string& name) {
+  const auto* entry = harbor.config.client_named(name);
+  if (entry == nullptr) throw UserError("no client '" + name + "' in " + harbor.cluster_file().string());
+  return {entry->first, harbor.config.cluster};
+}
+
+Ed25519Signer signer_of(const Harbor& harbor, const std::string& name) {
+  const auto keys = load_secret_keys(harbor.client_dir(name) / "key");
+  if (!keys) throw UserError(keys.error().message);
+  return {SigningKey::from_seed(keys->seed), Signatory{SignerRole::client, identity_of(harbor, name).id.value, {}}};
+}
+
+Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNumber number, const Bytes& body) {
+  Request request = make_request(identity.id, number, body, {});
+  request.signature = signer.sign(request_statement(identity.cluster, request));
+  return request;
+}
+
+Bytes refused_commands() { return encode_commands({booking::encode(booking::Cancel{kNobodys, {}})}); }
+
+Harbor deaf(Harbor harbor) {
+  harbor.config.limits.high_water_mark = 4;  // messages, in both directions
+  return harbor;
+}
+
+}  // namespace breakwater

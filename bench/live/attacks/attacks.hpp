@@ -1,0 +1,93 @@
+// The attacks that an attacker process can run against a group.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "bench/attack.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "core/sessions.hpp"
+
+namespace breakwater {
+
+// One thread.
+class LiveAttack {
+ public:
+  explicit LiveAttack(const Harbor& harbor);
+  virtual ~LiveAttack() = default;
+  // Called repeatedly until the attack starts. Takes a few milliseconds.
+  virtual void lurk();
+  // Attacks for a few milliseconds. Called repeatedly.
+  virtual void turn() = 0;
+
+  std::uint64_t requests() const { return requests_; }
+  std::uint64_t bytes() const { return bytes_; }
+
+ protected:
+  const std::vector<ReplicaId>& replicas() const { return replicas_; }
+  // The next flush() sends the frame.
+  void send(HarborClient& desk, ReplicaId to, ByteView frame);
+  void send_to_all(HarborClient& desk, ByteView frame);
+  static void flush(HarborClient& desk);
+  void count_request(std::size_t bytes_besides = 0) {
+    ++requests_;
+    bytes_ += bytes_besides;
+  }
+
+ private:
+  std::vector<ReplicaId> replicas_;
+  std::uint64_t requests_ = 0, bytes_ = 0;
+};
+
+// Keeps a fixed rate per second, in steps of a millisecond. One thread.
+class Cadence {
+ public:
+  explicit Cadence(double per_s) : per_s_(per_s) {}
+  // Waits for the next step, and returns the amount that has become due since the last step. After a pause it catches
+  // up by at most a tenth of a second.
+  std::uint64_t await();
+
+ private:
+  using Clock = Client::Clock;
+  const double per_s_;
+  double due_ = 0;
+  std::optional<Clock::time_point> last_;
+};
+
+// Returns a signer with the key of the client `name`.
+Ed25519Signer signer_of(const Harbor& harbor, const std::string& name);
+// Signs a request with any number and body, even one that others would refuse.
+Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNumber number, const Bytes& body);
+ClientIdentity identity_of(const Harbor& harbor, const std::string& name);
+
+// The body of a request that is ordered and executed like any other, and refused: it changes nothing.
+Bytes refused_commands();
+// Returns a harbor whose clients buffer almost no input. Unread messages stay with the sender.
+Harbor deaf(Harbor harbor);
+
+// The factories below take the names of the attacking desks. They may use the operator to prepare the state. They throw
+// UserError.
+using DeskNames = std::vector<std::string>;
+std::unique_ptr<LiveAttack> make_flood(const Harbor&, const DeskNames&, bool well_signed);
+std::unique_ptr<LiveAttack> make_questions(const Harbor&, const DeskNames&);
+// Desks that always have a fixed number of requests in flight, all with the same body.
+struct FullWindow {
+  Bytes body = refused_commands();
+  std::size_t requests = kSessionWindow;       // in flight per desk
+  std::chrono::milliseconds pause{100};        // before repeating a request that found no room; unused if tells_all
+  std::chrono::milliseconds repetition{1000};  // between repetitions of all unanswered requests
+  bool tells_all = false;                      // send to all replicas, not only to the primary
+  std::chrono::milliseconds gap{0};            // between two requests
+};
+std::unique_ptr<LiveAttack> make_full_windows(const Harbor&, const DeskNames&, const FullWindow&);
+std::unique_ptr<LiveAttack> make_heavy_requests(const Harbor&, const DeskNames&);
+// A desk that reads its answers, and keeps asking for a few more listings.
+std::unique_ptr<LiveAttack> make_listings(const Harbor&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_repeated_request(const Harbor&, const DeskNames&, bool reads);
+std::unique_ptr<LiveAttack> make_connections(const Harbor&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_handshakes(const Harbor&);
+// These attackers take the place of the last replica, which does not run.
+std::unique_ptr<LiveAttack> make_far_behind(const Harbor&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_stuffed_view_changes(const Harbor&);
+
+}  // namespace breakwater

@@ -1,0 +1,125 @@
+// Connection floods, from one client with an admitted key or from strangers without a key.
+#include <arpa/inet.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <deque>
+
+#include "bench/live/attacks/attacks.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Keeps opening connections to each replica, and closes none. If a replica closes a connection, the desk waits a while
+// before it reconnects, because another attack measures the cost of many handshakes.
+class Connections final : public LiveAttack {
+ public:
+  Connections(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), harbor_(harbor), name_(desk) {
+    harbor_.config.limits.reconnect_ms = kReconnectMs;
+  }
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0 && open_.size() < kMost; --due) {
+      if (open_.size() % kPerThread == 0) io_ = make_client_io();
+      open_.push_back(std::make_unique<HarborClient>(harbor_, name_, io_));
+      count_request();
+      send_to_all(*open_.back(), question_);
+    }
+    if (++turns_ % kTurnsPerRound != 0) return;
+    for (std::size_t first = 0; first < open_.size(); first += kPerThread) {  // continue or restart the handshakes
+      std::vector<ClientTransport*> transports;
+      for (std::size_t i = first; i < std::min(first + kPerThread, open_.size()); ++i) {
+        transports.push_back(&open_[i]->transport());
+      }
+      ClientTransport::wait_any(transports, std::chrono::milliseconds(0));
+    }
+  }
+
+ private:
+  static constexpr double kPerS = 500;  // to each replica
+  static constexpr std::uint64_t kTurnsPerRound = 10;
+  static constexpr int kReconnectMs = 10000;
+  static constexpr std::size_t kMost = 600;       // more than the replicas may open (bench/live/attacks/run_attack.cpp)
+  static constexpr std::size_t kPerThread = 200;  // ZeroMQ allows at most 1023 sockets per context
+
+  Harbor harbor_;
+  const std::string name_;
+  const Bytes question_ = encode_frame(StatusQuery{false});
+  std::shared_ptr<ClientIo> io_;
+  std::vector<std::unique_ptr<HarborClient>> open_;
+  std::uint64_t turns_ = 0;
+  Cadence pace_{kPerS};
+};
+
+// Connects to both ports of every replica. Each connection starts like a client's, and then sends noise as its key
+// exchange. The replica needs a decryption to detect that. The latest connections stay open and silent.
+class Handshakes final : public LiveAttack {
+ public:
+  explicit Handshakes(const Harbor& harbor) : LiveAttack(harbor) {
+    for (const auto& [id, replica] : harbor.config.replicas) {
+      for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
+        sockaddr_in place{};
+        place.sin_family = AF_INET;
+        place.sin_port = htons(port);
+        place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        places_.push_back(place);
+      }
+    }
+  }
+  ~Handshakes() override {
+    for (const int fd : open_) ::close(fd);
+  }
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0; --due) shake_hands(places_[next_++ % places_.size()]);
+    for (; open_.size() > kMostOpen; open_.pop_front()) ::close(open_.front());
+  }
+
+ private:
+  static constexpr double kPerS = 4000;
+  static constexpr std::size_t kMostOpen = 10000;
+
+  // ZMTP 3.1: a greeting of 64 bytes, then the command HELLO of CURVE with 200 bytes (RFC 26).
+  static Bytes opening() {
+    Bytes bytes(64, 0);
+    bytes[0] = 0xff;
+    bytes[9] = 0x7f;
+    bytes[10] = 3;
+    const std::string_view mechanism = "CURVE";
+    std::ranges::copy(mechanism, bytes.begin() + 12);
+    const std::string_view hello = "\x05HELLO\x01";
+    bytes.push_back(0x04);  // a short command
+    bytes.push_back(200);
+    bytes.insert(bytes.end(), hello.begin(), hello.end());
+    bytes.resize(64 + 2 + 200, 0x5a);
+    bytes[64 + 2 + 7] = 0;  // the minor version
+    return bytes;
+  }
+
+  void shake_hands(const sockaddr_in& place) {
+    const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) return;
+    open_.push_back(fd);
+    // On loopback a connection succeeds at once, unless the listener's queue is full.
+    if (::connect(fd, reinterpret_cast<const sockaddr*>(&place), sizeof place) != 0 && errno != EINPROGRESS) return;
+    if (::send(fd, opening_.data(), opening_.size(), MSG_NOSIGNAL) > 0) count_request(opening_.size());
+  }
+
+  const Bytes opening_ = opening();
+  std::vector<sockaddr_in> places_;
+  std::size_t next_ = 0;
+  std::deque<int> open_;
+  Cadence pace_{kPerS};
+};
+
+}  // namespace
+
+std::unique_ptr<LiveAttack> make_connections(const Harbor& harbor, const DeskNames& desks) {
+  return std::make_unique<Connections>(harbor, desks.front());
+}
+
+std::unique_ptr<LiveAttack> make_handshakes(const Harbor& harbor) { return std::make_unique<Handshakes>(harbor); }
+
+}  // namespace breakwater

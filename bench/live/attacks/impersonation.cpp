@@ -1,0 +1,206 @@
+// Attackers that take a replica's place and use its keys.
+#include <set>
+
+#include "bench/live/attacks/attacks.hpp"
+#include "bench/workload.hpp"
+#include "crypto/randomized_signature.hpp"
+#include "net/codec/codec.hpp"
+#include "app/node/engines/engine_config.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// The base of both attackers. It holds the connections of the last replica.
+class StandIn : public LiveAttack {
+ public:
+  explicit StandIn(const Harbor& harbor)
+      : LiveAttack(harbor), self_(harbor.config.replicas.rbegin()->second), keys_(keys_of(harbor)) {
+    ReplicaTransportConfig config;
+    config.self = self_.id;
+    config.keys = {self_.curve_key, keys_.curve};
+    config.bind_replicas = endpoint(self_.host, self_.replica_port);
+    config.bind_clients = endpoint(self_.host, self_.client_port);
+    for (const auto& [id, peer] : harbor.config.replicas) {
+      if (id == self_.id) continue;
+      config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.curve_key};
+      peers_.push_back(id);
+    }
+    config.limits = deaf(harbor).config.limits;
+    config.rules = mark_of(store_identity(harbor.config, self_.id).rules);
+    auto opened = ReplicaTransport::open(std::move(config));
+    if (!opened) throw UserError(opened.error().message);
+    transport_ = std::move(*opened);
+    let_peers_in();
+  }
+
+ protected:
+  void tell_all(const Bytes& frame) {
+    for (const ReplicaId peer : peers_) {
+      count_request(frame.size());
+      transport_->send(peer, frame);
+    }
+    transport_->flush();
+  }
+  // Messages are received, and new peers are admitted, only during this call.
+  void listen(std::chrono::milliseconds patience, std::size_t frames, const ReplicaTransport::ReplicaHandler& handler) {
+    transport_->poll(patience, frames, handler, [](const FromClient&, ByteView) {});
+  }
+  const Member& self() const { return self_; }
+  const SecretKeys& keys() const { return keys_; }
+
+ private:
+  static std::string endpoint(const std::string& host, std::uint16_t port) {
+    return "tcp://" + host + ":" + std::to_string(port);
+  }
+  static SecretKeys keys_of(const Harbor& harbor) {
+    const auto keys = load_secret_keys(harbor.replica_dir(harbor.config.replicas.rbegin()->first) / "key");
+    if (!keys) throw UserError(keys.error().message);
+    return *keys;
+  }
+  void let_peers_in() {
+    constexpr auto kPatience = std::chrono::seconds(5);
+    const auto deadline = Client::Clock::now() + kPatience;
+    std::set<ReplicaId> heard;
+    while (heard.size() < peers_.size() && Client::Clock::now() < deadline) {
+      listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { heard.insert(from.replica); });
+    }
+    if (heard.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
+  }
+
+  const Member self_;
+  const SecretKeys keys_;
+  std::vector<ReplicaId> peers_;
+  std::unique_ptr<ReplicaTransport> transport_;
+};
+
+// Sends a status in each tick that makes every peer read and send dozens of archived slots. The slots are large,
+// because a desk filled them earlier. The attacker never reads them, so they stay in the peers' memory.
+class FarBehind final : public StandIn {
+ public:
+  FarBehind(const Harbor& harbor, const std::string& desk)
+      : StandIn(harbor), pace_(1000.0 / harbor.config.protocol.tick_ms) {
+    pbft::Status status(self().id);  // of view 0
+    status.decided = SequenceNumber(fill_slots(harbor, desk).value - 1);
+    status_ = encode_frame(status);
+  }
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0; --due) tell_all(status_);
+  }
+
+ private:
+  static constexpr std::uint64_t kLarge = 64;  // requests
+  static constexpr std::uint32_t kCommandBytes = 3000;
+  static constexpr std::size_t kCommands = 80;
+
+  // Each request has the maximum size and changes nothing. Returns the slot of the first request.
+  static SequenceNumber fill_slots(const Harbor& harbor, const std::string& name) {
+    HarborClient desk(harbor, name);
+    desk.client().greet();
+    bench::Workload workload(kCommandBytes, 1);
+    const std::vector<Bytes> commands(kCommands, workload.next().command);
+    SequenceNumber first(UINT64_MAX);
+    for (std::uint64_t i = 1; i <= kLarge; ++i) {
+      desk.client().submit(RequestNumber(i), commands, Client::Clock::now(), std::chrono::seconds(10),
+                           [&](const Outcome& outcome) {
+                             if (outcome.status) first = std::min(first, outcome.sequence);
+                           });
+      while (desk.client().outstanding() > 0) pump({&desk});
+    }
+    if (first.value == UINT64_MAX) throw UserError("the group did not take the attacker's requests");
+    return first;
+  }
+
+  Bytes status_;
+  Cadence pace_;
+};
+
+// Asks for one view after another. Each view-change holds a valid prepared certificate for every slot that the attacker
+// heard of. The attacker's own signature in them differs each time, so a cache of verified signatures does not help.
+class StuffedViewChanges final : public StandIn {
+ public:
+  explicit StuffedViewChanges(const Harbor& harbor)
+      : StandIn(harbor), cluster_(harbor.config.cluster), log_window_(harbor.config.protocol.log_window) {}
+
+  void lurk() override {
+    listen(std::chrono::milliseconds(10), 128, [this](FromReplica, ByteView frame) { hear(frame); });
+  }
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0; --due) tell_all(encode_frame(*next_view_change()));
+  }
+
+ private:
+  static constexpr double kPerS = 20;
+
+  struct Slot {
+    std::optional<SignedStatement> proposal;
+    std::map<ReplicaId, SignedStatement> prepares;
+  };
+
+  // Collects only the first slots, because a view-change from the start of the log needs no checkpoint.
+  void hear(ByteView frame) {
+    const auto message = decode_pbft_frame(frame);
+    if (!message) return;
+    const auto* said = dynamic_cast<const pbft::StatementMessage*>(message->get());
+    if (said == nullptr || said->view() != ViewNumber(0) || said->sequence().value > log_window_) return;
+    if (said->kind() == pbft::MessageKind::pre_prepare) slots_[said->sequence()].proposal = said->header;
+    if (said->kind() == pbft::MessageKind::prepare) slots_[said->sequence()].prepares[said->sender()] = said->header;
+  }
+
+  // Builds a certificate from the attacker's own prepare and as many other prepares as needed.
+  std::optional<pbft::PreparedCertificate> certificate_of(const Slot& slot) {
+    const std::size_t others = Quorums::byzantine(static_cast<std::uint32_t>(replicas().size())).quorum - 2;
+    if (!slot.proposal || slot.prepares.size() < others) return std::nullopt;
+    Statement own = slot.proposal->statement;
+    own.kind = StatementKind::prepare;
+    own.signer = signatory();
+    pbft::PreparedCertificate certificate{*slot.proposal, {without_signer(own), {}}};
+    auto& entries = certificate.prepares.entries;
+    for (auto prepare = slot.prepares.begin(); entries.size() < others; ++prepare) {
+      entries.push_back({prepare->first, prepare->second.signature});
+    }
+    entries.push_back({self().id, sign(own)});  // it is the last replica, so the ids ascend
+    return certificate;
+  }
+
+  pbft::ViewChangePtr next_view_change() {
+    pbft::ViewChange::Body body;
+    for (const auto& [n, slot] : slots_) {
+      if (auto certificate = certificate_of(slot)) body.prepared.push_back(std::move(*certificate));
+    }
+    view_ = view_.next();
+    Bytes encoded = pbft::encode_body(body);
+    const Statement header{StatementKind::view_change,
+                           cluster_,
+                           signatory(),
+                           view_,
+                           SequenceNumber(0),
+                           pbft::view_change_body_digest(encoded)};
+    return std::make_shared<pbft::ViewChange>(SignedStatement{header, sign(header)}, std::move(body),
+                                              std::move(encoded));
+  }
+
+  Signatory signatory() const { return {SignerRole::replica, self().id.value}; }
+  Signature sign(const Statement& statement) { return minted_signature(keys().seed, statement.encode(), ++signed_); }
+
+  const Digest cluster_;
+  const std::uint64_t log_window_;
+  std::map<SequenceNumber, Slot> slots_;
+  ViewNumber view_;
+  std::uint64_t signed_ = 0;
+  Cadence pace_{kPerS};
+};
+
+}  // namespace
+
+std::unique_ptr<LiveAttack> make_far_behind(const Harbor& harbor, const DeskNames& desks) {
+  return std::make_unique<FarBehind>(harbor, desks.front());
+}
+
+std::unique_ptr<LiveAttack> make_stuffed_view_changes(const Harbor& harbor) {
+  return std::make_unique<StuffedViewChanges>(harbor);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,134 @@
+// Desks that overload a replica's sockets and queues.
+#include <deque>
+
+#include "bench/live/attacks/attacks.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Sends so many unsigned questions that a replica always has another to read (docs/threat-model.md).
+class Questions final : public LiveAttack {
+ public:
+  Questions(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), desk_(deaf(harbor), desk) {}
+
+  void turn() override {
+    for (std::uint64_t due = pace_.await(); due > 0; --due) {
+      count_request();
+      send_to_all(desk_, question_);
+    }
+    flush(desk_);
+  }
+
+ private:
+  static constexpr double kBytesPerS = 1.5e6;  // to each replica
+
+  HarborClient desk_;
+  const Bytes question_ = encode_frame(StatusQuery{false});
+  Cadence pace_{kBytesPerS / static_cast<double>(question_.size())};
+};
+
+// Each desk has as many requests in flight as its window holds.
+class FullWindows final : public LiveAttack {
+ public:
+  FullWindows(const Harbor& harbor, const DeskNames& names, const FullWindow& window)
+      : LiveAttack(harbor), window_(window), io_(make_client_io()) {
+    for (const std::string& name : names) {
+      desks_.push_back(std::make_unique<Desk>(harbor, name, io_));
+      transports_.push_back(&desks_.back()->client.transport());
+    }
+  }
+
+  void turn() override {
+    for (const auto& desk : desks_) {
+      while (desk->asked.size() < window_.requests) ask_anew(*desk);
+    }
+    if (Client::Clock::now() >= next_repetition_) repeat_all();
+    for (; !waiting_.empty() && waiting_.front().due <= Client::Clock::now(); waiting_.pop_front()) {
+      ask(*waiting_.front().desk, waiting_.front().number);
+    }
+    ClientTransport::wait_any(transports_, std::chrono::milliseconds(1));
+    for (const auto& desk : desks_) {
+      desk->client.transport().poll(std::chrono::milliseconds(0),
+                                    [&](ReplicaId, ByteView frame) { on_answer(*desk, frame); });
+    }
+  }
+
+ private:
+  struct Desk {
+    Desk(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io)
+        : client(harbor, name, io), identity(identity_of(harbor, name)), signer(signer_of(harbor, name)) {}
+    HarborClient client;
+    ClientIdentity identity;
+    Ed25519Signer signer;
+    RequestNumber next{1};
+    std::map<RequestNumber, Bytes> asked;  // frames without an outcome
+  };
+
+  struct Waiting {
+    Client::Clock::time_point due;
+    Desk* desk;
+    RequestNumber number;
+  };
+
+  void ask_anew(Desk& desk) {
+    const RequestNumber number = desk.next;
+    desk.next = number.next();
+    desk.asked.emplace(number, encode_frame(signed_request(desk.identity, desk.signer, number, window_.body)));
+    ask_in_turn(desk, number);
+  }
+
+  void ask_in_turn(Desk& desk, RequestNumber number) {
+    if (window_.gap.count() == 0) return ask(desk, number);
+    next_turn_ = std::max(next_turn_, Client::Clock::now()) + window_.gap;
+    waiting_.push_back({next_turn_, &desk, number});
+  }
+
+  void ask(Desk& desk, RequestNumber number) {
+    const auto asked = desk.asked.find(number);
+    if (asked == desk.asked.end()) return;
+    count_request();
+    if (window_.tells_all) send_to_all(desk.client, asked->second);
+    else send(desk.client, replicas().front(), asked->second);
+  }
+
+  // Repeats requests as any client does. Otherwise a lost request would occupy the window forever.
+  void repeat_all() {
+    next_repetition_ = Client::Clock::now() + window_.repetition;
+    for (const auto& desk : desks_) {
+      for (const auto& [number, frame] : desk->asked) ask_in_turn(*desk, number);
+    }
+  }
+
+  void on_answer(Desk& desk, ByteView frame) {
+    const auto answer = decode_answer_frame(frame);
+    const auto* reply = answer ? std::get_if<Reply>(&*answer) : nullptr;
+    if (reply == nullptr) return;
+    if (reply->status == ReplyStatus::overloaded) {
+      if (window_.tells_all) return;  // another replica may have room
+      waiting_.push_back({Client::Clock::now() + window_.pause, &desk, reply->number});
+    } else {
+      desk.asked.erase(reply->number);
+    }
+  }
+
+  const FullWindow window_;
+  std::shared_ptr<ClientIo> io_;
+  std::vector<std::unique_ptr<Desk>> desks_;
+  std::vector<ClientTransport*> transports_;
+  std::deque<Waiting> waiting_;
+  Client::Clock::time_point next_turn_;
+  Client::Clock::time_point next_repetition_ = Client::Clock::now() + window_.repetition;
+};
+
+}  // namespace
+
+std::unique_ptr<LiveAttack> make_questions(const Harbor& harbor, const DeskNames& desks) {
+  return std::make_unique<Questions>(harbor, desks.front());
+}
+
+std::unique_ptr<LiveAttack> make_full_windows(const Harbor& harbor, const DeskNames& desks, const FullWindow& window) {
+  return std::make_unique<FullWindows>(harbor, desks, window);
+}
+
+}  // namespace breakwater

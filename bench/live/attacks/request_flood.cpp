@@ -1,0 +1,95 @@
+// A desk that sends requests as fast as the replicas take them, and ignores the results.
+#include <algorithm>
+
+#include "bench/live/attacks/attacks.hpp"
+#include "booking/commands.hpp"
+#include "crypto/batch.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr auto kFloodWait = std::chrono::milliseconds(2);  // the length of one wait for an answer
+constexpr auto kLost = std::chrono::milliseconds(1000);    // after this long without any answer, assume a loss
+constexpr std::uint32_t kRound = 64;                       // requests
+constexpr std::uint32_t kMostOwed = 16;
+
+// Each request is new and goes to all replicas. It has a valid signature, or the signature of another request, which
+// takes a full verification to reject. To set the pace, the desk asks every replica for its status after each round of
+// requests. A replica may owe answers for at most kMostOwed rounds, which is enough to keep it busy. So, except for
+// these rounds, even the slowest replica has read every request that is counted as sent.
+class Flood final : public LiveAttack {
+ public:
+  // The command is ordered and executed like any other, and refused: it leaves the honest load's suites alone.
+  Flood(const Harbor& harbor, const std::string& desk, bool well_signed)
+      : LiveAttack(harbor),
+        desk_(harbor, desk),
+        identity_(identity_of(harbor, desk)),
+        signer_(signer_of(harbor, desk)),
+        well_signed_(well_signed),
+        body_(refused_commands()),
+        first_(signed_request(identity_, signer_, next_, body_)) {
+    for (const ReplicaId id : replicas()) owed_[id] = 0;
+    heard_ = Clock::now();
+  }
+
+  void turn() override {
+    if (has_room()) send_round();
+    receive();
+  }
+
+ private:
+  using Clock = Client::Clock;
+
+  bool has_room() const {
+    return std::ranges::all_of(owed_, [](const auto& replica) { return replica.second < kMostOwed; });
+  }
+
+  void send_round() {
+    for (std::uint32_t i = 0; i < kRound; ++i) {
+      count_request();
+      send_to_all(desk_, next_frame());
+    }
+    send_to_all(desk_, encode_frame(StatusQuery{false}));
+    for (auto& [id, owed] : owed_) ++owed;
+  }
+
+  Bytes next_frame() {
+    next_ = next_.next();
+    if (well_signed_) return encode_frame(signed_request(identity_, signer_, next_, body_));
+    return encode_frame(make_request(identity_.id, next_, body_, first_.signature));
+  }
+
+  void receive() {
+    const auto wait = has_room() ? std::chrono::milliseconds(0) : kFloodWait;
+    ClientTransport::wait_any({&desk_.transport()}, wait);
+    desk_.transport().poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
+      const auto answer = decode_answer_frame(frame);
+      if (!answer || !std::holds_alternative<StatusReport>(*answer)) return;
+      std::uint32_t& owed = owed_.at(from);
+      owed -= owed > 0 ? 1 : 0;
+      heard_ = Clock::now();
+    });
+    if (Clock::now() - heard_ < kLost) return;
+    for (auto& [id, owed] : owed_) owed = 0;
+    heard_ = Clock::now();
+  }
+
+  HarborClient desk_;
+  const ClientIdentity identity_;
+  Ed25519Signer signer_;
+  const bool well_signed_;
+  const Bytes body_;
+  RequestNumber next_{1};
+  const Request first_;
+  std::map<ReplicaId, std::uint32_t> owed_;  // the rounds that each replica has not answered
+  Clock::time_point heard_;                  // when the last answer of any replica arrived
+};
+
+}  // namespace
+
+std::unique_ptr<LiveAttack> make_flood(const Harbor& harbor, const DeskNames& desks, bool well_signed) {
+  return std::make_unique<Flood>(harbor, desks.front(), well_signed);
+}
+
+}  // namespace breakwater

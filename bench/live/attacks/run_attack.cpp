@@ -1,0 +1,287 @@
+#include "bench/live/attacks/run_attack.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "bench/live/attacks/attacker.hpp"
+#include "bench/live/resource_usage.hpp"
+#include "bench/live/load.hpp"
+#include "bench/live/case_cluster.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/live_group.hpp"
+#include "app/admin/temporary_directory.hpp"
+#include "pbft/liveness/back_off.hpp"
+
+namespace breakwater {
+
+namespace {
+
+using Clock = Client::Clock;
+using std::chrono::milliseconds;
+
+constexpr ReplicaId kFirstPrimary{0};                         // of view 0
+constexpr std::uint64_t kFewSlots = 512;                      // the largest lag of a replica that takes part
+constexpr auto kAttackerPatience = std::chrono::seconds(15);  // until it is ready
+constexpr int kLeadWindows = 2;                               // between warm-up and attack
+constexpr auto kStatusPatience = milliseconds(3000);          // for the reports of a group under attack
+constexpr auto kSlotPatience = std::chrono::seconds(30);      // for the slot at which a primary begins to lie
+
+// A replica's limit on open files. It is lower than the number that the attacker tries to use up.
+constexpr std::size_t kFewFiles = 640;
+
+// A group under load, and what its clients see from the warm-up on.
+class Course {
+ public:
+  // `liars` gives the strategy of each lying replica.
+  Course(const Harbor& harbor, const bench::Rung& rung, const BenchTiming& timing,
+         const std::map<ReplicaId, std::string>& liars = {}, std::size_t most_files = 0)
+      : rung_(rung), group_(harbor, liars, most_files), load_(harbor, rung, timing.open_loop_per_s), watch_(harbor) {
+    slow_down_links(harbor, rung);
+    begun_ = Clock::now();
+    load_.observe([this](const BenchLoad::Answer& answer) {
+      timeline_.add(since_begin(answer.at), static_cast<std::uint64_t>(answer.latency.count()), answer.commands);
+      reached_ = std::max(reached_, answer.slot);
+      if (awaited_ && reached_ >= *awaited_ && !awaited_at_) awaited_at_ = answer.at;
+    });
+  }
+
+  const LiveGroup& group() const { return group_; }
+  void kill(ReplicaId id) { group_.kill(id); }
+  void restart(ReplicaId id) {
+    group_.kill(id);
+    group_.start(id);
+    slow_down_links(group_.harbor(), rung_);
+  }
+  milliseconds round_trip() const { return milliseconds(rung_.round_trip_ms); }
+  SequenceNumber reached() const { return reached_; }
+  std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
+
+  void run_for(milliseconds time) { load_.run_until(Clock::now() + time, watch_); }
+  // From now on, notes when a request of slot `n` or later is first answered.
+  void expect_slot(SequenceNumber n) { awaited_ = n; }
+  // Runs until that answer has come, and returns its time.
+  Clock::time_point run_until_expected_slot() {
+    const Clock::time_point deadline = Clock::now() + kSlotPatience;
+    while (!awaited_at_) {
+      if (Clock::now() >= deadline) throw ExperimentFailed("the attack's first slot did not come in time");
+      run_for(bench::Timeline::kBucket / 4);
+    }
+    return *awaited_at_;
+  }
+  // Asks for reports without waiting for them. A slow link may lose some.
+  void ask_in_passing() { watch_.ask(); }
+  const BenchWatch::Reports& latest_reports() const { return watch_.latest(); }
+  // Runs the load until all replicas have reported, or until the timeout. Returns the reports that arrived.
+  BenchWatch::Reports ask() {
+    const std::size_t question = watch_.ask();
+    const Clock::time_point deadline = Clock::now() + kStatusPatience;
+    while (!watch_.has_all(question) && Clock::now() < deadline) run_for(milliseconds(10));
+    return watch_.reports(question);
+  }
+  bench::Timeline take_timeline(Clock::time_point end) {
+    timeline_.close(since_begin(end));
+    return std::move(timeline_);
+  }
+  bench::Histogram waiting_us(Clock::time_point now) const { return load_.waiting_us(now); }
+  bench::Window take_window() { return load_.take_window(Clock::now()); }
+
+ private:
+  std::chrono::microseconds since_begin(Clock::time_point at) const {
+    return std::chrono::duration_cast<std::chrono::microseconds>(at - begun_);
+  }
+
+  const bench::Rung rung_;
+  LiveGroup group_;
+  BenchLoad load_;
+  BenchWatch watch_;
+  Clock::time_point begun_;
+  bench::Timeline timeline_;
+  SequenceNumber reached_;
+  std::optional<SequenceNumber> awaited_;
+  std::optional<Clock::time_point> awaited_at_;
+};
+
+std::uint64_t latest_view(const BenchWatch::Reports& reports) {
+  std::uint64_t latest = 0;
+  for (const auto& [id, report] : reports) latest = std::max(latest, report.view.value);
+  return latest;
+}
+
+// Whether another replica accuses the attacker.
+bool is_accused(const BenchWatch::Reports& reports, ReplicaId attacker) {
+  return std::ranges::any_of(
+      reports, [&](const auto& r) { return r.first != attacker && r.second.suspects.contains(attacker); });
+}
+
+ReplicaId last_replica(const Harbor& harbor) { return harbor.config.replicas.rbegin()->first; }
+
+// Returns the lying replica, or nothing if the attacker is not a replica.
+std::optional<ReplicaId> liar_of(const bench::Attack& attack, const Harbor& harbor) {
+  if (!attack.is_replica()) return std::nullopt;
+  return attack.attacker == bench::Attacker::primary ? kFirstPrimary : last_replica(harbor);
+}
+
+// The slot at which the liar starts. At the fault-free rate, the load reaches it kLeadWindows after the warm-up.
+SequenceNumber first_lie(const BenchTiming& timing, const bench::FaultFree& fault_free) {
+  const double seconds = std::chrono::duration<double>(timing.warm_up + kLeadWindows * timing.window).count();
+  return SequenceNumber(1 + static_cast<std::uint64_t>(seconds * fault_free.slots_per_s));
+}
+
+std::string strategy_text(const bench::Attack& attack, SequenceNumber from, const ClusterConfig& config) {
+  if (attack.strategy.empty()) return "";
+  std::string text = std::string(attack.strategy) + ":from=" + std::to_string(from.value);
+  if (!attack.options.empty()) text += "," + std::string(attack.options);
+  if (attack.delay_share > 0) {
+    text += ",delay_ms=" + std::to_string(std::lround(attack.delay_share * config.protocol.view_change_timeout_ms));
+  }
+  if (attack.desks > 0) text += ",client=desk-" + std::to_string(config.clients.size() - 1);  // the last one
+  return text;
+}
+
+// Runs the load until the attack begins, and returns that time. A primary proposes slot n when slot n - `pipeline` is
+// done.
+Clock::time_point await_attack(Course& course, AttackerProcess* attacker, const bench::Attack& attack,
+                               SequenceNumber from, const BenchTiming& timing, const ProtocolSettings& protocol) {
+  constexpr int kRoundTripsToPrepare = 64 * 5;  // `far-behind` first sends 64 requests, one after the other
+  const SequenceNumber last_honest(from.value > protocol.pipeline ? from.value - protocol.pipeline : 1);
+  course.expect_slot(last_honest);
+  const Clock::time_point deadline = Clock::now() + kAttackerPatience + kRoundTripsToPrepare * course.round_trip();
+  while (attacker != nullptr && !attacker->is_ready()) {
+    if (Clock::now() >= deadline) throw ExperimentFailed("the attacker was not ready in time");
+    course.run_for(bench::Timeline::kBucket / 4);
+  }
+  course.run_for(timing.warm_up);
+  course.ask_in_passing();
+  Clock::time_point begun;
+  if (attack.is_told_strategy()) {
+    begun = course.run_until_expected_slot();
+  } else {
+    course.run_for(kLeadWindows * timing.window);
+    begun = Clock::now();
+  }
+  for (const auto& [id, report] : course.latest_reports()) {
+    // The load may have reached the first lie sooner than planned.
+    const bool may_have_lied = attack.is_told_strategy() && report.executed >= last_honest;
+    if (report.view.value > 0 && !may_have_lied)
+      throw ExperimentFailed("the primary was replaced before its attack began");
+  }
+  if (attacker != nullptr) attacker->attack();
+  return begun;
+}
+
+// During the attack, a new client asks every replica, and one replica is restarted.
+void let_newcomers_in(bench::AttackResult& result, Course& course, const Harbor& harbor, milliseconds time) {
+  constexpr int kStepsPerQuestion = 5;
+  const Clock::time_point end = Clock::now() + time;
+  const ReplicaId restarted = last_replica(harbor);
+  course.restart(restarted);
+  BenchWatch newcomer(harbor);
+  std::set<ReplicaId> heard;
+  result.replica_got_in = false;
+  for (int step = 0; Clock::now() < end; ++step) {
+    if (step % kStepsPerQuestion == 0) newcomer.ask();
+    course.run_for(bench::Timeline::kBucket);
+    newcomer.receive();
+    for (const auto& [id, report] : newcomer.latest()) {
+      heard.insert(id);
+      const bool is_level = report.executed.value + kFewSlots > course.reached().value;
+      if (id == restarted && report.role == "backup" && is_level) result.replica_got_in = true;
+    }
+  }
+  result.client_got_in = heard.size() >= harbor.quorums().quorum;
+}
+
+void attack_under_load(bench::AttackResult& result, Course& course, const Harbor& harbor, const BenchTiming& timing) {
+  const ProtocolSettings& protocol = harbor.config.protocol;
+  const std::optional<ReplicaId> liar = liar_of(result.attack, harbor);
+  if (result.attack.attacker == bench::Attacker::stand_in) course.kill(*liar);
+  std::optional<AttackerProcess> attacker;
+  if (result.attack.has_process()) attacker.emplace(harbor, result.attack);
+  const Clock::time_point attacked = await_attack(course, attacker ? &*attacker : nullptr, result.attack,
+                                                  first_lie(timing, result.fault_free), timing, protocol);
+  const Consumption consumption(course.group(), attacker ? attacker->pid() : course.group().processes().at(*liar));
+  const milliseconds timeout =
+      std::max(milliseconds(protocol.view_change_timeout_ms), pbft::kRoundTripsOfTimeout * course.round_trip());
+  const milliseconds time = timing.window * timing.windows + 2 * timeout;
+  course.run_for(result.attack.needs_newcomers ? time / 2 : time);
+  if (result.attack.needs_newcomers) let_newcomers_in(result, course, harbor, time / 2);
+  const Clock::time_point end = Clock::now();
+  const bench::Histogram waiting_us = course.waiting_us(end);
+  const Consumption::Figures consumed = consumption.until_now();
+  result.replica_cpus = consumed.replica_cpus;
+  result.attacker_cpus = consumed.attacker_cpus;
+  result.others_share = consumed.others_share;
+  result.memory_growth_bytes = consumed.memory_growth_bytes;
+  if (attacker) result.flood = attacker->stop();
+  const bench::Window sums = course.take_window();
+  result.refused = sums.refused;
+  result.unanswered = sums.unanswered;
+  const BenchWatch::Reports reports = course.ask();
+  result.last_view = latest_view(reports);
+  result.is_accused = liar && is_accused(reports, *liar);
+  result.attacked_at = course.bucket_at(attacked);
+  result.timeline = course.take_timeline(end);
+  const std::size_t first_lead = course.bucket_at(attacked - kLeadWindows * timing.window);
+  if (first_lead < result.attacked_at) {
+    result.before_per_s = result.timeline.throughput_per_s(first_lead, result.attacked_at);
+  }
+  // Clients must wait once to notice a lying primary. A long wait is a fall and does not count; so neither does a short
+  // one.
+  const std::size_t window = bench::Timeline::buckets_in(timing.window);
+  result.impact = impact_of(result.timeline, result.attacked_at, result.fault_free.throughput_per_s, window, waiting_us,
+                            result.attack.attacker == bench::Attacker::primary ? window : 0);
+}
+
+}  // namespace
+
+bench::FaultFree measure_fault_free(const bench::Rung& rung, const BenchTiming& timing,
+                                    const std::filesystem::path& dir) {
+  const TemporaryDirectory temporary(dir);
+  const Harbor harbor = make_bench_harbor(rung, {BenchLoad::clients_of(rung, timing.open_loop_per_s)}, dir);
+  Course course(harbor, rung, timing);
+  course.run_for(timing.warm_up);
+  const Clock::time_point begun = Clock::now();
+  const SequenceNumber first = course.reached();
+  const Consumption consumption(course.group());
+  course.run_for(timing.window * timing.windows);
+  const Clock::time_point end = Clock::now();
+  const bench::Histogram waiting_us = course.waiting_us(end);
+  const double seconds = std::chrono::duration<double>(end - begun).count();
+  bench::FaultFree figures;
+  const Consumption::Figures consumed = consumption.until_now();
+  figures.replica_cpus = consumed.replica_cpus;
+  figures.others_share = consumed.others_share;
+  figures.memory_growth_bytes = consumed.memory_growth_bytes;
+  figures.slots_per_s = static_cast<double>(course.reached().value - first.value) / seconds;
+  const std::size_t from = course.bucket_at(begun);
+  const bench::Timeline timeline = course.take_timeline(end);
+  // With a baseline of zero, the throughput never falls below half. So the whole run counts as one stretch.
+  const bench::Impact all = impact_of(timeline, from, 0, bench::Timeline::buckets_in(timing.window), waiting_us);
+  figures.throughput_per_s = all.settled_per_s.value_or(all.throughput_per_s);
+  figures.p99_us = all.latency_us.percentile(0.99);
+  if (figures.throughput_per_s <= 0) throw ExperimentFailed("the fault-free group did not answer");
+  return figures;
+}
+
+bench::AttackResult measure_attack(const bench::Attack& attack, const bench::Rung& rung, const BenchTiming& timing,
+                                   const bench::FaultFree& fault_free, const std::filesystem::path& dir) {
+  const TemporaryDirectory temporary(dir);
+  const std::uint32_t desks = BenchLoad::clients_of(rung, timing.open_loop_per_s) + attack.desks;
+  const Harbor harbor = make_bench_harbor(rung, {desks, attack.is_replica(), attack.desks}, dir);
+  bench::AttackResult result;
+  result.attack = attack;
+  result.fault_free = fault_free;
+  result.strategy = strategy_text(attack, first_lie(timing, fault_free), harbor.config);
+  try {
+    std::map<ReplicaId, std::string> liars;
+    if (attack.is_told_strategy()) liars.emplace(*liar_of(attack, harbor), result.strategy);
+    Course course(harbor, rung, timing, liars, attack.needs_newcomers ? kFewFiles : 0);
+    attack_under_load(result, course, harbor, timing);
+  } catch (const ExperimentFailed& failed) {
+    if (was_interrupted()) throw;
+    result.failure = failed.what();
+  }
+  return result;
+}
+
+}  // namespace breakwater

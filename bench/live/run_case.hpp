@@ -1,0 +1,31 @@
+// One rung of the cost ladder, measured on real processes.
+#pragma once
+
+#include "bench/result.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+struct BenchTiming {
+  std::uint32_t windows = 5;
+  std::chrono::milliseconds window{1000};
+  std::chrono::milliseconds warm_up{1000};
+  std::optional<double> open_loop_per_s;  // commands; absent: closed loop
+
+  // Over distance, a load needs several requests in a row to settle.
+  BenchTiming at(const bench::Rung& rung) const {
+    BenchTiming longer = *this;
+    longer.warm_up += std::chrono::milliseconds(10 * rung.round_trip_ms);
+    return longer;
+  }
+};
+
+// Creates a new harbor in `dir`, starts the group, and measures it under load. Removes `dir` and its contents at the
+// end. If the group does not answer, the measurement has `failure` set. Throws UserError, and ExperimentFailed when
+// interrupted.
+bench::Measurement measure_rung(const bench::Rung& rung, const BenchTiming& timing, const std::filesystem::path& dir);
+
+// Whether files in `dir` survive a reboot. False for an in-memory file system.
+bool is_on_a_disk(const std::filesystem::path& dir);
+
+}  // namespace breakwater

@@ -1,0 +1,30 @@
+// Collects status reports from the replicas of a measured group while the load runs.
+#pragma once
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// Never waits. One thread.
+class BenchWatch {
+ public:
+  using Reports = std::map<ReplicaId, StatusReport>;
+
+  // Asks as the harbor's operator.
+  explicit BenchWatch(const Harbor& harbor) : replicas_(harbor.config.replicas.size()), client_(harbor, "operator") {}
+
+  // Asks all replicas again. Returns the number of the question, starting at 0.
+  std::size_t ask();
+  // Reads the reports that have arrived. Each counts as an answer to the latest question.
+  void receive();
+  bool has_all(std::size_t question) const { return answers_.at(question).size() == replicas_; }
+  const Reports& reports(std::size_t question) const { return answers_.at(question); }
+  const Reports& latest() const { return answers_.back(); }
+
+ private:
+  std::size_t replicas_;
+  HarborClient client_;
+  std::vector<Reports> answers_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,75 @@
+#include "core/admission/batcher.hpp"
+
+#include <algorithm>
+
+namespace breakwater {
+
+namespace {
+// Over distance, a greedy client uses time that nobody else wants. But an overloaded host looks a little far, too.
+bool holds_back(const Pace& pace) { return pace.round_trip < 3 * Pace::kFar; }
+}  // namespace
+
+// Small clients wait for each answer, while large clients always have more requests. Small clients need no help in two
+// cases. If votes travel slowly, the large clients are not the cause of the delay. If the small clients alone fill a
+// batch, their normal turns are enough.
+bool Proposer::do_small_clients_compete(const RequestQueue& requests, const Pace& pace) const {
+  return small_clients_.lately() > 0 && requests.do_others_have_many() && !is_way_long(pace) &&
+         requests.unproposed_of_few() < max_batch_requests_;
+}
+
+// The gap also spreads the slots that may be open over the time that one takes, with a reserve.
+bool Proposer::has_gap_passed(const Pace& pace) const {
+  const std::uint64_t gap = std::max(pace.slot_gap, 2 * pace.round_trip / pace.most_open(pipeline_));
+  return pace.is_far() && pace.now >= last_opened_ + gap;
+}
+
+// Over distance, slots open at a steady pace, so that no request waits for a round trip.
+//
+// Otherwise, while slots are open, a further slot opens only for a batch that is large enough to be worth a quorum of
+// votes. While small clients compete, no further slot opens, because an open slot delays every request behind it.
+//
+// Clients take turns only while their requests wait here. If every request went straight into a slot, a client with
+// four times as many in flight would get four times the share. So one client's surplus opens no further slot, unless
+// the group would otherwise idle while votes travel.
+bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight) const {
+  const std::size_t waiting = requests.unproposed() - (sight.recess ? requests.unproposed_large() : 0);
+  if (waiting == 0) return false;
+  if (do_small_clients_compete(requests, sight.pace)) {
+    return sight.open == 0 && !sight.is_behind && !small_clients_.are_awaited();
+  }
+  if (sight.open == 0) return true;
+  if (sight.open >= sight.pace.most_open(pipeline_)) return false;
+  if (has_gap_passed(sight.pace)) return true;
+  const std::size_t in_flight = requests.size() - requests.unproposed();
+  const std::size_t enough = std::min(max_batch_requests_, in_flight);
+  if (waiting < enough) return false;
+  if (holds_back(sight.pace) && waiting - requests.held_back(max_batch_requests_) < enough) return false;
+  return is_way_long(sight.pace) || requests.has_from_several(enough);
+}
+
+// While small clients compete, slots are short and the small clients get the first half of each. So they wait about
+// twice as long as they would without the other clients.
+//
+// Otherwise a greedy client does not get the places that the others leave empty. If it sends no notices, each of its
+// requests costs the group as much as three of theirs.
+std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight) {
+  if (!is_next_slot_due(requests, sight)) return {};
+  constexpr std::size_t kLeastHalf = 16;
+  RequestQueue::BatchLimits limits{max_batch_requests_, kMaxProposedBytes};
+  limits.is_recess = sight.recess;
+  if (do_small_clients_compete(requests, sight.pace)) {
+    const std::size_t half = std::max(kLeastHalf, requests.unproposed_of_few());
+    limits.requests = std::min(2 * half, max_batch_requests_);
+    limits.first_for_few = limits.requests / 2;
+  } else {
+    limits.holds_back = holds_back(sight.pace);
+  }
+  std::vector<RequestPtr> batch = requests.take_batch(limits);
+  last_opened_ = sight.pace.now;
+  if (sight.open == 0) slot_times_.opened_alone(n, batch.size());
+  const auto of_small = std::ranges::count_if(batch, [&](const auto& r) { return requests.has_few(r->client); });
+  small_clients_.proposed(n, static_cast<std::size_t>(of_small));
+  return batch;
+}
+
+}  // namespace breakwater

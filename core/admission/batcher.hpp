@@ -1,0 +1,64 @@
+// When a primary or a leader opens its next slot, and what it puts in.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "core/timing.hpp"
+#include "core/admission/request_queue.hpp"
+#include "core/slot_times.hpp"
+#include "core/admission/small_clients.hpp"
+
+namespace breakwater {
+
+// The byte limit of one slot. It applies separately to large requests (if there are several) and to the others. It
+// exists because later requests wait for the whole slot.
+inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
+
+// Low estimates of how many requests a group orders in a tick. Signatures make most of the cost.
+inline constexpr std::size_t kSignedPerTick = 8, kUnsignedPerTick = 128;
+
+// Both engines use it, because clients compete in the same way under both. Time is in ticks. One thread.
+class Proposer {
+ public:
+  // The state of the log.
+  struct Sight {
+    std::uint64_t open;  // slots that are proposed and not decided
+    bool is_behind;      // some decided slots have not executed yet
+    bool recess;         // core/admission/cooldown.hpp
+    Pace pace = {};
+  };
+  // For `requests_per_tick`, see SlotTimes.
+  Proposer(std::size_t max_batch_requests, std::uint64_t pipeline, std::size_t requests_per_tick)
+      : max_batch_requests_(max_batch_requests), pipeline_(pipeline), slot_times_(requests_per_tick) {}
+
+  // Returns the requests for `n`, the next slot, or nothing if that slot should not open yet.
+  std::vector<RequestPtr> next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight);
+
+  // Call these for each request that joins the queue, each slot and each tick.
+  void asked(const RequestQueue& requests, ClientId client) {
+    if (requests.has_few(client)) small_clients_.asked();
+  }
+  void decided(SequenceNumber n) { slot_times_.decided(n); }
+  void executed(SequenceNumber n) { small_clients_.answered(n, ticks_); }
+  void tick() {
+    small_clients_.tick(++ticks_);
+    slot_times_.tick();
+  }
+
+ private:
+  bool is_way_long(const Pace& pace) const { return pace.is_far() || slot_times_.is_way_long(); }
+  bool do_small_clients_compete(const RequestQueue& requests, const Pace& pace) const;
+  bool has_gap_passed(const Pace& pace) const;
+  bool is_next_slot_due(const RequestQueue& requests, const Sight& sight) const;
+
+  const std::size_t max_batch_requests_;
+  const std::uint64_t pipeline_;
+  std::uint64_t ticks_ = 0;
+  std::uint64_t last_opened_ = 0;  // by Pace::now
+  SlotTimes slot_times_;
+  SmallClients small_clients_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,524 @@
+#include "core/admission/request_queue.hpp"
+
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
+
+namespace breakwater {
+
+namespace {
+bool makes_room_for_latecomers() { return !mutant(Mutant::latecomer_refused); }
+bool turns_restart_timers() { return !mutant(Mutant::turns_forgotten); }
+bool turns_must_be_in_order() { return !mutant(Mutant::any_turn_excuses); }
+bool forgets_given_up_requests() { return !mutant(Mutant::given_up_is_timed); }
+
+// The cost of taking a request in, in signature checks. Decrypting and hashing 32 KiB takes as long as one.
+std::uint64_t checks_of(const Request& request) { return 1 + request.body.size() / (32 * 1024); }
+}  // namespace
+
+// --- room
+
+// A proposed request is never replaced, because it will be decided soon.
+bool RequestQueue::is_replaced_by(const Waiting& held, const RequestHead& request) const {
+  return is_large(*held.request) && !is_large(request) && is_unproposed({request.client, request.number});
+}
+
+bool RequestQueue::is_window_full(const RequestHead& request) const {
+  const auto own = per_client_.find(request.client);
+  if (own == per_client_.end()) return false;
+  const OfKind& held = own->second.of(is_large(request));
+  return held.waiting >= kSessionWindow || (held.waiting > 0 && held.work + request.work > kMaxWaitingWorkOfOne);
+}
+
+bool RequestQueue::would_be_next(const RequestHead& request) const {
+  const auto own = per_client_.find(request.client);
+  if (own == per_client_.end()) return true;
+  const std::set<RequestNumber>& others = own->second.of(is_large(request)).to_propose;
+  return others.empty() || request.number < *others.begin();
+}
+
+bool RequestQueue::has_place_for(const RequestHead& request) const {
+  return !is_window_full(request) && waiting_.size() < kMaxWaitingRequests && work_ + request.work <= kMaxWaitingWork;
+}
+
+// Chooses the request to drop when there is no room for `request`. If the window of its client and kind is full, that
+// is the highest number in the window. Otherwise it is the highest number of the client that would hold most, large
+// requests first. Returns nothing if the choice is `request` itself, or if all candidates are proposed. `gets_in` means
+// that `request` has already won a place: a large request may displace several others.
+std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& request, bool gets_in) const {
+  const bool large = is_large(request);
+  const auto own = per_client_.find(request.client);
+  auto most = own;
+  bool loses_large = large;
+  if (!is_window_full(request)) {
+    most = per_client_.end();
+    std::uint64_t held = 0;
+    for (auto client = per_client_.begin(); client != per_client_.end(); ++client) {
+      const std::uint64_t holds = client->second.work() + (client == own ? request.work : 0);
+      const bool has_any = !client->second.usual.to_propose.empty() || !client->second.large.to_propose.empty();
+      if (!has_any || holds <= held) continue;
+      held = holds;
+      most = client;
+    }
+    if (most == per_client_.end()) return std::nullopt;
+    loses_large = !most->second.large.to_propose.empty();
+  }
+  const std::set<RequestNumber>& candidates = most->second.of(loses_large).to_propose;
+  if (candidates.empty()) return std::nullopt;
+  const bool is_last = large == loses_large ? request.number > *candidates.rbegin() : large;
+  if (most == own && is_last && !gets_in) return std::nullopt;
+  return Key{most->first, *candidates.rbegin()};
+}
+
+std::optional<RejectReason> RequestQueue::refusal(const RequestHead& request) const {
+  const auto held = waiting_.find({request.client, request.number});
+  if (held != waiting_.end() && !is_replaced_by(held->second, request)) return RejectReason::already_pending;
+  if (has_place_for(request)) return std::nullopt;
+  const RejectReason reason = is_window_full(request) ? RejectReason::client_window_full : RejectReason::overloaded;
+  return !makes_room_for_latecomers() || !loser_to(request) ? std::optional(reason) : std::nullopt;
+}
+
+std::vector<RequestPtr> RequestQueue::add(RequestPtr request) {
+  std::vector<RequestPtr> displaced;
+  const auto displace = [&](Requests::iterator loser, bool is_clients_fault) {
+    displaced.push_back(loser->second.request);
+    is_clients_fault ? forfeit(loser) : erase(loser);
+  };
+  if (const auto held = waiting_.find({request->client, request->number}); held != waiting_.end()) displace(held, true);
+  while (!has_place_for(*request)) {
+    const std::optional<Key> loser = loser_to(*request, !displaced.empty());
+    if (!loser) break;  // the queue holds one request too many until something is proposed
+    displace(waiting_.find(*loser), is_window_full(*request));
+  }
+  const Key key{request->client, request->number};
+  const std::uint64_t work = work_of(*request);
+  const bool large = is_large(*request);
+  const bool added = waiting_.emplace(key, Waiting{std::move(request)}).second;
+  BW_ASSERT(added);
+  work_ += work;
+  change(key.first, [&](OfClient& held) {
+    OfKind& alike = held.of(large);
+    ++alike.waiting;
+    alike.work += work;
+    alike.to_propose.insert(key.second);
+  });
+  return displaced;
+}
+
+// --- timers
+
+void RequestQueue::arm(const Key& key, std::uint64_t now_ticks) {
+  const auto it = waiting_.find(key);
+  if (it == waiting_.end() || it->second.armed || it->second.decided) return;
+  it->second.armed = now_ticks;
+  armed_.emplace(now_ticks, key);
+}
+
+void RequestQueue::arm_all(std::uint64_t now_ticks) {
+  for (auto& [key, entry] : waiting_) arm(key, now_ticks);
+}
+
+void RequestQueue::disarm_all() {
+  armed_.clear();
+  for (auto& [key, entry] : waiting_) {
+    entry.armed.reset();
+    forget_relay(key);
+    set_told(key, false);
+  }
+}
+
+std::vector<RequestKey> RequestQueue::first_of_each_client() const {
+  std::vector<Key> keys;
+  for (const auto& [client, held] : per_client_)
+    keys.push_back(waiting_.lower_bound({client, RequestNumber(0)})->first);
+  return keys;
+}
+
+// --- relays
+
+void RequestQueue::relay(const Key& key) {
+  const auto it = waiting_.find(key);
+  if (it == waiting_.end() || it->second.decided) return;
+  const bool large = is_large(*it->second.request);
+  per_client_.at(key.first).of(large).to_relay.insert(key.second);
+  set_told(key, false);
+  line_up_relays(key.first, large);
+}
+
+void RequestQueue::relay_all() {
+  for (const auto& [key, entry] : waiting_) relay(key);
+}
+
+RequestPtr RequestQueue::take_relay(bool large, std::uint64_t now_ticks) {
+  const std::optional<ClientId> client = relays_of(large).next();
+  if (!client) return nullptr;
+  const Key key{*client, *per_client_.at(*client).of(large).to_relay.begin()};
+  const RequestPtr request = waiting_.at(key).request;
+  relays_of(large).charge(*client, work_of(*request));
+  forget_relay(key);
+  set_told(key, is_unproposed(key));
+  arm(key, now_ticks);
+  return request;
+}
+
+void RequestQueue::forget_relay(const Key& key) {
+  const bool large = is_large(*waiting_.at(key).request);
+  if (per_client_.at(key.first).of(large).to_relay.erase(key.second) > 0) line_up_relays(key.first, large);
+}
+
+void RequestQueue::set_told(const Key& key, bool told) {
+  Waiting& entry = waiting_.at(key);
+  if (entry.told == told) return;
+  entry.told = told;
+  const bool large = is_large(*entry.request);
+  per_client_.at(key.first).of(large).told += told ? 1 : -1;
+  line_up_relays(key.first, large);
+}
+
+void RequestQueue::line_up_relays(ClientId client, bool large) {
+  const OfKind& held = per_client_.at(client).of(large);
+  const bool may_tell = held.told < std::max<std::size_t>(1, kMostTold / per_client_.size());
+  if (may_tell && !held.to_relay.empty()) relays_of(large).enter(client);
+  else relays_of(large).leave(client);
+}
+
+// The primary may have refused many requests while the client's window there was full. If it got only the lowest again,
+// it would seem to skip this client in most slots.
+void RequestQueue::relay_again(std::uint64_t now_ticks, std::uint64_t ticks) {
+  for (const auto& [armed, key] : armed_) {
+    const std::uint64_t waited = now_ticks - armed;
+    if (waited < ticks) return;
+    if (waited % ticks == 0 && is_unproposed(key)) relay(key);
+  }
+}
+
+// --- late requests
+
+// Calls `look` for the next unproposed request of each client and kind, if its timer runs. The arguments are the
+// request, the start of its wait, and whether it is in the line for large requests.
+template <class Look>
+void RequestQueue::see_next(const Look& look) const {
+  for (const auto& [client, held] : per_client_) {
+    for (const bool large : {false, true}) {
+      const std::set<RequestNumber>& to_propose = held.of(large).to_propose;
+      if (to_propose.empty()) continue;
+      const Waiting& next = waiting_.at({client, *to_propose.begin()});
+      if (!next.armed) continue;
+      look(next, large ? *std::max(next.armed, next.small_turn) : *next.armed, large || takes_long(client));
+    }
+  }
+}
+
+std::optional<std::uint64_t> RequestQueue::oldest_unproposed() const {
+  std::optional<std::uint64_t> oldest;
+  see_next([&](const Waiting&, std::uint64_t armed, bool large) {
+    if (!large) oldest = std::min(armed, oldest.value_or(armed));
+  });
+  return oldest;
+}
+
+std::optional<std::uint64_t> RequestQueue::longest_without_turn() const {
+  std::optional<std::uint64_t> longest;
+  see_next([&](const Waiting& next, std::uint64_t armed, bool large) {
+    const std::uint64_t turn = (large ? large_served_ : next.small_turn).value_or(armed);
+    const std::uint64_t since = turns_restart_timers() ? std::max(armed, turn) : armed;
+    longest = std::min(since, longest.value_or(since));
+  });
+  return longest;
+}
+
+std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_large) const {
+  std::vector<ClientId> clients;
+  see_next([&](const Waiting& next, std::uint64_t armed, bool large) {
+    if (large == with_large && armed <= tick) clients.push_back(next.request->client);
+  });
+  return clients;
+}
+
+// A correct primary takes a client's lower numbers first. A lying primary can take so few at a time that the last
+// request waits for ever. So the client's turns excuse a delay for only kMostTimeouts. A window of large requests takes
+// a minute or two to serve. For those, the client's own turns excuse a delay without limit, and the turns of other
+// clients excuse it for kMostTimeouts.
+bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
+  constexpr std::uint64_t kMostTimeouts = 8;
+  const bool large = stands_with_large(*request.request);
+  const bool is_old = now_ticks - *request.armed >= kMostTimeouts * timeout_ticks;
+  const auto is_recent = [&](std::optional<std::uint64_t> turn) { return turn && now_ticks - *turn < timeout_ticks; };
+  const bool has_own = is_recent(request.small_turn) || is_recent(request.large_turn);
+  return large ? has_own || (!is_old && is_recent(large_served_)) : has_own && !is_old;
+}
+
+bool RequestQueue::is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
+  for (const auto& [tick, key] : armed_) {
+    if (now_ticks - tick < timeout_ticks) return false;
+    if (!turns_restart_timers() || !has_turns(waiting_.at(key), now_ticks, timeout_ticks)) return true;
+  }
+  return false;
+}
+
+// --- proposals
+
+bool RequestQueue::has_few(ClientId client, std::uint64_t work) const {
+  return work <= kFew && !takes_long(client) && !had_more_.contains(client);
+}
+
+bool RequestQueue::has_few(ClientId client) const {
+  const auto held = per_client_.find(client);
+  return has_few(client, held == per_client_.end() ? 0 : held->second.work());
+}
+
+RequestQueue::Sums RequestQueue::sums_of(ClientId client, const OfClient& held) const {
+  const std::size_t usual = held.usual.to_propose.size(), large = held.large.to_propose.size();
+  Sums sums{.unproposed = usual + large, .unproposed_large = large};
+  if (has_few(client, held.work())) sums.unproposed_of_few = usual;
+  else sums.work_of_busy = held.work();
+  if (takes_long(client)) sums.unproposed_large += usual;
+  return sums;
+}
+
+// Applies the change, then puts the client into the lines where it belongs.
+template <class Change>
+void RequestQueue::change(ClientId client, const Change& make) {
+  OfClient& held = per_client_[client];
+  const Sums before = sums_of(client, held);
+  make(held);
+  if (held.work() > kFew) had_more_[client] = batches_;
+  const Sums after = sums_of(client, held);
+  sums_.unproposed += after.unproposed - before.unproposed;
+  sums_.unproposed_of_few += after.unproposed_of_few - before.unproposed_of_few;
+  sums_.unproposed_large += after.unproposed_large - before.unproposed_large;
+  sums_.work_of_busy += after.work_of_busy - before.work_of_busy;
+  const auto put = [&](FairOrder<ClientId>& line, bool belongs) { belongs ? line.enter(client) : line.leave(client); };
+  const bool has_usual = !held.usual.to_propose.empty(), has_long = has_usual && takes_long(client);
+  put(large_, !held.large.to_propose.empty() || has_long);
+  put(order_, has_usual && !has_long);
+  put(few_first_, has_usual && has_few(client, held.work()));
+}
+
+// A client whose commands took long is expected to do so again. The estimate falls a little with each slot in which
+// they do not. When the client leaves the line for large requests, that line's last turn counts as its own.
+void RequestQueue::took(ClientId client, std::uint64_t extra_work) {
+  const auto known = expected_work_.find(client);
+  const std::uint64_t before = known == expected_work_.end() ? 0 : known->second;
+  const std::uint64_t expected = std::max(extra_work, before - before / 4);
+  const auto note = [&] {
+    if (expected >= kLong) expected_work_[client] = expected;
+    else expected_work_.erase(client);
+  };
+  if (!per_client_.contains(client)) return note();
+  change(client, [&](OfClient&) { note(); });
+  if (before > 0 && !takes_long(client) && large_served_) note_turn({client, RequestNumber(0)}, false, *large_served_);
+}
+
+std::uint64_t RequestQueue::took(const Execution& execution) {
+  std::map<ClientId, std::uint64_t> extra_work;
+  for (const Execution::Fresh& fresh : execution.fresh) extra_work[fresh.client] += fresh.extra_work;
+  std::uint64_t in_all = 0;
+  for (const auto& [client, work] : extra_work) {
+    took(client, work);
+    if (work >= kLong) in_all += work;  // the other clients are in the line that the recess serves
+  }
+  return in_all;
+}
+
+std::uint64_t RequestQueue::cost_of(const Request& request) const {
+  const auto expected = expected_work_.find(request.client);
+  return work_of(request) + (expected == expected_work_.end() ? 0 : expected->second);
+}
+
+void RequestQueue::forget_who_had_more() {
+  constexpr std::uint64_t kBatches = 16;
+  ++batches_;
+  std::vector<ClientId> over;
+  for (const auto& [client, last] : had_more_) {
+    if (batches_ - last >= kBatches) over.push_back(client);
+  }
+  for (const ClientId client : over) {
+    if (per_client_.contains(client)) change(client, [&](OfClient&) { had_more_.erase(client); });
+    else had_more_.erase(client);
+  }
+}
+
+// A greedy client has half a window here, and more than twice as many requests as the others have on average.
+bool RequestQueue::is_greedy(const OfClient& held) const {
+  const std::size_t others = per_client_.size() - 1, own = held.waiting();
+  return own > kSessionWindow / 2 && own * others > 2 * (waiting_.size() - own);
+}
+
+std::size_t RequestQueue::held_back(std::size_t batch) const {
+  std::size_t left = 0;
+  for (const auto& [client, held] : per_client_) {
+    const std::size_t usual = held.usual.to_propose.size();
+    if (is_greedy(held) && !takes_long(client)) left += usual - std::min(usual, equal_part_of(batch));
+  }
+  return left;
+}
+
+std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
+  forget_who_had_more();
+  constexpr std::size_t kSmallRequest = kLeastRequestWork + 512;
+  const bool is_short = limits.first_for_few > 0;
+  const bool is_others_turn = limits.requests == 1 && large_had_last_turn_ && order_.waiting() > 0;
+  const bool takes_large = !limits.is_recess && large_.waiting() > 0 && !is_others_turn;
+  large_had_last_turn_ = takes_large;
+  std::vector<RequestPtr> batch;
+  // Takes the next request of `line` if it fits. Returns its work, or nothing.
+  const auto take = [&](FairOrder<ClientId>& line, std::size_t& bytes) -> std::optional<std::uint64_t> {
+    const ClientId client = *line.next();
+    const OfClient& held = per_client_.at(client);
+    // The small requests of a client that takes long stand in the same line as its large ones. The lower number goes
+    // first.
+    const std::set<RequestNumber>& small = held.usual.to_propose;
+    const std::set<RequestNumber>& large = held.large.to_propose;
+    const bool is_of_large =
+        &line == &large_ && !large.empty() && (!takes_long(client) || small.empty() || *large.begin() < *small.begin());
+    const Key key{client, *held.of(is_of_large).to_propose.begin()};
+    const RequestPtr request = waiting_.at(key).request;
+    const std::uint64_t cost = cost_of(*request), extra_work = cost - work_of(*request);
+    const std::size_t size = request->body.size() + 4 + 8 + Signature::kSize + 4 + extra_work;
+    if (bytes > 0 && bytes + size > limits.bytes) return std::nullopt;
+    bytes += size;
+    batch.push_back(request);
+    mark_proposed(key);
+    line.charge(client, cost);
+    return work_of(*request);
+  };
+  std::size_t bytes = 0, large_bytes = 0;
+  auto room = static_cast<std::int64_t>(2 * limits.first_for_few * kSmallRequest);  // in a short batch
+  std::map<ClientId, std::size_t> of_greedy;
+  while (order_.waiting() > 0 && batch.size() + (takes_large ? 1 : 0) < limits.requests) {
+    const bool is_full = is_short && room <= 0;
+    const bool is_first = batch.size() < limits.first_for_few && bytes < limits.bytes / 2;
+    const bool is_of_few = few_first_.waiting() > 0 && (is_first || is_full);
+    if (is_full && !is_of_few) break;
+    const auto work = take(is_of_few ? few_first_ : order_, bytes);
+    if (!work) break;
+    if (is_first || !is_of_few) room -= static_cast<std::int64_t>(*work);
+    const ClientId client = batch.back()->client;
+    if (!limits.holds_back || !is_greedy(per_client_.at(client))) continue;
+    if (++of_greedy[client] >= equal_part_of(limits.requests) && batch.size() >= kLeastFullBatch) order_.leave(client);
+  }
+  for (const auto& [client, taken] : of_greedy) change(client, [](OfClient&) {});  // back into its line
+  while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {
+  }
+  return batch;
+}
+
+bool RequestQueue::has_from_several(std::size_t enough) const {
+  std::size_t counted = 0;
+  for (const auto& [client, held] : per_client_) {
+    const std::size_t most = (2 * enough + per_client_.size() - 1) / per_client_.size();
+    counted += std::min(held.usual.to_propose.size() + held.large.to_propose.size(), most);
+    if (counted >= enough) return true;
+  }
+  return false;
+}
+
+bool RequestQueue::is_unproposed(const Key& key) const {
+  const auto held = waiting_.find(key);
+  return held != waiting_.end() &&
+         per_client_.at(key.first).of(is_large(*held->second.request)).to_propose.contains(key.second);
+}
+
+void RequestQueue::mark_proposed(const Key& key) {
+  if (!is_unproposed(key)) return;
+  const bool large = is_large(*waiting_.at(key).request);
+  change(key.first, [&](OfClient& held) { held.of(large).to_propose.erase(key.second); });
+  set_told(key, false);
+}
+
+void RequestQueue::forget_proposals() {
+  for (const auto& [key, entry] : waiting_) {
+    if (entry.decided) continue;
+    const bool large = is_large(*entry.request);
+    change(key.first, [&](OfClient& held) { held.of(large).to_propose.insert(key.second); });
+  }
+}
+
+// --- the end of a request
+
+void RequestQueue::stop_waiting_for_primary(Requests::iterator it) {
+  if (it->second.armed) armed_.erase({*it->second.armed, it->first});
+  it->second.armed.reset();
+  it->second.decided = true;
+  forget_relay(it->first);
+  mark_proposed(it->first);
+}
+
+void RequestQueue::decided(const Key& key) {
+  if (const auto it = waiting_.find(key); it != waiting_.end()) stop_waiting_for_primary(it);
+}
+
+// Only a first execution counts as a turn, because a liar can have old requests decided again and again.
+void RequestQueue::served(const Key& key, bool was_large, std::uint64_t now_ticks) {
+  give_up_beyond(key);
+  if (was_large || takes_long(key.first)) large_served_ = now_ticks;
+  note_turn({key.first, turns_must_be_in_order() ? key.second : RequestNumber(0)}, was_large, now_ticks);
+}
+
+// Gives a turn to the client's numbers above `key`. A still lower number may have come since the primary proposed this
+// one, so it does not matter whether one waits. A small request's turn counts for large ones too: the primary may hold
+// a small body under the same number.
+void RequestQueue::note_turn(const Key& key, bool was_large, std::uint64_t tick) {
+  if (armed_.empty()) return;
+  for (auto it = waiting_.upper_bound(key); it != waiting_.end() && it->first.first == key.first; ++it) {
+    Waiting& above = it->second;
+    if (was_large && !is_large(*above.request)) continue;
+    std::optional<std::uint64_t>& turn = was_large ? above.large_turn : above.small_turn;
+    if (turn >= tick) return;  // so have those above it, unless they are newer
+    turn = tick;
+  }
+}
+
+// A correct client never has two outstanding numbers that are a window apart. A faulty client could send a high number
+// to the backups and keep its window at the primary full of lower numbers. A correct primary would have no room for the
+// high number, and the backups would replace that primary.
+void RequestQueue::give_up_beyond(const Key& served) {
+  if (served.second.value > UINT64_MAX - kSessionWindow || !forgets_given_up_requests()) return;
+  auto it = waiting_.lower_bound({served.first, RequestNumber(served.second.value + kSessionWindow)});
+  while (it != waiting_.end() && it->first.first == served.first) {
+    if (it->second.armed) forfeit(it++);
+    else ++it;
+  }
+}
+
+void RequestQueue::executed(const Key& key) {
+  if (const auto it = waiting_.find(key); it != waiting_.end()) erase(it);
+}
+
+void RequestQueue::spent(ClientId client, RequestNumber last) {
+  for (auto it = waiting_.lower_bound({client, RequestNumber(0)});
+       it != waiting_.end() && it->first.first == client && it->first.second <= last;) {
+    forfeit(it++);
+  }
+}
+
+// Drops a request because its client broke the rules of the window. Its signature was checked in vain.
+void RequestQueue::forfeit(Requests::iterator it) {
+  std::uint64_t& debt = debts_[it->first.first];
+  debt = std::min(debt + checks_of(*it->second.request), 4 * kSessionWindow);
+  erase(it);
+}
+
+bool RequestQueue::pays_debt(const Request& request) {
+  const auto debt = debts_.find(request.client);
+  if (debt == debts_.end()) return false;
+  if (debt->second > checks_of(request)) debt->second -= checks_of(request);
+  else debts_.erase(debt);
+  return true;
+}
+
+void RequestQueue::erase(Requests::iterator it) {
+  stop_waiting_for_primary(it);
+  const ClientId client = it->first.first;
+  const std::uint64_t work = work_of(*it->second.request);
+  work_ -= work;
+  const bool large = is_large(*it->second.request);
+  change(client, [&](OfClient& held) {
+    held.of(large).work -= work;
+    --held.of(large).waiting;
+  });
+  if (per_client_.at(client).waiting() == 0) per_client_.erase(client);
+  waiting_.erase(it);
+}
+
+}  // namespace breakwater

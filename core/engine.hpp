@@ -1,0 +1,298 @@
+// core/ holds what both engines share. This file is their contract: inputs go in, effects come out.
+// replica/ joins an engine to a store and an application. app/node/ runs that as a process, with sockets and clocks.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/bytes.hpp"
+#include "core/ids.hpp"
+#include "core/timing.hpp"
+#include "core/reject_reason.hpp"
+#include "core/request.hpp"
+#include "core/verified.hpp"
+
+namespace breakwater {
+
+// What a message means for a slot, in words that fit every engine. Only metrics use it.
+struct Step {
+  enum class Kind : std::uint8_t { proposal, last_vote } kind;
+  SequenceNumber slot;  // the highest, if the message is about several
+};
+
+// A message between replicas. Each engine has its own kinds; everyone else passes them on unread.
+class Message {
+ public:
+  virtual ~Message() = default;
+  virtual std::string_view name() const = 0;
+  virtual ReplicaId sender() const = 0;
+  // If this message only relays a client's request, returns that request. A request that has already executed need not
+  // reach the engine.
+  virtual RequestPtr passed_on() const { return nullptr; }
+  virtual std::optional<Step> step() const { return std::nullopt; }
+};
+using MessagePtr = std::shared_ptr<const Message>;
+
+// A message with a valid outer signature and an invalid signature inside the signed body. Its sender signed something
+// that no correct replica signs.
+struct SignedLie {
+  MessagePtr message;
+};
+
+// A message that came over its sender's authenticated channel, but whose signature or signed digest is wrong. The
+// receiver knows that the channel's owner is faulty, but cannot prove that to others.
+struct UnsignedLie {
+  MessagePtr message;
+};
+
+// Durable tables. The store lays them out; keys order as bytes.
+enum class Table : std::uint8_t { meta, journal, archive, leaves, roots, evidence, transcripts, staging };
+inline constexpr std::size_t kTableCount = 8;
+
+// One write of a transaction. It puts `value`, or erases the key if `value` is absent.
+struct Record {
+  Table table;
+  Bytes key;
+  std::optional<Bytes> value;
+};
+
+// A message to `to`, or to all other replicas when absent. If it names a token it must not leave this process
+// before that token's transaction is synced.
+struct Outbound {
+  std::optional<ReplicaId> to;
+  MessagePtr message;
+  std::optional<PersistToken> after;
+};
+
+// A decided slot, ready to be applied. `batch` is null for a null request.
+struct Committed {
+  SequenceNumber sequence;
+  ViewNumber view;
+  BatchPtr batch;
+  bool checkpoint_due;  // the execution must report the state's root
+};
+
+// The outcome of applying a slot.
+struct Execution {
+  std::optional<Digest> state;  // the root after the slot; present exactly when a checkpoint was due
+  // For the clients in the slot: all request numbers up to this one are now spent, whether they executed or not.
+  std::vector<std::pair<ClientId, RequestNumber>> spent;
+  // The requests that had not executed before, in their order.
+  struct Fresh {
+    ClientId client;
+    RequestNumber number;
+    std::uint64_t work;        // work_of() the request, plus the usual cost of its commands
+    std::uint64_t extra_work;  // what its commands cost beyond the usual, in the same unit
+  };
+  std::vector<Fresh> fresh;
+};
+
+// Decided slots that a peer asked for; the world reads them from the archive and sends them.
+struct ArchiveRead {
+  ReplicaId to;
+  SequenceNumber first;
+  SequenceNumber last;
+};
+
+// The last checkpoint of this replica.
+struct Snapshot {
+  SequenceNumber sequence;
+  Bytes slot;  // the archive's record of slot `sequence`; empty when it is past its retention
+  Digest root;
+};
+using SnapshotPtr = std::shared_ptr<const Snapshot>;
+
+// The state of a checkpoint that this replica needs, under a root that the engine knows to be right.
+struct Fetch {
+  SequenceNumber sequence;
+  Digest root;
+};
+
+// Replaces the state by the one that was fetched, and the archive by what follows it, in one transaction with
+// `records`.
+struct Install {
+  Snapshot snapshot;  // `slot` may be empty
+  std::vector<Record> records;
+  // The store keeps the slots that this replica decided, from this one on, as history: their certificates may
+  // contradict the new state. If absent, the store keeps no slot.
+  std::optional<SequenceNumber> keeps_slots_from = {};
+};
+
+// A contradiction proved by signatures: canonical bytes that `evidence verify` convicts from.
+struct EvidenceFound {
+  ReplicaId accused;
+  std::string kind;
+  Bytes key;    // where it is kept in Table::evidence; one bounded set per accused
+  Bytes bytes;  // also in `persist`
+};
+
+struct Rejected {
+  RejectReason reason;
+  std::string_view message;  // the kind of the input
+  std::optional<ReplicaId> sender;
+};
+
+// All effects since the last call; core/loop.hpp performs them. One Ready may hold effects of every kind,
+// because inputs come in any order: in a single round, a fetch may complete, slots may be decided and a checkpoint may
+// be due. The order of effects is: `persist`, the messages in `send` that wait for it, `execute`, `install`, `fetch`,
+// `serve`, `answer`, `load_snapshot`. For `install` this means:
+// - The slots in `execute` are applied first, to the state that is about to be replaced.
+// - Until installed() is called, the engine hands out no further slot and asks for no other fetch. The next slot
+//   follows the installed state or, if nothing was installed, the slots in `execute`.
+// - The store may have written a newer checkpoint of this replica since the fetch completed. So before it commits, the
+//   world checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask for the
+//   same state again.
+struct Ready {
+  PersistToken token;              // names `persist`, or the last transaction if there is nothing to persist;
+                                   // Engine::persisted reports it back
+  std::vector<Record> persist;     // one synced transaction
+  std::vector<Outbound> send;      // each waits for the token it names, if it names one
+  std::vector<Committed> execute;  // strictly increasing sequence numbers, each once; after `persist`, since a
+                                   // decision may count this replica's own vote
+  std::vector<ArchiveRead> serve;  // promises nothing, waits for nothing
+  std::vector<RequestPtr> answer;  // reads, to be answered from the state after `execute`
+  bool load_snapshot = false;      // answered with Engine::snapshot_loaded
+  std::optional<Fetch> fetch;      // asynchronous; replaces an earlier fetch; answered with Engine::fetched
+  std::optional<Install> install;  // after `execute`; answered with Engine::installed
+  std::vector<EvidenceFound> evidence;
+  std::vector<Rejected> rejected;  // counted, traced, tested
+
+  bool empty() const {
+    return persist.empty() && send.empty() && execute.empty() && serve.empty() && answer.empty() && !load_snapshot &&
+           !fetch && !install && evidence.empty() && rejected.empty();
+  }
+};
+
+// What an engine reports about itself. Use it for status pages and tests, never for decisions.
+struct EngineStatus {
+  std::string role;  // "primary", "backup", "view-changing", "quarantined", "silent"; "leader", "follower", "candidate"
+  bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
+  bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
+  bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
+  ViewNumber view;
+  SequenceNumber chosen;  // highest sequence number known decided by a quorum
+  SequenceNumber executed;
+  SequenceNumber stable_checkpoint;
+  std::vector<ReplicaId> suspects;  // proved or believed faulty
+  bool answers = true;              // this replica sends results to clients; if false, another replica does
+  std::string waiting_for;          // one line, empty when idle
+  std::string_view why_view;        // why this replica asked for its view; empty if it only followed. A literal.
+  bool fetches_state = false;
+};
+
+// The oldest slot that is not decided, though a request waits or somebody has voted on it.
+struct OpenSlot {
+  SequenceNumber slot;
+  std::string phase;            // "pre-prepare", "prepare", "commit", "view-change"; "replication"
+  std::set<ReplicaId> missing;  // whose message of that phase has not arrived
+
+  bool operator==(const OpenSlot&) const = default;
+};
+
+// How many items of one kind an engine holds, and the limit that applies whatever peers and clients send.
+struct Held {
+  std::string_view what;
+  std::size_t count;
+  std::size_t bound;
+};
+
+// A consensus engine. One thread; no call blocks. Same inputs, same effects, byte for byte.
+class Engine {
+ public:
+  virtual ~Engine() = default;
+
+  // Cheap checks that run before any signature check. They return the reason to drop the input, or nothing.
+  virtual std::optional<RejectReason> admit(const Message& message) const = 0;
+  virtual std::optional<RejectReason> admit(const RequestHead& request) const = 0;
+  // Returns the part of a message that is worth a signature check now: the whole message, or a short form of it. Call
+  // it before admit().
+  virtual MessagePtr worth_checking(MessagePtr message) const { return message; }
+  // For an admitted message that came over its sender's own channel. Returns it without the client signatures that
+  // need no check now, because their clients have sent notices.
+  virtual MessagePtr spare(MessagePtr message) const { return message; }
+  // Returns a message with signatures that were spared earlier, to be checked now; or null. Call it at each tick. The
+  // engine wants to hear only of a lie.
+  virtual MessagePtr to_check_late() { return nullptr; }
+  // `key` is the version of the key whose channel the notice came over. Returns false if the notice is waste.
+  virtual bool notice(ClientId, KeyVersion /*key*/, const Notice&) { return false; }
+  // Asked after step(). True if the sender cannot repeat such messages without limit.
+  // Otherwise the message counts as waste (core/admission/penalty_meter.hpp).
+  virtual bool has_used_up(const Message&) const { return true; }
+  // Asked after submit(). True if the request counts as waste, in place of earlier ones that its client made useless.
+  virtual bool pays_debt(const Request&) { return false; }
+
+  virtual void step(Verified<MessagePtr> message) = 0;  // never throws on content
+  virtual void convict(Verified<SignedLie> signed_lie) = 0;
+  // The caller counts the rejection.
+  virtual void distrust(Verified<UnsignedLie>) {}
+  // Hands a client's request to a primary or a backup. `relayed` means that another replica passed the request on, so
+  // this replica does not pass it on again.
+  virtual void submit(Verified<RequestPtr> request, bool relayed) = 0;
+  // Timers advance only here. A primary proposes `wall_clock` as agreed time, and a backup checks proposals
+  // against it. After a pause, the caller drains its input and ticks once.
+  virtual void tick(AgreedTime wall_clock) = 0;
+  // Optional. The caller repeats it before each round's effects.
+  virtual void keep_pace(const Pace&) {}
+  virtual void persisted(PersistToken token) = 0;
+  // The slot was applied.
+  virtual void executed(const Committed& slot, const Execution& execution) = 0;
+  // No slot after `last` may be proposed, handed out, archived or read from any more. `last` is executing or has
+  // executed. The engine still votes and answers, and its next effects archive all slots up to `last`. It hands out no
+  // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
+  virtual void end_at(SequenceNumber last) = 0;
+  // The world dropped the archived slots below the given one because it ran out of room.
+  virtual void archive_begins(SequenceNumber) {}
+  // Whether read() ever takes a request. The world asks this before it checks whether a request is read-only.
+  virtual bool serves_reads() const { return false; }
+  // Offers a read-only request. Returns true if the engine will answer it without a slot. Otherwise the caller proposes
+  // the request.
+  virtual bool read(const Verified<RequestPtr>&) { return false; }
+  // Delivers the snapshot of the last checkpoint, or null if there is none.
+  virtual void snapshot_loaded(SnapshotPtr) {}
+  // True: the checkpoint's complete state is stored beside the replica's own, ready for an Install. False: no peer
+  // holds that checkpoint any more. The next fetch can reuse the parts that arrived.
+  virtual void fetched(SequenceNumber, bool) {}
+  // False means that the fetched state no longer exists, and nothing has changed.
+  virtual void installed(bool) {}
+  // Ends a round of inputs and hands out all effects. A primary proposes here, so that a burst of requests forms one
+  // batch.
+  virtual Ready finish_round() = 0;
+  virtual EngineStatus status() const = 0;
+  virtual std::optional<OpenSlot> open_slot() const { return std::nullopt; }
+  // Returns the replica that orders requests now, if that is another replica and this one does not relay to it.
+  virtual std::optional<ReplicaId> redirect() const { return std::nullopt; }
+  virtual std::vector<Held> held() const { return {}; }  // every collection that others can grow
+};
+
+// What the store held when the process started. Every slot from `archived_from` to `delivered` is in the archive;
+// all up to `delivered` were applied.
+struct Recovered {
+  std::vector<std::pair<Bytes, Bytes>> journal;  // Table::journal, key and value, in key order
+  SequenceNumber delivered;
+  SequenceNumber archived_from;    // the first slot in the archive; 0 when it is empty
+  SequenceNumber oldest_archived;  // the same, with the slots from before a state transfer
+  std::vector<Bytes> evidence;     // values of Table::evidence
+  // Set if the journal is empty: the replica may have joined its configuration at this checkpoint.
+  SnapshotPtr checkpoint = nullptr;
+  bool keys_are_new = false;  // this process knows that its keys have never voted
+};
+
+// Makes an engine and reads the records it left in the archive. One per process; any thread may read.
+class EngineFactory {
+ public:
+  virtual ~EngineFactory() = default;
+  // The error names the journal record that does not decode. After an error, do not trust the store.
+  virtual std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) = 0;
+  // These turn an archive record into a slot to apply, or into a message for a peer that lacks the slot. They return
+  // nothing or null if the record does not decode.
+  virtual std::optional<Committed> read_archived(ByteView record) const = 0;
+  virtual MessagePtr slot_message(ByteView record) const = 0;
+};
+
+}  // namespace breakwater

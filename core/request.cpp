@@ -1,0 +1,75 @@
+#include "core/request.hpp"
+
+#include <algorithm>
+
+#include "core/mutant.hpp"
+
+namespace breakwater {
+
+namespace {
+
+bool tells_equal_requests_apart() { return !mutant(Mutant::request_without_nonce); }
+
+constexpr std::uint32_t kHasNonce = 0x8000'0000, kHasKeyVersion = 0x4000'0000;  // flags in the count field
+
+struct BodyHead {
+  std::uint32_t count;
+  std::uint64_t nonce = 0;
+  KeyVersion key = {};
+};
+
+BodyHead read_head(Reader& in) {
+  const std::uint32_t marked = in.u32();
+  BodyHead head{marked & ~(kHasNonce | kHasKeyVersion)};
+  if ((marked & kHasNonce) != 0) head.nonce = in.u64();
+  if ((marked & kHasKeyVersion) != 0) head.key = KeyVersion(in.u32());
+  if (((marked & kHasNonce) != 0 && head.nonce == 0) || ((marked & kHasKeyVersion) != 0 && head.key.value == 0))
+    in.fail();
+  return head;
+}
+
+}  // namespace
+
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, KeyVersion key) {
+  const bool has_nonce = nonce != 0 && tells_equal_requests_apart(), has_version = key.value != 0;
+  Writer out;
+  out.u32(static_cast<std::uint32_t>(commands.size()) | (has_nonce ? kHasNonce : 0) |
+          (has_version ? kHasKeyVersion : 0));
+  if (has_nonce) out.u64(nonce);
+  if (has_version) out.u32(key.value);
+  for (const Bytes& command : commands) out.blob(command);
+  return out.take();
+}
+
+std::uint64_t nonce_of(ByteView body) {
+  Reader in(body);
+  return read_head(in).nonce;
+}
+
+KeyVersion key_version_of(ByteView body) {
+  Reader in(body);
+  return read_head(in).key;
+}
+
+bool may_end_configuration(const BatchPtr& batch) {
+  if (batch == nullptr || mutant(Mutant::void_slot_delivered)) return false;
+  return std::ranges::any_of(batch->requests, [](const RequestPtr& request) {
+    Reader in(request->body);
+    read_head(in);
+    return in.u32() > 0 && in.u8() == kReconfigureCommand;
+  });
+}
+
+std::optional<std::vector<ByteView>> decode_commands(ByteView body) {
+  if (body.size() > kMaxRequestBodyBytes) return std::nullopt;
+  Reader in(body);
+  const std::uint32_t count = read_head(in).count;
+  if (count > kMaxCommandsPerRequest || count > in.remaining() / 4) return std::nullopt;
+  std::vector<ByteView> commands;
+  commands.reserve(count);
+  for (std::uint32_t i = 0; i < count; ++i) commands.push_back(in.blob(kMaxCommandBytes));
+  if (!in.finished() || commands.empty()) return std::nullopt;
+  return commands;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,91 @@
+// What clients ask for and what a slot decides.
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "core/bytes.hpp"
+#include "core/ids.hpp"
+
+namespace breakwater {
+
+// Limits on one request and one batch; anything beyond is refused at the gate.
+inline constexpr std::size_t kMaxCommandBytes = 4096;
+inline constexpr std::size_t kMaxCommandsPerRequest = 256;
+inline constexpr std::size_t kMaxRequestBodyBytes = 256 * 1024;
+inline constexpr std::size_t kMaxRequestsPerBatch = 512;
+inline constexpr std::size_t kMaxBatchBytes = 1024 * 1024;
+
+// One signed request with one or more commands. `body` has the canonical layout of encode_commands(). `digest` is the
+// digest of `body`; the decoder recomputes it.
+// `signature` covers the request's statement (crypto/statement.hpp: `request_statement`).
+struct Request {
+  ClientId client;
+  RequestNumber number;
+  Bytes body;
+  Signature signature;
+  Digest digest;
+
+  // Equal requests are equal in all bytes, signature included.
+  bool operator==(const Request&) const = default;
+};
+using RequestPtr = std::shared_ptr<const Request>;
+
+// These encode and decode the canonical body of a list of commands. Layout: count u32 | each command as a blob. If
+// there is a nonce, the highest bit of the count is set, and the nonce (u64, not 0) follows the count. Decoding refuses
+// an empty list, an oversized command or list, and left-over bytes. A client may use one number twice by mistake, for
+// example after its counter was restored from a copy. The nonce tells the two requests apart: even with equal commands,
+// the second gets `number_reused` and is not treated as a repetition. Unless the client's key has version 0, the
+// next bit of the count is set, and the version (u32) follows the nonce.
+Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce = 0, KeyVersion key = {});
+std::optional<std::vector<ByteView>> decode_commands(ByteView body);
+std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it has no nonce
+KeyVersion key_version_of(ByteView body);
+
+// A client's word to a backup that it has sent this request to the primary. crypto/batch.hpp makes it.
+struct Notice {
+  RequestNumber number;
+  Digest print;  // of the request's digest and signature
+};
+
+// Identifies a request within the group.
+using RequestKey = std::pair<ClientId, RequestNumber>;
+
+// The content of one slot: the requests in order and the time that the primary proposes for them.
+// `encoded` is the canonical layout (crypto/batch.hpp makes and reads it), `digest` its digest. Immutable once
+// made, shared by the log, the journal and the executor.
+struct Batch {
+  AgreedTime time;
+  std::vector<RequestPtr> requests;
+  Bytes encoded;
+  Digest digest;
+  std::vector<RequestKey> keys;  // of the requests; sorted, because each new request is looked up in every open slot
+};
+using BatchPtr = std::shared_ptr<const Batch>;
+
+// The first byte of the command that ends a configuration (replica/reconfig/commands.hpp).
+inline constexpr std::uint8_t kReconfigureCommand = 0x84;
+// Whether executing this batch might end the configuration. The next slot must then wait until it has executed.
+bool may_end_configuration(const BatchPtr& batch);
+
+// The digest that stands for a null request (OSDI '99, section 4.4): a slot that executes nothing.
+inline constexpr Digest kNullDigest{};
+
+// The cost of ordering and executing a request, in bytes: the size of its body plus this fixed cost.
+inline constexpr std::uint64_t kLeastRequestWork = 4096;
+inline std::uint64_t work_of(const Request& request) { return kLeastRequestWork + request.body.size(); }
+
+// Enough of a request to decide whether there is room for it, before any work is spent on its body.
+struct RequestHead {
+  ClientId client;
+  RequestNumber number;
+  std::uint64_t work;  // work_of() the request
+
+  RequestHead(ClientId from, RequestNumber n, std::size_t body_bytes)
+      : client(from), number(n), work(kLeastRequestWork + body_bytes) {}
+  RequestHead(const Request& request) : RequestHead(request.client, request.number, request.body.size()) {}
+};
+
+}  // namespace breakwater

@@ -1,0 +1,34 @@
+// Measures how far away a quorum is.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+
+#include "core/ids.hpp"
+#include "core/quorum.hpp"
+
+namespace breakwater {
+
+// A replica or a client sends echoes, and replicas return them. Each replica counts with its shortest recent time,
+// because a queue is no distance. The result leaves out the f slowest. So it lies between the times of two correct
+// replicas, whatever f liars return. Times are microseconds on a steady clock. One thread.
+class RoundTrips {
+ public:
+  static constexpr std::uint64_t kLongest = 1'000'000;  // the result is never more
+  static constexpr std::uint64_t kRecent = 500'000, kSilence = 4'000'000;
+
+  // The caller guarantees that `from` is a member. Returns the time that this echo took.
+  std::uint64_t returned(ReplicaId from, std::uint64_t sent, std::uint64_t now);
+  // `others` is how many replicas are asked. Returns 0 if more than f of them are silent.
+  std::uint64_t to_quorum(const Quorums& quorums, std::size_t others, std::uint64_t now) const;
+  bool has_answered(ReplicaId replica) const { return samples_.contains(replica); }
+
+ private:
+  struct Sample {
+    std::uint64_t at, took;
+  };
+  std::map<ReplicaId, std::deque<Sample>> samples_;  // never empty; each is newer and longer than the one before
+};
+
+}  // namespace breakwater

@@ -1,0 +1,106 @@
+// Client sessions: exactly once per (client, request number), as replicated state.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/bytes.hpp"
+#include "core/ids.hpp"
+#include "core/request.hpp"
+#include "core/results.hpp"
+
+namespace breakwater {
+
+// How many outstanding numbers a client may have. A number this far below the client's highest is spent, answered or
+// not. Nothing else spends a number that has not executed. Otherwise a client could not know which of its requests may
+// still run.
+inline constexpr std::uint64_t kSessionWindow = 256;
+// Encoded bytes of results kept for one client. Above this limit, the results of the oldest numbers are dropped, and a
+// repetition of those requests is answered as expired. The results of the newest number stay.
+inline constexpr std::size_t kMaxCachedBytesPerClient = 4 * 1024 * 1024;
+// Results longer than this get their own leaf, which is encoded, hashed and written once. All other results share the
+// session's leaf, which changes with each request of its client. This limit keeps that leaf within 80 KiB; most results
+// are for single bookings and have 40 bytes. Long results of read-only requests are not part of the state. Otherwise
+// every checkpoint would write 4 MiB for each desk that lists voyages. A replica keeps them only while it runs, and the
+// state treats them as dropped.
+inline constexpr std::size_t kMaxSharedResultBytes = 256;
+// Limits the long results of all clients in the state. A replica may keep the same amount again outside the state. The
+// clients with most lose results first. Without this limit, a hundred desks that list voyages would take 400 MiB.
+inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
+
+// It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.
+struct CachedResult {
+  Digest request;  // of the body that executed
+  SequenceNumber sequence;
+  Results results;  // one per command; none once they were dropped
+};
+
+// The session table never says `key_refused`; the application does, for a fresh request.
+enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refused };
+
+// A request is judged when it is applied, so all replicas reach the same verdict, whatever they knew when they voted.
+// The table is part of the checkpoint. Leaf "s" + client id (u32, little-endian): floor u64 | count u32 | per cached
+// number, ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and these
+// unless they are long. Leaf "s" + client id + number (u64, big-endian): long results. Results: count u32, each a blob.
+class SessionTable {
+ public:
+  SessionVerdict judge(ClientId client, RequestNumber number, const Digest& request) const;
+  // Returns the record of an executed number that is still within the window.
+  std::optional<CachedResult> find(ClientId client, RequestNumber number) const;
+  std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
+  // The client's numbers up to this one are permanently spent; 0 if none is.
+  RequestNumber floor(ClientId client) const;
+  // The highest number of the client that executed; 0 when none did.
+  RequestNumber highest(ClientId client) const;
+  // The caller guarantees judge(...) == fresh.
+  void remember(ClientId client, RequestNumber number, const CachedResult& result);
+  // For long results of a read-only request. They stay outside the state, because losing them does no harm.
+  void remember_here(ClientId client, RequestNumber number, const CachedResult& result);
+  static bool are_long(const Results& results);
+
+  // As in StateMachine (core/state_machine.hpp). A loaded leaf does not count as changed. A second load of one
+  // leaf is refused, and so are long results that their session does not name.
+  std::vector<Bytes> take_changed();
+  std::optional<Bytes> leaf(ByteView key) const;
+  bool load_leaf(ByteView key, ByteView value);
+  static bool owns(ByteView key) { return !key.empty() && key[0] == 's'; }
+
+ private:
+  struct Cached {
+    Digest request;
+    SequenceNumber sequence;
+    Bytes results;          // encoded, which takes far less memory than a list; empty once dropped
+    std::size_t bytes = 0;  // their size in the state; also 0 if only this replica has them
+  };
+  struct Session {
+    RequestNumber floor;                     // numbers up to here are permanently spent
+    std::map<RequestNumber, Cached> cached;  // above the floor; never empty
+    std::size_t cached_bytes = 0;
+    std::deque<std::pair<RequestNumber, std::size_t>> only_here = {};  // with their sizes, oldest first
+    std::size_t bytes_only_here = 0;
+  };
+  using Place = std::pair<ClientId, RequestNumber>;
+
+  const Cached* held(ClientId client, RequestNumber number) const;
+  void move_window(ClientId client, Session& session);
+  Session& add(ClientId client, RequestNumber number, Cached cached);
+  void bound_state();
+  void bound_here();
+  void forget_here(Session& session, std::size_t most, std::size_t kept);
+  void drop(const Place& place, Session& session, Cached& cached);
+  void discount(const Place& place, Session& session, const Cached& cached);
+  bool load_session(ClientId client, ByteView value);
+  bool load_long_results(const Place& place, ByteView value);
+  bool join(const Place& place, ByteView results);
+
+  std::map<ClientId, Session> sessions_;
+  std::size_t long_bytes_ = 0, bytes_only_here_ = 0;  // of all sessions
+  std::set<ClientId> changed_;
+  std::set<Place> changed_long_;
+  std::map<Place, Bytes> early_;  // long results that were loaded before their session; leaves load in any order
+};
+
+}  // namespace breakwater

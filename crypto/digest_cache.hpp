@@ -1,0 +1,39 @@
+// A bounded cache of verified digests.
+#pragma once
+
+#include <mutex>
+#include <vector>
+
+#include "core/assert.hpp"
+#include "core/bytes.hpp"
+
+namespace breakwater {
+
+// Keeps at most one digest in each of `places` places. A new digest replaces the old one in its place, so a lookup is
+// one comparison and the cache never grows. An attacker who picks colliding digests can only cause other digests to be
+// verified again. Any thread.
+class Memo {
+ public:
+  explicit Memo(std::size_t places) : kept_(places) { BW_ASSERT(places > 0); }
+
+  bool contains(const Digest& key) const {
+    const std::lock_guard lock(mutex_);
+    return kept_[place_of(key)] == key && !key.is_zero();
+  }
+  void insert(const Digest& key) {
+    const std::lock_guard lock(mutex_);
+    kept_[place_of(key)] = key;
+  }
+
+ private:
+  std::size_t place_of(const Digest& key) const {
+    std::uint64_t prefix;
+    std::memcpy(&prefix, key.bytes.data(), sizeof prefix);
+    return prefix % kept_.size();
+  }
+
+  mutable std::mutex mutex_;
+  std::vector<Digest> kept_;  // zero: nothing yet
+};
+
+}  // namespace breakwater

@@ -1,0 +1,80 @@
+// A replica that orders honestly but sends a wrong state during state transfer (hazard 17), and wrong slots to
+// learners.
+#include "faults/adversary/pbft/adversary.hpp"
+#include "replica/reconfig/messages.hpp"
+#include "crypto/batch.hpp"
+#include "core/transfer_messages.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+// Tells the truth about inner nodes, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
+// forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
+class BadDonorOutlet final : public Outlet {
+ public:
+  BadDonorOutlet(Outlet& honest, SequenceNumber from) : honest_(honest), from_(from) {}
+  void reply(const Reply& reply) override { honest_.reply(reply); }
+  void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
+    if (const auto* followed = chain_body<Followed>(*message); followed != nullptr && followed->executed >= from_) {
+      return honest_.send(to, std::make_shared<ChainMessage>(message->sender(), with_forged_slots(*followed)));
+    }
+    const auto answer = std::dynamic_pointer_cast<const StateAnswer>(message);
+    if (answer == nullptr || answer->checkpoint < from_ || answer->part == StatePart::nodes) {
+      return honest_.send(to, message);
+    }
+    auto lie = std::make_shared<StateAnswer>(*answer);
+    switch (lies_++ % 6) {
+      case 0: forge(*lie); break;
+      case 1: lie->given.clear(); break;
+      case 2:
+        if (!lie->given.empty()) lie->given.push_back(lie->given.front());
+        lie->given.push_back({0xF000'0000, {}, {}});  // nobody asked for it, and no tree has it
+        break;
+      case 3: std::swap(lie->given, last_[lie->part == StatePart::leaves ? 1 : 0]); break;
+      case 4: lie->held = false; break;
+      default: return;
+    }
+    honest_.send(to, lie);
+  }
+  void flush() override { honest_.flush(); }
+
+ private:
+  // Dates each slot a day later. Every second certificate names the new batch, so that only its signatures are wrong.
+  // Raft's slots stay as they are: nothing there could notice.
+  Followed with_forged_slots(Followed answer) {
+    constexpr std::uint64_t kDayUs = 86'400'000'000;
+    if (!answer.slots) return answer;
+    for (Bytes& record : *answer.slots) {
+      std::optional<pbft::ArchivedSlot> slot = pbft::decode_archived(record);
+      if (!slot || slot->batch == nullptr) continue;
+      const BatchPtr batch = make_batch(AgreedTime(slot->batch->time.value + kDayUs), slot->batch->requests);
+      if (forged_slots_++ % 2 == 0) slot->commits.statement.digest = batch->digest;
+      record = pbft::encode_archived(slot->commits, batch);
+    }
+    return answer;
+  }
+
+  static void forge(StateAnswer& answer) {
+    for (StateAnswer::Given& given : answer.given) {
+      if (!given.digests.empty()) given.digests.pop_back();
+      for (StateAnswer::Leaf& leaf : given.leaves) {
+        if (leaf.value.empty()) leaf.key.push_back(0);
+        else leaf.value.back() ^= 1;
+      }
+    }
+  }
+
+  Outlet& honest_;
+  const SequenceNumber from_;
+  std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
+  std::uint64_t lies_ = 0, forged_slots_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Outlet> make_bad_donor_outlet(Outlet& honest, const Strategy& strategy) {
+  return std::make_unique<BadDonorOutlet>(honest, strategy.from);
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,29 @@
+// A primary that ignores requests that come directly from clients. It orders a request as soon as a backup forwards it,
+// so the backups' timers never run for long.
+#include "faults/adversary/pbft/adversary.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+class Aloof final : public AdversaryEngine {
+ public:
+  using AdversaryEngine::AdversaryEngine;
+
+  void submit(Verified<RequestPtr> request, bool relayed) override {
+    const bool leads = config_.primary_of(status().view) == config_.self;
+    if (relayed || !leads || !lies_now()) AdversaryEngine::submit(std::move(request), relayed);
+  }
+
+ protected:
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> make_aloof(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                   const pbft::Config& config, Signer& signer) {
+  return std::make_unique<Aloof>(std::move(correct), strategy, config, signer);
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,77 @@
+// A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
+// of them (protocol-rules, row 43).
+#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/adversary/options.hpp"
+#include "crypto/digest.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+class BadVoter final : public AdversaryEngine {
+ public:
+  BadVoter(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
+      : AdversaryEngine(std::move(correct), strategy, config, signer), kb_per_s_(kb_per_s_of(strategy)) {}
+
+  // The rate follows the clock, because a busy machine skips ticks.
+  void tick(AgreedTime wall_clock) override {
+    constexpr std::uint64_t kMostUs = 100'000;
+    if (wall_clock > last_tick_)
+      due_bytes_ += kb_per_s_ * std::min(wall_clock.value - last_tick_.value, kMostUs) / 1000;
+    last_tick_ = wall_clock;
+    AdversaryEngine::tick(wall_clock);
+  }
+
+ protected:
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
+
+  void volunteer(std::vector<Outbound>& out) override {
+    for (; due_bytes_ >= kVoteBytes; due_bytes_ -= kVoteBytes) out.push_back({std::nullopt, next_vote(), std::nullopt});
+  }
+
+ private:
+  static constexpr std::uint64_t kVoteBytes = 256;  // the approximate size of a frame
+  static constexpr std::uint64_t kSlots = 64;       // future slots, in which nobody has voted yet
+
+  // The vote's view, slot and form are correct. Its signature is a real signature of a different statement, because
+  // random bytes would be cheap to reject.
+  MessagePtr next_vote() {
+    const std::uint64_t count = told_++;
+    const Digest made_up = hash("made up", Writer().u64(count).take());
+    const SequenceNumber n = status().chosen.plus(1 + count % kSlots);
+    const ReplicaId primary = config_.primary_of(status().view);
+    switch (count % 3) {
+      case 0: return std::make_shared<pbft::Commit>(unsound(StatementKind::commit, config_.self, n, made_up));
+      case 1:
+        if (primary == config_.self) break;  // a primary sends no prepares
+        return std::make_shared<pbft::Prepare>(unsound(StatementKind::prepare, config_.self, n, made_up),
+                                               config_.signatory(primary), borrowed_);
+      default: break;
+    }
+    // A false proof that another replica voted twice.
+    const Quorums& quorums = config_.quorums;
+    const ReplicaId other = quorums.ids()[(quorums.place_of(config_.self) + 1) % quorums.n];
+    return std::make_shared<pbft::Proof>(config_.self, unsound(StatementKind::commit, other, n, made_up),
+                                         unsound(StatementKind::commit, other, n, hash("made up", made_up.view())),
+                                         Bytes{});
+  }
+
+  SignedStatement unsound(StatementKind kind, ReplicaId signer, SequenceNumber n, const Digest& digest) const {
+    return {{kind, config_.cluster, config_.signatory(signer), status().view, n, digest}, borrowed_};
+  }
+
+  const std::uint64_t kb_per_s_;
+  const Signature borrowed_ = pen_.sign(StatementKind::commit, ViewNumber(0), SequenceNumber(0), kNullDigest).signature;
+  AgreedTime last_tick_;
+  std::uint64_t due_bytes_ = 0;
+  std::uint64_t told_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> make_bad_voter(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                       const pbft::Config& config, Signer& signer) {
+  return std::make_unique<BadVoter>(std::move(correct), strategy, config, signer);
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,45 @@
+// A replica that votes with the others, but claims in every tick that it has decided nothing yet. This small message
+// makes each peer read and send dozens of old slots (protocol-rules, row 45).
+#include <utility>
+
+#include "faults/adversary/pbft/adversary.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+class FarBehind final : public AdversaryEngine {
+ public:
+  using AdversaryEngine::AdversaryEngine;
+
+  void tick(AgreedTime wall_clock) override {
+    is_due_ = true;
+    AdversaryEngine::tick(wall_clock);
+  }
+
+ protected:
+  // Drops the true status messages. A peer reads one status per tick, so they would displace the false ones.
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
+    if (lies_now() && own<pbft::Status>(outbound) != nullptr) return;
+    out.push_back(std::move(outbound));
+  }
+
+  void volunteer(std::vector<Outbound>& out) override {
+    if (!std::exchange(is_due_, false)) return;
+    auto status = std::make_shared<pbft::Status>(config_.self);
+    status->view = this->status().view;
+    out.push_back({std::nullopt, std::move(status), std::nullopt});
+  }
+
+ private:
+  bool is_due_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> make_far_behind(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                        const pbft::Config& config, Signer& signer) {
+  return std::make_unique<FarBehind>(std::move(correct), strategy, config, signer);
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,76 @@
+// A primary that serves one accomplice client at once, and the other clients only now and then. It still looks busy.
+#include <deque>
+#include <map>
+#include <variant>
+
+#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/adversary/options.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+class Favour final : public AdversaryEngine {
+ public:
+  Favour(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
+      : AdversaryEngine(std::move(correct), strategy, config, signer),
+        accomplice_(chosen_client(strategy)),
+        pause_ticks_(kPauseMs / strategy.tick_ms) {}
+
+  void submit(Verified<RequestPtr> request, bool relayed) override {
+    const RequestPtr heard = *request;
+    if (!is_held(*heard)) return AdversaryEngine::submit(std::move(request), relayed);
+    hold(heard->client, std::move(request));
+  }
+  void step(Verified<MessagePtr> message) override {
+    const RequestPtr request = (*message)->passed_on();
+    if (request == nullptr || !is_held(*request)) return AdversaryEngine::step(std::move(message));
+    hold(request->client, std::move(message));
+  }
+  void tick(AgreedTime wall_clock) override {
+    ++ticks_;
+    if (!leads()) held_.clear();  // waiting clients have also asked the other replicas
+    for (auto& [client, held] : held_) {
+      if (held.waiting.empty() || ticks_ < held.next_turn) continue;
+      held.next_turn = ticks_ + pause_ticks_;
+      std::visit([this](auto& next) { pass_on(std::move(next)); }, held.waiting.front());
+      held.waiting.pop_front();
+    }
+    AdversaryEngine::tick(wall_clock);
+  }
+
+ protected:
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
+
+ private:
+  using Heard = std::variant<Verified<RequestPtr>, Verified<MessagePtr>>;
+  struct OfClient {
+    std::deque<Heard> waiting;
+    std::uint64_t next_turn = 0;
+  };
+  static constexpr std::uint64_t kPauseMs = 1000;
+  static constexpr std::size_t kMostHeld = 1024;  // per client; a dropped request can be repeated later
+
+  bool leads() const { return lies_now() && config_.primary_of(status().view) == config_.self; }
+  bool is_held(const Request& request) const { return leads() && request.client != accomplice_; }
+  void hold(ClientId client, Heard heard) {
+    std::deque<Heard>& waiting = held_[client].waiting;
+    if (waiting.size() < kMostHeld) waiting.push_back(std::move(heard));
+  }
+  void pass_on(Verified<RequestPtr> request) { AdversaryEngine::submit(std::move(request), false); }
+  void pass_on(Verified<MessagePtr> message) { AdversaryEngine::step(std::move(message)); }
+
+  const ClientId accomplice_;
+  const std::uint64_t pause_ticks_;
+  std::uint64_t ticks_ = 0;
+  std::map<ClientId, OfClient> held_;
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> make_favourer(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                      const pbft::Config& config, Signer& signer) {
+  return std::make_unique<Favour>(std::move(correct), strategy, config, signer);
+}
+
+}  // namespace breakwater::adversary

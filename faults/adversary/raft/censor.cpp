@@ -1,0 +1,36 @@
+// A leader that ignores one client and serves all others (hazard 5).
+#include "faults/adversary/options.hpp"
+#include "faults/adversary/raft/adversary.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+class RaftCensor final : public RaftAdversary {
+ public:
+  RaftCensor(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
+      : RaftAdversary(std::move(correct), strategy, config), victim_(chosen_client(strategy)) {}
+
+  void submit(Verified<RequestPtr> request, bool relayed) override {
+    if (!is_unheard(**request)) RaftAdversary::submit(std::move(request), relayed);
+  }
+  // A censored read is accepted but never answered.
+  bool read(const Verified<RequestPtr>& request) override { return is_unheard(**request) || correct_->read(request); }
+
+ protected:
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override { out.push_back(std::move(outbound)); }
+
+ private:
+  bool is_unheard(const Request& request) const { return request.client == victim_ && lies_now() && leads(); }
+
+  const ClientId victim_;
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> make_raft_censor(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                         const raft::Config& config) {
+  return std::make_unique<RaftCensor>(std::move(correct), strategy, config);
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,57 @@
+// A replica that replays old messages, both its own and those of others (hazards 14, 30).
+#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/adversary/raft/adversary.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+class Replayer final : public LyingEngine {
+ public:
+  using LyingEngine::LyingEngine;
+
+ protected:
+  // Anyone may forward a signed statement. An unsigned message is accepted only from its author.
+  void see(const MessagePtr& message) override {
+    if (dynamic_cast<const pbft::StatementMessage*>(message.get()) != nullptr) {
+      keep({std::nullopt, message, std::nullopt});
+    }
+  }
+
+  // Broadcasts one old message with each new one, cycling through the kept messages.
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
+    if (lies_now() && !kept_.empty()) out.push_back(kept_[next_++ % kept_.size()]);
+    keep({std::nullopt, outbound.message, outbound.after});  // the token also applies to every replay
+    out.push_back(std::move(outbound));
+  }
+
+ private:
+  // The first messages are kept forever, so that they grow old. Later messages replace each other.
+  void keep(Outbound said) {
+    constexpr std::size_t kForGood = kKept / 2;
+    if (kept_.size() < kKept) {
+      kept_.push_back(std::move(said));
+    } else {
+      kept_[kForGood + seen_ % (kKept - kForGood)] = std::move(said);
+    }
+    ++seen_;
+  }
+
+  static constexpr std::size_t kKept = 256;  // messages
+  std::vector<Outbound> kept_;
+  std::uint64_t next_ = 0;
+  std::uint64_t seen_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Engine> make_replayer(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                      const pbft::Config& config, Signer&) {
+  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums);
+}
+std::unique_ptr<Engine> make_raft_replayer(std::unique_ptr<Engine> correct, const Strategy& strategy,
+                                           const raft::Config& config) {
+  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums);
+}
+
+}  // namespace breakwater::adversary

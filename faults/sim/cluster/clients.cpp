@@ -1,0 +1,227 @@
+// The clients of a simulated world. Each holds a chain of its own, and talks to the latest configuration in it.
+#include <algorithm>
+
+#include "crypto/batch.hpp"
+#include "core/mutant.hpp"
+#include "faults/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
+}  // namespace
+
+Cluster::Client& Cluster::client_of(ClientId id) {
+  const auto known = clients_.find(id);
+  if (known != clients_.end()) return known->second;
+  return clients_.emplace(id, Client{history_.up_to(history_.eras().front())}).first->second;
+}
+
+bool Cluster::connects(ClientId client, const Node& node) {
+  return !options_.may_change ||
+         (node.channel.is_member && node.channel.latest == client_of(client).chain.latest().name);
+}
+
+void Cluster::use_key(std::uint32_t client, KeyVersion version) {
+  KeyVersion& key = client_of(ClientId(client)).key;
+  key = std::max(key, version);
+}
+
+void Cluster::ask_for_chain(std::uint32_t client) {
+  const ClientId id(client);
+  Client& asker = client_of(id);
+  const Node& node = nodes_[(client + asker.questions++) % nodes_.size()];
+  if (node.replica == nullptr || now_ms_ < node.paused_until_ms) return;
+  const ChainAnswer answer = falsify(node, node.succession->answer(ChainQuestion{asker.chain.latest().name}));
+  if (!answer.borders.empty()) at(now_ms_ + options_.max_delay_ms, [this, id, answer] { tell_client(id, answer); });
+}
+
+// Replies of an earlier configuration no longer count.
+void Cluster::tell_client(ClientId id, const ChainAnswer& answer) {
+  Chain& chain = client_of(id).chain;
+  const std::size_t before = chain.borders().size();
+  (void)chain.follow(answer.borders);  // the borders before a false one stay
+  if (chain.borders().size() == before) return;
+  if (observer_ != nullptr) observer_->client_follows(id, chain);
+  for (const auto& [key, call] : open_calls_) {
+    if (call->client != id) continue;
+    call->replies.clear();
+    send_to_all(*call);
+  }
+}
+
+RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
+                                        std::uint64_t nonce) {
+  Request request =
+      make_request(ClientId(client), RequestNumber(number), encode_commands(commands, nonce, key_of(client)), {});
+  request.signature = crypto_.sign(request_statement(cluster_id_, request));
+  if (observer_ != nullptr) observer_->submitted(request);
+  return std::make_shared<const Request>(std::move(request));
+}
+
+std::size_t Cluster::submit(std::uint32_t client, booking::Command command) {
+  const Bytes encoded = booking::encode(command);
+  return submit(client, std::move(command), encoded);
+}
+
+std::size_t Cluster::submit_to_group(std::uint32_t client, const GroupCommand& command) {
+  return submit(client, {}, encode(command));
+}
+
+std::size_t Cluster::submit(std::uint32_t client, booking::Command command, const Bytes& encoded) {
+  auto call = std::make_unique<Call>();
+  call->client = ClientId(client);
+  call->number = RequestNumber(++next_number_[call->client]);
+  call->request = make_signed_request(client, call->number.value, encoded, 1 + calls_.size());
+  call->command = std::move(command);
+  call->submitted_ms = call->last_sent_ms = now_ms_;
+  call->asked_after = answered_;
+  open_calls_[{call->client, call->number}] = call.get();
+  const ReplicaId primary = believed_primary(call->client);
+  const Configuration& group = client_of(call->client).chain.latest().configuration;
+  for (const auto& [id, member] : group.replicas) {
+    const bool is_lost = (calls_.size() + id.value) % 5 == 0;
+    if (group.kind().signs && id != primary && !is_lost) send_notice(*call->request, id);
+  }
+  send_request(call->request, primary);
+  calls_.push_back(std::move(call));
+  return calls_.size() - 1;
+}
+
+ReplicaId Cluster::believed_primary(ClientId client) {
+  const Era& era = client_of(client).chain.latest();
+  const Hearsay& heard = hearsay_[era.name];
+  if (era.configuration.kind().needs_a_leader) return heard.leader.value_or(era.configuration.first);
+  const Quorums& quorums = protocol_of(era).quorums();
+  std::vector<ViewNumber> claims(quorums.n, ViewNumber(0));
+  for (const auto& [replica, view] : heard.views) claims[quorums.place_of(replica)] = view;
+  std::ranges::sort(claims, std::greater{});
+  return quorums.in_turn(claims[quorums.weak - 1].value);
+}
+
+void Cluster::send_notice(const Request& request, ReplicaId to) {
+  at(now_ms_ + options_.min_delay_ms,
+     [this, to, client = request.client, key = key_of(request.client.value), notice = notice_of(request)] {
+       Node& node = nodes_[to.value];
+       if (node.replica != nullptr && connects(client, node)) node.replica->notice(client, key, notice);
+     });
+}
+
+void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, const OnCost& on_cost) {
+  const auto judge = [this, request, from, place = to.value] {
+    Node& node = nodes_[place];
+    if (node.replica == nullptr || !connects(from, node)) return;
+    charge(costs::kMessage + costs::kByte * request->body.size());
+    if (from != request->client) return node.replica->count_rejected(RejectReason::sender_mismatch);
+    if (const auto reason = node.replica->admit(*request)) return node.replica->count_rejected(*reason);
+    auto verified = node.authenticator->authenticate(request);
+    const bool is_accomplice = from.value > kDesks && options_.byzantine.contains(place);
+    if (!verified && is_accomplice) verified = ChannelAuthenticator().authenticate(request);
+    if (!verified) {
+      note_fault(node, Payer::of(from), verified.error());
+      return node.replica->count_rejected(verified.error());
+    }
+    node.replica->request(std::move(*verified));
+    took_input(node);
+  };
+  const auto input = [this, judge, on_cost] {
+    const std::uint64_t cost = cost_of(judge);
+    if (on_cost) on_cost(cost);
+  };
+  at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
+     [this, input, from, bytes = request->body.size(), place = to.value] {
+       arrive(place, Payer::of(from), bytes, input);
+     });
+}
+
+void Cluster::drive_clients() {
+  for (const auto& [key, call] : open_calls_) {
+    if (now_ms_ - call->last_sent_ms < (call->broadcast ? 600u : 300u)) continue;
+    call->last_sent_ms = now_ms_;
+    call->broadcast = true;
+    send_to_all(*call);
+    if (!options_.may_change) continue;
+    for (std::uint32_t host = 0; host < options_.hosts(); host += 2) ask_for_chain(call->client.value);
+  }
+}
+
+void Cluster::send_to_all(const Call& call) {
+  for (const auto& [id, member] : client_of(call.client).chain.latest().configuration.replicas)
+    send_request(call.request, id);
+}
+
+void Cluster::on_reply(const Node& from, const Reply& reply) {
+  if (!connects(reply.client, from)) return;
+  Hearsay& heard = hearsay_[from.channel.latest];
+  heard.views[reply.replica] = reply.view;
+  const auto it = open_calls_.find({reply.client, reply.number});
+  if (it == open_calls_.end()) return;
+  Call& call = *it->second;
+  Client& client = client_of(call.client);
+  const Era& era = client.chain.latest();
+  if (reply.status == ReplyStatus::redirected && reply.leader &&
+      *reply.leader != heard.leader.value_or(era.configuration.first)) {
+    heard.leader = reply.leader;
+    return send_request(call.request, *reply.leader);
+  }
+  if (reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
+      reply.status != ReplyStatus::key_refused)
+    return;
+  if (reply.request != call.request->digest) return;
+  call.replies.insert_or_assign(reply.replica, reply);
+  std::size_t agreeing = 0;
+  for (const auto& [replica, other] : call.replies) {
+    agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
+  }
+  const std::size_t needed = replies_needed(protocol_of(era).quorums());
+  if (agreeing < needed) return;
+  if (reply.status == ReplyStatus::number_reused) return ask_again(call, RequestNumber(++next_number_[call.client]));
+  if (reply.status == ReplyStatus::key_refused) {
+    // The refusal shows only that the key after this one has come into force. A still newer one may never be approved.
+    use_key(call.client.value, std::min(client.newest_key, key_version_of(call.request->body).next()));
+    if (key_version_of(call.request->body) < client.key) return ask_again(call, call.number);
+    call.is_refused = true;
+    open_calls_.erase(it);
+    return;
+  }
+  if (reply.results.size() != 1) return;
+  call.result = booking::decode_result(reply.results[0]);
+  call.group_result = decode_group_result(reply.results[0]);
+  call.sequence = reply.sequence;
+  heard.leader = reply.replica;
+  ++answered_;
+  if (observer_ != nullptr) observer_->answered(*call.request, reply.sequence, reply.results[0], call.asked_after);
+  open_calls_.erase(it);
+}
+
+// The call has not run under its number and key, and never will.
+void Cluster::ask_again(Call& call, RequestNumber number) {
+  open_calls_.erase({call.client, call.number});
+  const auto commands = decode_commands(call.request->body);
+  const Bytes command(commands->front().begin(), commands->front().end());
+  call.number = number;
+  call.request = make_signed_request(call.client.value, number.value, command, nonce_of(call.request->body));
+  call.replies.clear();
+  open_calls_[{call.client, call.number}] = &call;
+  send_request(call.request, believed_primary(call.client));
+}
+
+bool Cluster::all_answered() const { return open_calls_.empty(); }
+
+std::string Cluster::unanswered() const {
+  std::string text;
+  for (const auto& [key, call] : open_calls_) {
+    text += "  " + client_name(call->client) + ": request " + std::to_string(call->number.value) + " with key " +
+            std::to_string(key_version_of(call->request->body).value) + ", sent at " +
+            std::to_string(call->submitted_ms) + " ms, has " + std::to_string(call->replies.size()) + " replies\n";
+  }
+  return text;
+}
+
+std::uint64_t Cluster::longest_wait_ms() const {
+  std::uint64_t longest = 0;
+  for (const auto& [key, call] : open_calls_) longest = std::max(longest, now_ms_ - call->submitted_ms);
+  return longest;
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,497 @@
+#include "faults/sim/cluster/cluster.hpp"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "core/assert.hpp"
+#include "core/round_trip_estimator.hpp"
+#include "faults/sim/cluster/message_bytes.hpp"
+#include "faults/sim/cluster/rosters.hpp"
+#include "store/repair.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+constexpr std::uint32_t kLyingClients = 2;
+constexpr std::size_t kHeldInputs = 4096;  // how many inputs the sockets of a paused process buffer
+constexpr std::size_t kOldMessages = 256;
+
+Roster roster_of(const ClusterOptions& options, const Digest& cluster) {
+  return make_roster(cluster, options.replicas, options.may_change ? kSecondOperator : Cluster::kDesks + kLyingClients);
+}
+}  // namespace
+
+// Sits between a replica and the network. It simulates a crash between persisting and sending.
+class Cluster::NodeOutlet final : public Outlet {
+ public:
+  NodeOutlet(Cluster& world, std::uint32_t place) : world_(world), place_(place) {}
+  void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
+    Node& node = world_.nodes_[place_];
+    ++node.sends;
+    if (node.sends_left && (*node.sends_left)-- == 0) {
+      node.dying = true;
+      world_.took_effect(FaultKind::crash_at_send);
+    }
+    if (node.dying) return;
+    if (world_.observer_ != nullptr && !world_.is_byzantine(node.id.value)) {
+      world_.observer_->has_said(node.id, to, *message);
+    }
+    if (world_.trace) {
+      world_.note("  " + std::to_string(place_) + " -> " + (to ? std::to_string(to->value) : "all") + " " +
+                  std::string(message->name()));
+    }
+    if (node.processor) world_.charge(costs::kByte * message_bytes(*message));
+    for (std::uint32_t other = 0; other < world_.nodes_.size(); ++other) {
+      const ReplicaId receiver = world_.nodes_[other].id;
+      if (receiver == node.id || (to ? *to != receiver : !node.protocol->quorums().has(receiver))) continue;
+      world_.charge(costs::kMessage);
+      if (const MessagePtr said = world_.falsify(node, message)) world_.transmit(place_, other, said);
+    }
+  }
+  void reply(const Reply& reply) override {
+    const Node& node = world_.nodes_[place_];
+    if (node.dying) return;
+    world_.charge(costs::kMessage);
+    for (const Bytes& result : reply.results) world_.charge(costs::kByte * result.size());
+    if (world_.observer_ != nullptr && reply.signed_reply && !world_.is_byzantine(node.id.value)) {
+      world_.observer_->has_signed(node.id, {StatementKind::reply,
+                                             node.roster.cluster(),
+                                             {SignerRole::replica, node.id.value},
+                                             ViewNumber(0),
+                                             reply.sequence,
+                                             reply.root});
+    }
+    world_.on_reply(node, reply);
+  }
+
+ private:
+  Cluster& world_;
+  std::uint32_t place_;
+};
+
+// The disk of a replica that may crash. Transactions after the crash are discarded.
+class Cluster::NodeDisk final : public Disk {
+ public:
+  NodeDisk(Cluster& world, std::uint32_t id) : world_(world), id_(id) {}
+  std::expected<void, StoreError> commit(std::span<const Record> records) override {
+    Node& node = world_.nodes_[id_];
+    ++node.commits;
+    world_.charge(costs::kTransaction + costs::kRecord * records.size());
+    if (node.commits_left && (*node.commits_left)-- == 0) strike(node, records);
+    if (node.dying) return std::unexpected(StoreError{"the process died"});
+    auto done = node.disk->commit(records);
+    if (done) tell(node, records);
+    if (done && world_.on_commit) world_.on_commit(id_, records);
+    return done;
+  }
+  bool may_have_room() override { return world_.nodes_[id_].disk->may_have_room(); }
+  std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override {
+    auto value = inner().get(table, key);
+    world_.charge(costs::kRecord + (value && *value ? costs::kStoredByte * (*value)->size() : 0));
+    return value;
+  }
+  std::expected<void, StoreError> scan(Table table, ByteView from,
+                                       const std::function<bool(ByteView, ByteView)>& visit) const override {
+    return inner().scan(table, from, visit);
+  }
+  std::expected<void, StoreError> find_replaced(
+      std::span<const Record> records, const std::function<void(const Record&, ByteView)>& visit) const override {
+    return inner().find_replaced(records, visit);
+  }
+  std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override {
+    return inner().last_key(table);
+  }
+  std::uint64_t bytes_in(Table table) const override { return inner().bytes_in(table); }
+  bool is_short() const override { return inner().is_short(); }
+  std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override { return inner().freeze(table); }
+  std::string where() const override { return "replica " + std::to_string(id_); }
+
+ private:
+  void strike(Node& node, std::span<const Record> records) {
+    world_.took_effect(node.commit_fault);
+    if (node.commit_fault == FaultKind::disk_full) return node.disk->set_full(true);
+    node.dying = true;
+    if (node.commit_fault != FaultKind::sync_error) return;
+    if (node.disk->commit(records)) tell(node, records);  // a full disk stored nothing
+  }
+  void tell(const Node& node, std::span<const Record> records) const {
+    if (world_.observer_ == nullptr || world_.is_byzantine(node.id.value)) return;
+    for (const Record& record : records) {
+      Record unsealed{record.table, record.key, std::nullopt};
+      if (record.value) {
+        if (const auto value = unseal_value(record.table, record.key, *record.value)) {
+          unsealed.value.emplace(value->begin(), value->end());
+        }
+      }
+      world_.observer_->wrote(node.id, unsealed);
+    }
+  }
+  MemoryDisk& inner() const { return *world_.nodes_[id_].disk; }
+  Cluster& world_;
+  std::uint32_t id_;
+};
+
+Cluster::Cluster(ClusterOptions options)
+    : options_(std::move(options)),
+      random_(options_.seed),
+      cluster_id_(hash("simulated cluster", as_bytes(std::to_string(options_.seed)))),
+      crypto_(cluster_id_, options_.real_crypto),
+      roster_(roster_of(options_, cluster_id_)),
+      history_(found_group()),
+      protocol_(&protocol_of(history_.latest())),
+      network_({options_.min_delay_ms, options_.max_delay_ms, options_.tail_percent, options_.tail_ms,
+                options_.drop_percent, options_.duplicate_percent},
+               random_, counts_) {
+  BW_ASSERT(options_.may_change ? options_.twins.empty() : options_.spare_hosts == 0);
+  nodes_.resize(options_.hosts() + options_.twins.size());
+  for (std::uint32_t id = 0; id < options_.hosts(); ++id) make_node(nodes_[id], id, ReplicaId(id));
+  std::uint32_t place = options_.replicas;
+  for (const std::uint32_t id : options_.twins) {
+    make_node(nodes_[place], place, ReplicaId(id));
+    ++place;
+  }
+  for (Node& node : nodes_) revive(node);
+  if (options_.costly_liar) {
+    costly_liar_ = std::make_unique<CostlyLiar>(*this, ReplicaId(*options_.costly_liar), options_.seed);
+  }
+  at(kTickMs, [this] { tick_all(); });
+}
+
+Cluster::~Cluster() = default;
+
+void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
+  node.id = id;
+  node.place = place;
+  node.disk = std::make_unique<MemoryDisk>();
+  node.gate = std::make_unique<NodeDisk>(*this, place);
+  if (options_.has_processor) {
+    node.processor = std::make_unique<Processor>();
+    node.priced_checker = std::make_unique<PricedChecker>(crypto_);
+  }
+  node.host = make_host(node);
+  node.protocol = protocol_;
+  node.known = history_;
+  node.is_off = id.value >= options_.replicas;
+  node.keys = std::make_unique<MemoryKeyRing>(cluster_id_, id.value, !node.is_off, [this, &node] {
+    const bool may_die = node.commits_left && node.commit_fault == FaultKind::crash_at_commit;
+    if (may_die && (*node.commits_left)-- == 0) {
+      node.dying = true;
+      took_effect(FaultKind::crash_at_commit);
+    }
+    return !node.dying;
+  });
+  node.signer = std::make_unique<StandInSigner>(crypto_, Signatory{SignerRole::replica, id.value});
+  if (const auto strategy = options_.byzantine.find(id.value); strategy != options_.byzantine.end()) {
+    const bool raft = options_.engine == Engines::raft;
+    node.strategy =
+        adversary::parse_strategy(strategy->second, raft ? adversary::Group::raft : adversary::Group::pbft).value();
+  }
+}
+
+void Cluster::at(std::uint64_t ms, std::function<void()> act) { events_.push({ms, next_order_++, std::move(act)}); }
+
+bool Cluster::start(Node& node) {
+  node.dying = false;
+  node.sends_left.reset();
+  node.commits_left.reset();
+  const auto make = options_.own_service.make;
+  node.machine = make != nullptr ? make(node.place) : std::make_unique<booking::BookingMachine>();
+  node.outlet = std::make_unique<NodeOutlet>(*this, node.place);
+  std::expected<Store, StoreError> store = open_checked(node);
+  if (!store) {
+    note("  " + store.error().message);
+    return false;
+  }
+  if (store->was_empty() && node.keys->current()) BW_ASSERT(store->claim());
+  node.store = std::make_unique<Store>(*store);
+  node.roster = roster_of(options_, cluster_id_);
+  if (node.strategy) node.adversary_outlet = adversary::decorate_outlet(*node.outlet, *node.strategy);
+  Outlet& outlet = node.adversary_outlet ? *node.adversary_outlet : *node.outlet;
+  Succession::Parts parts{node.id, *node.store, *node.machine, outlet, *node.keys, *node.host};
+  parts.far_behind = options_.far_behind;
+  if (observer_ != nullptr && !is_byzantine(node.id.value)) {
+    parts.on_replay = [this, &node](const Committed& slot, const std::vector<Application::Answer>& answers) {
+      observer_->replayed(node.id, slot, answers);
+    };
+  }
+  auto succession = Succession::recover(std::move(parts), *node.known);
+  if (!succession) {
+    note("  " + succession.error().message);
+    node.store = nullptr;
+    node.refusal = succession.error().message;
+    return false;
+  }
+  node.succession = std::move(*succession);
+  node.replica = &node.succession->replica();
+  watch(node);
+  return true;
+}
+
+void Cluster::revive(Node& node) {
+  if (node.replica != nullptr || node.lost || node.is_off || start(node)) return;
+  BW_ASSERT(options_.may_change);
+  if (!node.disk->is_full()) stop(node, node.refusal);
+}
+
+// Checks the simulated disk as a real process checks its store at startup (store/lmdb/store_guard.hpp).
+std::expected<Store, StoreError> Cluster::open_checked(Node& node) {
+  const auto check = check_content(*node.disk);
+  if (!check) return std::unexpected(check.error());
+  std::expected<Store, StoreError> store = Store::open(*node.gate, {cluster_id_, node.id});
+  if (!store || check->sound()) return store;
+  const auto checkpoint = checkpoint_of(*store);
+  if (!checkpoint) return std::unexpected(checkpoint.error());
+  const auto last = droppable_archive(*check, *checkpoint);
+  if (!last) return std::unexpected(StoreError{check->problems().front()});
+  ++counts_["archive-dropped"];
+  if (auto dropped = drop_archive(*store, *last); !dropped) return std::unexpected(dropped.error());
+  return store;
+}
+
+void Cluster::observe(Observer& observer) {
+  observer_ = &observer;
+  for (Node& node : nodes_) {
+    if (node.replica != nullptr && !is_byzantine(node.id.value)) {
+      const Succession& at = *node.succession;
+      observer.stationed(node.id, {at.chain(), at.era(), at.duty(), {}}, node.keys->signing_keys());
+    }
+    watch(node);
+  }
+}
+
+void Cluster::watch(Node& node) {
+  if (observer_ == nullptr || node.replica == nullptr) return;
+  tell_observer(node);
+  if (on_start) on_start(node.place, *node.replica);
+}
+
+void Cluster::tell_observer(Node& node) {
+  node.replica->on_read = [this, &node](const Request& request, const Application::Done& done) {
+    observer_->has_read(node.id, node.replica->executed(), request, done.results);
+  };
+  if (is_byzantine(node.id.value)) return;
+  observer_->started(node.id, node.replica->executed());
+  node.replica->on_execute = [this, &node](const Committed& slot, const std::vector<Application::Answer>& answers) {
+    observer_->executed(node.id, slot, answers);
+  };
+  node.replica->on_install = [this, &node](SequenceNumber n) { observer_->installed(node.id, n); };
+  node.replica->on_evidence = [this, &node](const EvidenceFound& found) {
+    const auto evidence = pbft::decode_evidence(found.bytes);
+    BW_ASSERT(evidence);
+    if (const auto conviction = pbft::judge(*evidence, crypto_, node.protocol->pbft_config(node.id)))
+      observer_->convicted(node.id, *conviction);
+  };
+}
+
+void Cluster::settle(Node& node) {
+  node.has_input = false;
+  if (node.replica == nullptr) return;
+  if (options_.measures_distance) {
+    constexpr std::uint64_t kSlotGapUs = 4000;
+    const std::uint64_t round_trip = 1000 * (options_.min_delay_ms + options_.max_delay_ms);
+    node.replica->keep_pace({1000 * now_ms_, std::min(round_trip, RoundTrips::kLongest), kSlotGapUs});
+  }
+  const auto done = node.succession->run();
+  BW_ASSERT(done || node.dying || options_.may_change);
+  if (node.dying) crash(node.place);
+  else if (!done) stop(node, done.error().message);
+  else if (node.succession->is_released()) stop(node, "it is released");
+}
+
+void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
+  if (on_send) on_send(now_ms_, from, to, *message);
+  add_to_hash(*message, from, to);
+  if (costly_liar_ && is_byzantine(nodes_[to].id.value)) costly_liar_->hear(message);
+  const Sent sent{from, to, message, nodes_[from].channel};
+  if (sent_++ % 8 == 0) {
+    // Half of the old messages are kept forever, so that they grow old.
+    if (old_.size() < kOldMessages) old_.push_back(sent);
+    else old_[kOldMessages / 2 + sent_ / 8 % (kOldMessages / 2)] = sent;
+  }
+  if (filter_ && !filter_(nodes_[from].id, nodes_[to].id, *message)) return;
+  for (std::uint64_t when : network_.arrivals({from, to}, now_ms_)) {
+    if (options_.quorum_delay_ms > 0 && completes_quorum(to, *message)) {
+      when += options_.quorum_delay_ms;
+      ++counts_["quorum-delayed"];
+    }
+    schedule(sent, when);
+  }
+}
+
+void Cluster::add_to_hash(const Message& message, std::uint32_t from, std::uint32_t to) {
+  const auto add = [this](std::uint64_t part) { trace_hash_ = (trace_hash_ ^ part) * 0x100000001b3ull; };
+  for (const std::uint64_t part : {now_ms_, std::uint64_t{from}, std::uint64_t{to}}) add(part);
+  for (const char c : message.name()) add(static_cast<std::uint8_t>(c));
+  nodes_[from].protocol->add_to_hash(message, add);
+}
+
+void Cluster::schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on_cost) {
+  at(when_ms, [this, sent, on_cost] {
+    const std::size_t bytes = nodes_[sent.to].processor ? message_bytes(*sent.message) : 0;  // for the memory model
+    const auto input = [this, sent, on_cost] {
+      const std::uint64_t cost = cost_of([&] { deliver(sent); });
+      if (on_cost) on_cost(cost);
+    };
+    arrive(sent.to, Payer::of(nodes_[sent.from].id), bytes, input, sent.message);
+  });
+}
+
+// Whether this vote completes a quorum at the receiver, counting the votes in transit and the receiver's own vote.
+bool Cluster::completes_quorum(std::uint32_t to, const Message& message) {
+  const Protocol& protocol = *nodes_[to].protocol;
+  const std::optional<VoteKey> vote = protocol.vote(message);
+  if (!vote) return false;
+  auto& senders = votes_[{to, *vote}];
+  const bool is_new = senders.insert(message.sender()).second;
+  return is_new && senders.size() + 1 == protocol.quorums().quorum;
+}
+
+void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms, const OnCost& on_cost) {
+  schedule({from.value, to.value, message, nodes_[from.value].channel}, now_ms_ + delay_ms, on_cost);
+}
+
+// Delivers an input to a process now, or at the end of its pause.
+void Cluster::arrive(std::uint32_t place, const Payer& payer, std::size_t bytes, std::function<void()> input,
+                     MessagePtr message) {
+  Node& node = nodes_[place];
+  if (node.replica == nullptr) return;
+  if (now_ms_ >= node.paused_until_ms) return take_in(node, payer, bytes, std::move(input));
+  if (node.held.size() >= kHeldInputs) return;
+  node.held.push_back({[this, &node, payer, bytes, input] { take_in(node, payer, bytes, input); }, std::move(message)});
+}
+
+void Cluster::deliver(const Sent& sent) {
+  Node& node = nodes_[sent.to];
+  if (node.replica == nullptr || !connects(sent)) return;
+  const ReplicaId from = nodes_[sent.from].id;
+  const MessagePtr& message = sent.message;
+  if (node.processor) charge(costs::kMessage + costs::kByte * message_bytes(*message));
+  if (deliver_to_succession(sent)) return took_input(node);
+  const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message, from);
+  if (!admitted) return node.replica->count_rejected(admitted.error());
+  Authenticated result = node.authenticator->authenticate(*admitted, from);
+  if (result.dropped) note_fault(node, Payer::of(from), *result.dropped);
+  node.replica->step(std::move(result));
+  took_input(node);
+}
+
+void Cluster::note_fault(Node& node, const Payer& payer, RejectReason reason) {
+  if (node.processor && proves_fault(reason)) node.processor->fault(payer, now_ns());
+}
+
+void Cluster::took_input(Node& node) {
+  node.has_input = true;
+  if (!options_.whole_rounds) settle(node);
+}
+
+void Cluster::end_round() {
+  for (Node& node : nodes_) {
+    if (!node.has_input) continue;
+    const std::uint64_t cost = cost_of([&] { settle(node); });
+    if (node.processor) node.processor->spend(now_ns(), cost);
+  }
+}
+
+void Cluster::tick_all() {
+  for (Node& node : nodes_) {
+    if (node.replica == nullptr || now_ms_ < node.paused_until_ms) continue;
+    if (!node.processor) {
+      tick(node);
+    } else {
+      node.tick_is_due = true;  // missed ticks are merged into one
+      serve(node);
+    }
+  }
+  if (costly_liar_) costly_liar_->act();
+  for (const auto& at_work : operators_) at_work->act();
+  drive_clients();
+  if (on_tick) on_tick();
+  at(now_ms_ + kTickMs, [this] { tick_all(); });
+}
+
+void Cluster::run_for(std::uint64_t ms) {
+  const std::uint64_t end = now_ms_ + ms;
+  while (!events_.empty() && events_.top().at_ms <= end) {
+    Event event = events_.top();
+    events_.pop();
+    now_ms_ = event.at_ms;
+    event.act();
+    if (events_.empty() || events_.top().at_ms > now_ms_) end_round();
+  }
+  now_ms_ = end;
+}
+
+bool Cluster::run_until(const std::function<bool()>& condition, std::uint64_t limit_ms) {
+  const std::uint64_t end = now_ms_ + limit_ms;
+  while (!condition()) {
+    if (now_ms_ >= end) return false;
+    run_for(kTickMs);
+  }
+  return true;
+}
+
+// --- faults
+
+void Cluster::partition(std::vector<std::vector<std::uint32_t>> sides) {
+  filter([sides = std::move(sides)](ReplicaId from, ReplicaId to, const Message&) {
+    return std::ranges::any_of(sides, [&](const auto& side) {
+      return std::ranges::count(side, from.value) > 0 && std::ranges::count(side, to.value) > 0;
+    });
+  });
+}
+
+void Cluster::isolate(std::uint32_t replica) {
+  filter(
+      [replica](ReplicaId from, ReplicaId to, const Message&) { return from.value != replica && to.value != replica; });
+}
+
+void Cluster::heal() { filter_ = nullptr; }
+
+void Cluster::set_loss(std::uint32_t drop_percent, std::uint32_t duplicate_percent) {
+  network_.options().drop_percent = drop_percent;
+  network_.options().duplicate_percent = duplicate_percent;
+}
+
+void Cluster::crash(std::uint32_t id) {
+  note("crash " + std::to_string(id));
+  Node& node = nodes_[id];
+  node.replica = nullptr;
+  node.succession = nullptr;
+  node.store = nullptr;
+  node.machine = nullptr;
+  node.held.clear();
+  if (node.processor) node.processor = std::make_unique<Processor>();
+  node.paused_until_ms = 0;
+}
+
+void Cluster::restart(std::uint32_t id) { BW_ASSERT(try_restart(id)); }
+
+bool Cluster::try_restart(std::uint32_t id) {
+  note("restart " + std::to_string(id));
+  BW_ASSERT(nodes_[id].replica == nullptr);
+  return start(nodes_[id]);
+}
+
+void Cluster::crash_before_send(std::uint32_t id, std::uint64_t k) { nodes_[id].sends_left = k; }
+void Cluster::crash_at_commit(std::uint32_t id, std::uint64_t k) {
+  nodes_[id].commits_left = k;
+  nodes_[id].commit_fault = FaultKind::crash_at_commit;
+}
+void Cluster::skew_clock(std::uint32_t id, std::int64_t us) { nodes_[id].clock_skew_us = us; }
+
+std::vector<pbft::Conviction> Cluster::convictions(std::uint32_t id) const {
+  std::vector<pbft::Conviction> out;
+  const auto scanned = nodes_[id].store->scan(Table::evidence, {}, [&](ByteView, ByteView value) {
+    const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(value);
+    BW_ASSERT(evidence);
+    const auto of_era = protocols_.find(evidence->first.statement.cluster);
+    const Protocol& protocol = of_era == protocols_.end() ? *protocol_ : *of_era->second;
+    const auto conviction = pbft::judge(*evidence, crypto_, protocol.pbft_config(nodes_[id].id));
+    if (conviction) out.push_back(*conviction);
+    return true;
+  });
+  BW_ASSERT(scanned);
+  return out;
+}
+
+}  // namespace breakwater::sim

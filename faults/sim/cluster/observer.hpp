@@ -1,0 +1,38 @@
+// The events that a simulated world reports while it runs.
+#pragma once
+
+#include "pbft/evidence/evidence.hpp"
+#include "replica/membership/reconfigurator.hpp"
+
+namespace breakwater::sim {
+
+// Receives each event when it happens, from correct replicas only. `id` identifies the replica.
+class Observer {
+ public:
+  virtual ~Observer() = default;
+  // The replica starts or moves. It can sign with `keys`. At a start, this comes before replayed() and started().
+  virtual void stationed(ReplicaId, const Station&, const std::vector<PublicKey>& /*keys*/) {}
+  virtual void client_follows(ClientId, const Chain&) {}  // the chain of a client has grown
+  virtual void started(ReplicaId id, SequenceNumber executed) = 0;
+  virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;  // a snapshot of the state after this slot
+  // The replica sent a message to `to`, or to all replicas.
+  virtual void has_said(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
+  virtual void has_signed(ReplicaId, const Statement&) {}  // with an answer to a client
+  virtual void wrote(ReplicaId, const Record&) {}          // in a durable transaction; the value is unsealed
+  // The replica applied an archived slot again at startup. The observer may not have seen this slot before.
+  virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}
+  virtual void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) = 0;
+  virtual void convicted(ReplicaId, const pbft::Conviction&) {}
+  virtual void reads_clock(AgreedTime /*wall_clock*/) {}  // before each tick
+  virtual void ticked(ReplicaId id, const Replica& replica) = 0;
+  // A client, correct or lying, signed this request.
+  virtual void submitted(const Request& request) = 0;
+  // A replica answered a read from its current state, without a slot. This is also called for liars: they read the true
+  // state, even if they then lie about it.
+  virtual void has_read(ReplicaId, SequenceNumber, const Request&, const std::vector<Bytes>&) {}
+  // f+1 replicas gave a correct client the same answer (under crash faults, one replica is enough). `asked_after` is
+  // the number of answers that all clients had received when this client asked.
+  virtual void answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) = 0;
+};
+
+}  // namespace breakwater::sim

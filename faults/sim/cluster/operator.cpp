@@ -1,0 +1,261 @@
+#include "faults/sim/cluster/operator.hpp"
+
+#include <algorithm>
+
+#include "faults/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+constexpr std::uint64_t kPollTicks = 5;
+constexpr std::uint64_t kAnswerMs = 1500;   // until it stops waiting for keys or readiness
+constexpr std::uint32_t kRollCalls = 3;     // until it names those that are not ready as absent
+constexpr std::uint64_t kBusyTicks = 12;    // for so long, a client whose key changes sends a request at each tick
+constexpr std::uint32_t kLastRotated = 12;  // the desks after it may be revoked instead
+
+// The caller guarantees a name from client_name().
+std::uint32_t client_called(const std::string& name) {
+  return static_cast<std::uint32_t>(std::stoul(name.substr(name.find('-') + 1)));
+}
+
+booking::Command some_booking(const Cluster& world) {
+  return booking::Reserve{{"V", std::nullopt, "A"}, 800'000 + world.calls()};
+}
+
+}  // namespace
+
+Operator::Operator(Cluster& world, std::uint32_t client, Proposal proposal)
+    : world_(world), change_{.by = client, .attempts = 1}, step_(Step::approval), proposal_(std::move(proposal)) {
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) world_.give_next_key(client_called(rotate->name));
+}
+
+void Operator::go_to(Step step) {
+  step_ = step == change_.stops_before ? Step::over : step;
+  since_ms_ = world_.now_ms();
+  call_.reset();
+}
+
+void Operator::fail(std::string why) {
+  trouble_ = std::move(why);
+  keys_.clear();
+  needs_other_operator_ = false;
+  roll_calls_ = 0;
+  go_to(--change_.attempts > 0 ? Step::keys : Step::over);
+}
+
+void Operator::act() {
+  if (is_done()) return;
+  const bool polls = ticks_++ % kPollTicks == 0;
+  if (polls) world_.ask_for_chain(change_.by);
+  const Chain& chain = world_.chain_of(change_.by);
+  if (changes_group() && !keys_.empty() && chain.latest().name != ends_) {
+    has_succeeded_ = step_ != Step::keys && chain.after(ends_).front().next == plan().next;
+    return has_succeeded_ ? go_to(Step::over) : fail("the configuration has ended");
+  }
+  switch (step_) {
+    case Step::keys: return polls ? collect_keys() : void();
+    case Step::approval: return approve();
+    case Step::roll_call:
+      if (!result_of(RollCall{}, change_.by)) return;
+      roll_call_ = world_.call(*call_).sequence;
+      ready_.clear();
+      return go_to(Step::readiness);
+    case Step::readiness: return polls ? collect_readiness() : void();
+    case Step::order:
+      if (const auto result = result_of(order(), change_.by)) {
+        if (result->reason == GroupReason::none) return go_to(Step::border);
+        fail("the order is refused: " + std::string(name_of(result->reason)));
+      }
+      return;
+    case Step::border:
+    case Step::over: return;
+  }
+}
+
+std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std::uint32_t client) {
+  if (!call_) call_ = world_.submit_to_group(client, command);
+  return world_.call(*call_).group_result;
+}
+
+// A newcomer has the keys of its request. A member makes keys for each challenge.
+GroupQuestion Operator::question_for_keys(const Era& era, ReplicaId id) const {
+  const bool is_member = era.configuration.member(id) != nullptr && world_.key_ring(id.value).current() &&
+                         world_.key_ring(id.value).current()->public_keys() == era.configuration.member(id)->keys();
+  if (!is_member) return {.with_next_keys = true};
+  const Digest attempt = hash("simulated challenge", Writer().u32(change_.by).u64(since_ms_).bytes());
+  return {.with_next_keys = true, .challenge = CurvePublicKey{attempt.bytes}};
+}
+
+void Operator::collect_keys() {
+  const Era& era = world_.chain_of(change_.by).latest();
+  if (keys_.empty()) {
+    since_ms_ = world_.now_ms();
+    if (std::exchange(ends_, era.name) != era.name) unready_.clear();
+    for (const auto& [id, member] : era.configuration.replicas) keys_[id];
+    for (const std::uint32_t id : change_.add) keys_[ReplicaId(id)];
+    for (const std::uint32_t id : change_.remove) keys_.erase(ReplicaId(id));
+    if (keys_.empty()) return fail("no member is left");
+  }
+  bool has_all = true;
+  for (auto& [id, keys] : keys_) {
+    if (keys) continue;
+    if (world_.is_free(id.value)) {
+      if (!change_.replaces_lost && !change_.add.contains(id.value)) continue;
+      world_.add_newcomer(change_.by, id.value);
+    }
+    if (const auto report = world_.ask(change_.by, id.value, question_for_keys(era, id))) keys = report->next_keys;
+    has_all = has_all && keys;
+  }
+  if (!has_all && world_.now_ms() - since_ms_ < kAnswerMs) return;
+  const PlannedChange planned = make_plan(era);
+  if (const auto fault = fault_in(planned.next)) return fail(*fault);
+  if (!world_.reserve_budget(planned)) {
+    unready_.clear();
+    return fail("too many members would be faulty or absent");
+  }
+  proposal_ = planned;
+  go_to(Step::approval);
+}
+
+PlannedChange Operator::make_plan(const Era& era) const {
+  PlannedChange planned{era.name, era.configuration, {}};
+  Configuration& next = planned.next;
+  ++next.number;
+  next.engine = change_.engine.value_or(next.engine);
+  next.rules = change_.rules.value_or(next.rules);
+  ProtocolSettings& p = next.protocol;
+  p.operators_needed = change_.operators_needed.value_or(p.operators_needed);
+  p.checkpoint_interval = change_.checkpoint_interval.value_or(p.checkpoint_interval);
+  p.log_window = std::max(change_.log_window.value_or(p.log_window), 2 * p.checkpoint_interval);
+  next.replicas.clear();
+  std::set<ReplicaId> present;
+  for (const auto& [id, keys] : keys_) {
+    next.replicas[id] = member_at(id, keys.value_or(PublicKeys{}));
+    const bool is_absent = !keys || change_.absent.contains(id.value) || unready_.contains(id);
+    (is_absent ? planned.absent : present).insert(id);
+  }
+  const auto first = present.lower_bound(ReplicaId(change_.first.value_or(next.first.value)));
+  if (!present.empty()) next.first = first == present.end() ? *present.begin() : *first;
+  return planned;
+}
+
+void Operator::approve() {
+  if (!changes_group()) keep_client_busy();
+  const std::uint32_t other = change_.by == 0 ? kSecondOperator : 0;
+  const auto result = result_of(Approve{*proposal_}, needs_other_operator_ ? other : change_.by);
+  if (!result) return;
+  if (result->reason == GroupReason::approvals_missing && !std::exchange(needs_other_operator_, true))
+    return go_to(Step::approval);
+  if (result->reason != GroupReason::none)
+    return fail("the approval is refused: " + std::string(name_of(result->reason)));
+  if (changes_group()) return go_to(Step::roll_call);
+  tell_client();
+  has_succeeded_ = true;
+  go_to(Step::over);
+}
+
+void Operator::keep_client_busy() {
+  if (ticks_ > kBusyTicks) return;
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
+    world_.submit(client_called(rotate->name), some_booking(world_));
+  if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_))
+    world_.submit(client_called(revoke->name), some_booking(world_));
+}
+
+// The client uses its new key at once, though some replicas may not know it yet.
+void Operator::tell_client() {
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) {
+    world_.use_key(client_called(rotate->name), rotate->replaces.next());
+    world_.submit(client_called(rotate->name), some_booking(world_));
+  }
+  const auto* const add = std::get_if<AddClient>(&*proposal_);
+  for (std::uint32_t host = 0; add != nullptr && host < world_.options().hosts(); ++host) {
+    const auto report = world_.ask(change_.by, host, {.with_clients = true});
+    if (!report) continue;
+    const auto added = client_named(report->clients, add->name);
+    if (added == report->clients.end()) continue;
+    world_.use_key(added->first.value, added->second.version);
+    world_.submit(added->first.value, some_booking(world_));
+    return;
+  }
+}
+
+void Operator::collect_readiness() {
+  const Digest digest = plan().digest();
+  for (const auto& [id, member] : plan().next.replicas) {
+    if (plan().absent.contains(id) || ready_.contains(id)) continue;
+    const auto report = world_.ask(change_.by, id.value, {.with_next_keys = true});
+    if (report && report->ready && report->ready->plan == digest && report->ready->roll_call == roll_call_)
+      ready_[id] = *report->ready;
+  }
+  const Signatures agreeing = order().ready;
+  if (agreeing.size() + plan().absent.size() == plan().next.replicas.size()) return go_to(Step::order);
+  if (world_.now_ms() - since_ms_ < kAnswerMs) return;
+  if (++roll_calls_ < kRollCalls) return go_to(Step::roll_call);
+  for (const auto& [id, member] : plan().next.replicas) {
+    if (!agreeing.contains(id.value)) unready_.insert(id);
+  }
+  fail("not all members are ready");
+}
+
+// Takes the root that most members have.
+Reconfigure Operator::order() const {
+  std::map<Digest, Signatures> by_root;
+  for (const auto& [id, ready] : ready_) by_root[ready.root][id.value] = ready.signature;
+  Reconfigure command{plan().digest(), roll_call_, {}, {}};
+  for (const auto& [root, signatures] : by_root) {
+    if (signatures.size() <= command.ready.size()) continue;
+    command.root = root;
+    command.ready = signatures;
+  }
+  return command;
+}
+
+// --- drawing
+
+Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
+  Random random(seed);
+  const Configuration& now = world.history().latest().configuration;
+  std::vector<std::uint32_t> inside, outside;
+  for (std::uint32_t id = 0; id < world.options().hosts(); ++id) {
+    (now.replicas.contains(ReplicaId(id)) ? inside : outside).push_back(id);
+  }
+  const auto take = [&](std::vector<std::uint32_t>& from, std::size_t count, std::set<std::uint32_t>& into) {
+    for (; count > 0 && !from.empty(); --count) {
+      into.insert(from.begin()[random.below(from.size())]);
+      std::erase_if(from, [&](std::uint32_t id) { return into.contains(id); });
+    }
+  };
+  Change change{.by = client};
+  // Raft promises nothing if a member lies.
+  if (world.options().byzantine.empty() && random.percent(35)) change.engine = now.engine == "raft" ? "pbft" : "raft";
+  const std::size_t least = engine_kind(change.engine.value_or(now.engine))->least_replicas;
+  constexpr std::pair<std::size_t, std::size_t> kComeAndGo[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1},
+                                                                {3, 0}, {0, 3}, {2, 2}, {4, 4}};
+  const auto [come, go] = kComeAndGo[random.below(std::size(kComeAndGo))];
+  take(outside, std::max(come, least - std::min(least, inside.size())), change.add);
+  take(inside, std::min(go, inside.size() + change.add.size() - least), change.remove);
+  if (random.percent(15)) take(random.percent(50) ? inside : outside, 1, change.absent);
+  change.replaces_lost = random.percent(80);
+  if (random.percent(50)) change.first = static_cast<std::uint32_t>(random.below(world.options().hosts()));
+  if (random.percent(40)) {
+    change.checkpoint_interval = random.between(3, 12);
+    change.log_window = *change.checkpoint_interval * random.between(2, 4);
+  }
+  if (random.percent(20)) change.operators_needed = static_cast<std::uint32_t>(random.between(1, 2));
+  if (random.percent(15)) change.stops_before = static_cast<Change::Step>(random.between(1, 5));
+  return change;
+}
+
+Proposal draw_proposal(Cluster& world, std::uint64_t seed) {
+  Random random(seed);
+  const Bytes name = Writer().u64(seed).take();
+  const PublicKeys keys{{hash("simulated client key", name).bytes}, {hash("simulated client channel", name).bytes}};
+  const auto desk = static_cast<std::uint32_t>(random.between(1, Cluster::kDesks));
+  if (random.percent(25)) return AddClient{"added-" + std::to_string(seed), ClientRole::desk, keys};
+  if (desk > kLastRotated) return RevokeClient{client_name(ClientId(desk))};
+  return RotateClient{client_name(ClientId(desk)), world.key_of(desk), keys};
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,65 @@
+// What a simulated world is made of.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/state_machine.hpp"
+
+namespace breakwater::sim {
+
+enum class Engines : std::uint8_t { pbft, raft };
+
+// A service other than the bookings (app/node/program.hpp). Both are set, or neither.
+struct OwnService {
+  std::unique_ptr<StateMachine> (*make)(std::uint64_t seed) = nullptr;
+  std::string (*sample_command)(std::uint64_t random) = nullptr;
+};
+
+struct ClusterOptions {
+  Engines engine = Engines::pbft;
+  std::uint64_t seed = 1;
+  std::uint32_t replicas = 4;
+  std::uint64_t min_delay_ms = 1, max_delay_ms = 4;
+  bool measures_distance = false;  // the engines learn the mean round trip, as a process would measure it
+  std::uint32_t tail_percent = 0;  // this share of the messages takes up to tail_ms longer
+  std::uint64_t tail_ms = 0;
+  std::uint32_t drop_percent = 0, duplicate_percent = 0;
+  std::uint64_t checkpoint_interval = 8, log_window = 32;
+  std::optional<std::uint64_t> archive_retention;  // in slots; if unset, no world runs long enough to drop a slot
+  std::uint32_t max_batch_requests = 16;
+  // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
+  // under load. If false, it performs the effects after each message.
+  bool whole_rounds = false;
+  // Gives each replica one processor and bounded input memory. Every message costs processor time (faults/sim/cluster/costs.hpp).
+  bool has_processor = false;
+  bool real_crypto = false;                        // Ed25519 instead of the stand-in
+  bool checks_all_invariants = true;               // off for benchmarks, as in the real program
+  std::map<std::uint32_t, std::string> byzantine;  // replica to strategy
+  std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
+  ServiceRules service;
+  OwnService own_service;
+  // This replica, which is otherwise correct, and one client search for the costliest attack (faults/sim/cluster/search_adversary.hpp).
+  std::optional<std::uint32_t> costly_liar;
+  // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
+  std::uint64_t quorum_delay_ms = 0;
+  std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
+  std::uint64_t recollection_ticks = 0;                           // see pbft::Config
+  std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
+  // If false, the group keeps its first configuration, and nobody asks what follows it. Not with twins.
+  bool may_change = false;
+  std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
+  std::uint32_t operators_needed = 1;
+  std::uint64_t far_behind = 2048;  // see Learner::Parts
+  bool lies_about_chain = false;    // the liars also lie about borders, and to learners
+  // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
+  std::optional<std::uint32_t> weakened_quorum;
+
+  std::uint32_t hosts() const { return replicas + spare_hosts; }
+};
+
+}  // namespace breakwater::sim

@@ -1,0 +1,248 @@
+// What a simulated world does around each Succession: the equipment, the transport's rules, and the fault budget.
+#include <algorithm>
+
+#include "core/assert.hpp"
+#include "core/transfer_messages.hpp"
+#include "faults/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+constexpr std::uint64_t kGuestPauseMs = 100;  // between two questions about the chain
+
+bool is_of_guests(const Message& m) {
+  return chain_body<ChainQuestion>(m) != nullptr || chain_body<ChainAnswer>(m) != nullptr;
+}
+bool is_learners_question(const Message& m) {
+  return chain_body<Follow>(m) != nullptr || dynamic_cast<const StateRequest*>(&m) != nullptr;
+}
+bool is_answer_to_learner(const Message& m) {
+  return chain_body<Followed>(m) != nullptr || dynamic_cast<const StateAnswer*>(&m) != nullptr;
+}
+
+bool names_channel(const Configuration& configuration, ReplicaId id, const CurvePublicKey& key) {
+  const Member* const member = configuration.member(id);
+  return member != nullptr && member->curve_key == key;
+}
+
+}  // namespace
+
+class Cluster::NodeHost final : public Host {
+ public:
+  NodeHost(Cluster& world, Node& node) : world_(world), node_(node) {}
+  std::expected<Equipment, std::string> equip(const Station& station) override { return world_.equip(node_, station); }
+  std::uint32_t latest_rules() const override { return node_.latest_rules; }
+
+ private:
+  Cluster& world_;
+  Node& node_;
+};
+
+std::unique_ptr<Host> Cluster::make_host(Node& node) { return std::make_unique<NodeHost>(*this, node); }
+
+Chain Cluster::found_group() {
+  Configuration first = first_configuration(options_);
+  for (auto& [id, member] : first.replicas)
+    member = member_at(id, keys_of_host(cluster_id_, id.value, 0).public_keys());
+  return {cluster_id_, std::move(first)};
+}
+
+const Protocol& Cluster::protocol_of(const Era& era) {
+  std::unique_ptr<Protocol>& protocol = protocols_[era.name];
+  if (protocol == nullptr) {
+    protocol = make_protocol(options_, cluster_id_, era, crypto_);
+    crypto_.admit(era.name);
+  }
+  return *protocol;
+}
+
+Equipment Cluster::equip(Node& node, const Station& station) {
+  const Era& latest = station.chain.latest();
+  for (const Era& era : station.chain.eras()) protocol_of(era);
+  if (!is_byzantine(node.id.value)) {
+    (void)history_.follow(station.chain.borders());  // the oracles report a fork
+    if (observer_ != nullptr) observer_->stationed(node.id, station, node.keys->signing_keys());
+  }
+  if (node.replica != nullptr) {
+    note("  " + std::to_string(node.place) + " moves: configuration " +
+         std::to_string(station.era.configuration.number) + " of " + std::to_string(latest.configuration.number));
+    if (node.channel.latest != latest.name) say_farewell(node, station.chain, node.channel.latest);
+  }
+  const CurvePublicKey key = curve_public_key(station.keys.curve);
+  node.channel = {latest.name, key, names_channel(latest.configuration, node.id, key), station.duty == Duty::leaves};
+
+  const Protocol& protocol = protocol_of(station.era);
+  node.protocol = &protocol;
+  node.roster = station.era.roster(node.roster);
+  node.factory = protocol.factory(node.id, *node.signer);
+  const SignatureChecker& crypto =
+      node.priced_checker ? static_cast<const SignatureChecker&>(*node.priced_checker) : crypto_;
+  node.checker = std::make_unique<MemberChecker>(crypto, node.roster);
+  node.authenticator = protocol_of(latest).authenticator(node.id, *node.checker);
+  Equipment equipment{node.roster, *node.factory, nullptr, nullptr};
+  if (protocol.signs_replies()) {
+    equipment.signer = node.signer.get();
+    equipment.proves = [&protocol](ByteView record) { return protocol.read_decided(record).has_value(); };
+  }
+  if (node.strategy) {
+    equipment.decorate = [&node](std::unique_ptr<Engine> correct) {
+      return node.protocol->decorate(std::move(correct), *node.strategy, node.id, *node.signer);
+    };
+  }
+  return equipment;
+}
+
+// The last words on the connections of a configuration. They may be lost like any others.
+void Cluster::say_farewell(const Node& node, const Chain& chain, const Digest& ended) {
+  if (node.dying) return;
+  const ChainAnswer farewell = answer_from(chain, ended);
+  for (const Node& other : nodes_) {
+    if (&other == &node || other.channel.latest != ended) continue;
+    transmit(node.place, other.place, std::make_shared<ChainMessage>(node.id, falsify(node, farewell)));
+  }
+  for (const auto& [id, client] : clients_) {
+    if (!connects(id, node) || random_.percent(network_.options().drop_percent)) continue;
+    at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
+       [this, to = id, answer = falsify(node, farewell)] { tell_client(to, answer); });
+  }
+}
+
+// Members talk to members. Members and those who leave also serve learners. All need the same latest configuration.
+bool Cluster::connects(const Sent& sent) const {
+  const Node& receiver = nodes_[sent.to];
+  const Channel &from = sent.channel, &to = receiver.channel;
+  const Message& message = *sent.message;
+  if (from.latest == to.latest && from.is_member && to.is_member) return true;
+  if (is_of_guests(message)) return true;
+  if (from.latest != to.latest) return false;
+  if (is_answer_to_learner(message)) return (from.is_member || from.leaves) && !to.leaves;
+  if (!is_learners_question(message) || !(to.is_member || to.leaves)) return false;
+  const PlannedChange* const plan = receiver.replica->group().plan();
+  return from.is_member || (plan != nullptr && names_channel(plan->next, nodes_[sent.from].id, from.key));
+}
+
+// Returns false if the message is for the replica.
+bool Cluster::deliver_to_succession(const Sent& sent) {
+  const auto* const message = dynamic_cast<const ChainMessage*>(sent.message.get());
+  if (message == nullptr) return false;
+  const Node& node = nodes_[sent.to];
+  const ReplicaId from = nodes_[sent.from].id;
+  if (const auto* vote = std::get_if<EndVote>(&message->body)) {
+    node.succession->take(from, *vote);
+  } else if (const auto* question = std::get_if<ChainQuestion>(&message->body)) {
+    transmit(sent.to, sent.from,
+             std::make_shared<ChainMessage>(node.id, falsify(node, node.succession->answer(*question))));
+  } else if (const auto* answer = std::get_if<ChainAnswer>(&message->body)) {
+    const bool is_members = sent.channel.is_member && sent.channel.latest == node.channel.latest;
+    node.succession->take(*answer, is_members ? std::optional(from) : std::nullopt);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+bool Cluster::reaches_quorum(const Node& node) const {
+  const auto is_reached = [&](const Node& other) {
+    return other.replica != nullptr && other.channel.is_member && other.channel.latest == node.channel.latest;
+  };
+  return std::ranges::count_if(nodes_, is_reached) >= protocols_.at(node.channel.latest)->quorums().quorum;
+}
+
+// Reaching a quorum is not enough at a border. A liar may give its end vote to one member only, whose farewell is lost.
+void Cluster::ask_around(Node& node) {
+  if (now_ms_ % kGuestPauseMs != 0) return;
+  if (!node.channel.leaves && !node.replica->group().end() && reaches_quorum(node)) return;
+  const auto question = std::make_shared<ChainMessage>(node.id, ChainQuestion{node.channel.latest});
+  const std::uint32_t host = node.questions++ % options_.hosts();
+  if (host != node.place) transmit(node.place, host, question);
+}
+
+// The process ends by itself, and nobody starts it again.
+void Cluster::stop(Node& node, const std::string& why) {
+  note("  " + std::to_string(node.place) + " stops: " + why);
+  const Member* const member = history_.latest().configuration.member(node.id);
+  if (member != nullptr && !is_faulty(*member)) mishap_ = "member " + std::to_string(node.place) + " stops: " + why;
+  ++counts_["switched-off"];
+  crash(node.place);
+  node.is_off = true;
+}
+
+// --- operators
+
+const Operator& Cluster::change(Change change) {
+  BW_ASSERT(options_.may_change);
+  return *operators_.emplace_back(std::make_unique<Operator>(*this, std::move(change)));
+}
+
+const Operator& Cluster::propose(std::uint32_t client, Proposal proposal) {
+  BW_ASSERT(options_.may_change);
+  return *operators_.emplace_back(std::make_unique<Operator>(*this, client, std::move(proposal)));
+}
+
+bool Cluster::are_operators_done() const { return std::ranges::all_of(operators_, &Operator::is_done); }
+
+std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host, const GroupQuestion& question) {
+  Node& node = nodes_[host];
+  if (node.replica == nullptr || now_ms_ < node.paused_until_ms ||
+      node.channel.latest != chain_of(client).latest().name)
+    return std::nullopt;
+  GroupReport report = node.succession->answer(question);
+  if (!node.dying) return report;
+  crash(host);
+  return std::nullopt;
+}
+
+void Cluster::add_newcomer(std::uint32_t client, std::uint32_t host) {
+  BW_ASSERT(is_free(host));
+  note("newcomer " + std::to_string(host));
+  Node& node = nodes_[host];
+  node.disk->wipe();
+  node.disk->set_full(false);
+  node.keys->begin_again();
+  node.known = chain_of(client);
+  node.lost = node.is_off = false;
+  ++counts_["newcomer"];
+  revive(node);
+}
+
+// --- the fault budget
+
+bool Cluster::is_faulty(const Member& member) const {
+  const Node& node = nodes_[member.id.value];
+  return is_byzantine(member.id.value) || node.lost || !node.keys->made().contains(member.key);
+}
+
+bool Cluster::has_begun() const {
+  return std::ranges::all_of(history_.latest().configuration.replicas, [&](const auto& entry) {
+    const Node& node = nodes_[entry.first.value];
+    return is_faulty(entry.second) || (node.replica != nullptr && node.succession->duty() == Duty::votes &&
+                                       node.channel.latest == history_.latest().name);
+  });
+}
+
+bool Cluster::is_within_budget(const Configuration& configuration, std::set<ReplicaId> faulty) const {
+  const auto counts = [&](const auto& entry) { return faulty.contains(entry.first) || is_faulty(entry.second); };
+  return std::ranges::count_if(configuration.replicas, counts) <= configuration.quorums().f;
+}
+
+bool Cluster::reserve_budget(const PlannedChange& plan) {
+  if (!is_within_budget(plan.next, plan.absent)) return false;
+  plans_.push_back(plan);
+  return true;
+}
+
+// The budget of a configuration lasts from its plan until the next one has begun.
+bool Cluster::may_lose(const Node& node) const {
+  if (!options_.may_change) return true;  // the plan keeps to the budget
+  if (node.is_off || node.lost) return false;
+  const std::deque<Era>& eras = history_.eras();
+  if (eras.size() > 1 && !has_begun() && !is_within_budget(eras[eras.size() - 2].configuration, {node.id}))
+    return false;
+  return is_within_budget(eras.back().configuration, {node.id}) && std::ranges::all_of(plans_, [&](PlannedChange plan) {
+           plan.absent.insert(node.id);
+           return plan.ends != eras.back().name || is_within_budget(plan.next, plan.absent);
+         });
+}
+
+}  // namespace breakwater::sim

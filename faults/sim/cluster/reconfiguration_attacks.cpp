@@ -1,0 +1,128 @@
+// Lies about borders, lies to learners, and what a thief does with old keys.
+#include "crypto/batch.hpp"
+#include "pbft/messages.hpp"
+#include "faults/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring) {
+  std::vector<SecretKeys> keys;
+  for (const auto& [key, secret] : ring.made()) keys.push_back(secret);
+  return keys;
+}
+
+// A slot with a sale that no client asked for. Its certificate holds only if `crypto` signs it.
+Bytes invented_slot(const Era& era, SequenceNumber n, const StandInCrypto* crypto) {
+  const Bytes sale = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, 960'000});
+  const Request request =
+      make_request(ClientId(Cluster::kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
+  const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
+  Certificate commits{without_signer({StatementKind::commit, era.name, {}, {}, n, batch->digest}), {}};
+  for (const auto& [id, member] : era.configuration.replicas) {
+    if (commits.entries.size() == era.configuration.quorums().quorum) break;
+    Certificate::Entry& entry = commits.entries.emplace_back(id, Signature{});
+    if (crypto != nullptr) entry.signature = crypto->sign(commits.signed_by(entry).statement);
+  }
+  return pbft::encode_archived(commits, batch);
+}
+
+}  // namespace
+
+// Returns what the node sends in place of `message` to one receiver, or null for nothing.
+MessagePtr Cluster::falsify(const Node& liar, const MessagePtr& message) {
+  if (!options_.lies_about_chain || !is_byzantine(liar.id.value)) return message;
+  if (const auto* answer = chain_body<Followed>(*message)) return falsify(liar, *answer);
+  const auto* const vote = chain_body<EndVote>(*message);
+  if (vote == nullptr) return message;
+  // Its choice lasts for the whole border, or a later copy of the vote would undo it.
+  Random choice(options_.seed + vote->slot.value * 131 + liar.place);
+  const std::uint64_t how = choice.below(4);
+  if (how == 0) return nullptr;
+  if (how == 1) return random_.percent(10) ? message : nullptr;
+  if (how == 2 && random_.percent(50)) return message;
+  ++counts_["false-end-vote"];
+  EndVote lie{vote->slot.plus(random_.below(2)), hash("another configuration", vote->next.view()), vote->signature};
+  if (random_.percent(20)) {
+    const Statement statement = end_statement(liar.channel.latest, liar.id, lie.slot, lie.next);
+    lie.signature = SigningKey::from_seed(liar.keys->current()->seed).sign(statement.encode());
+  }
+  return std::make_shared<ChainMessage>(liar.id, lie);
+}
+
+MessagePtr Cluster::falsify(const Node& liar, Followed answer) {
+  const Chain& chain = liar.succession->chain();
+  const Era& era = chain.of_slot(answer.after.next());
+  const Border* const border = chain.end_of(era);
+  const std::optional<SequenceNumber> end = border != nullptr ? border->slot : liar.replica->group().end();
+  if (answer.slots && end && answer.after <= *end && answer.after.plus(answer.slots->size()) >= *end) {
+    // The pipeline may have certified slots after the last one. The liar gets one for free.
+    answer.slots->resize(end->value - answer.after.value);
+    answer.slots->push_back(invented_slot(era, end->next(), &crypto_));
+    ++counts_["void-slot-offered"];
+  } else if (random_.percent(60)) {
+    if (answer.slots) answer.slots = {invented_slot(era, answer.after.next(), nullptr)};
+    if (answer.checkpoint) answer.checkpoint = Snapshot{answer.executed.plus(4096), {}, hash("another state", {})};
+    answer.executed = answer.executed.plus(5000);
+    answer.leads = true;
+    ++counts_["lie-to-learner"];
+  }
+  return std::make_shared<ChainMessage>(liar.id, std::move(answer));
+}
+
+ChainAnswer Cluster::falsify(const Node& liar, ChainAnswer answer) {
+  if (!options_.lies_about_chain || !is_byzantine(liar.id.value)) return answer;
+  if ((options_.seed + liar.place) % 3 == 0) return {};  // this liar never helps anybody across a border
+  if (random_.percent(40)) return answer;
+  ++counts_["false-chain"];
+  answer.votes_in = history_.latest().configuration.number;
+  if (answer.borders.empty()) return answer;
+  Border& border = answer.borders.front();
+  const Era* const era = history_.named(border.previous);
+  switch (random_.below(4)) {
+    case 0: ++border.next.protocol.pipeline; break;  // under the genuine certificate
+    case 1: border.is_break = true; break;
+    case 2: answer.borders.clear(); break;
+    default:
+      if (era != nullptr) answer.borders = {forge_border(*era, all_keys_of(*liar.keys))};
+  }
+  return answer;
+}
+
+// Another end of `era`, with the votes of all its members whose keys are among `keys`.
+Border Cluster::forge_border(const Era& era, const std::vector<SecretKeys>& keys) const {
+  Border border{era.name, era.base.next(), hash("another state", {}), era.configuration};
+  ++border.next.number;
+  border.next.protocol = {};
+  for (const SecretKeys& secret : keys) {
+    const SigningKey key = SigningKey::from_seed(secret.seed);
+    for (const auto& [id, member] : era.configuration.replicas) {
+      if (member.key == key.public_key()) border.votes[id.value] = key.sign(border.statement(id.value).encode());
+    }
+  }
+  return border;
+}
+
+// The thief has all that liars ever had, and breaks into every host that runs and knows that a configuration has ended.
+void Cluster::leak_keys() {
+  for (const Border& genuine : history_.borders()) {
+    std::vector<SecretKeys> loot;
+    for (const Node& node : nodes_) {
+      if (is_byzantine(node.id.value)) {
+        std::ranges::copy(all_keys_of(*node.keys), std::back_inserter(loot));
+      } else if (node.replica != nullptr && node.succession->chain().named(genuine.name()) != nullptr) {
+        std::ranges::copy(node.keys->spares(), std::back_inserter(loot));
+        if (node.keys->current()) loot.push_back(*node.keys->current());
+      }
+    }
+    const ChainAnswer forged{{forge_border(*history_.named(genuine.previous), loot)}};
+    for (const Node& node : nodes_) {
+      schedule({node.place, node.place, std::make_shared<ChainMessage>(node.id, forged), {}}, now_ms_ + 1);
+    }
+    for (const auto& [id, client] : clients_) tell_client(id, forged);
+    took_effect(FaultKind::leak_keys);
+  }
+}
+
+}  // namespace breakwater::sim

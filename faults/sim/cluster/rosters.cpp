@@ -1,0 +1,44 @@
+#include "faults/sim/cluster/rosters.hpp"
+
+#include "crypto/digest.hpp"
+
+namespace breakwater::sim {
+
+ClientRole role_of(ClientId client) {
+  if (client.value == 0 || client.value == kSecondOperator) return ClientRole::operator_role;
+  return client.value <= kCoordinators ? ClientRole::coordinator : ClientRole::desk;
+}
+
+std::string client_name(ClientId client) { return "client-" + std::to_string(client.value); }
+
+Roster make_roster(const Digest& cluster, std::uint32_t replicas, std::uint32_t desks) {
+  Roster roster(cluster);
+  for (std::uint32_t id = 0; id < replicas; ++id) roster.add_replica(ReplicaId(id), {});
+  for (std::uint32_t id = 0; id <= desks; ++id) {
+    roster.add_client(ClientId(id), {{}, role_of(ClientId(id)), client_name(ClientId(id))});
+  }
+  return roster;
+}
+
+SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t number) {
+  const Bytes name = Writer().fixed(cluster).u32(host).u64(number).take();
+  return {{hash("simulated seed", name).bytes}, {hash("simulated channel", name).bytes}};
+}
+
+Member member_at(ReplicaId id, const PublicKeys& keys) {
+  return {id, "host-" + std::to_string(id.value), 7000, 7001, keys.key, keys.curve_key};
+}
+
+Configuration first_configuration(const ClusterOptions& options) {
+  Configuration first;
+  first.engine = options.engine == Engines::raft ? "raft" : "pbft";
+  first.protocol.checkpoint_interval = options.checkpoint_interval;
+  first.protocol.log_window = options.log_window;
+  first.protocol.max_batch_requests = options.max_batch_requests;
+  first.protocol.operators_needed = options.operators_needed;
+  first.protocol.service = options.service;
+  for (std::uint32_t id = 0; id < options.replicas; ++id) first.replicas[ReplicaId(id)] = member_at(ReplicaId(id), {});
+  return first;
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,25 @@
+// The members of a simulated group.
+#pragma once
+
+#include "replica/reconfig/chain.hpp"
+#include "crypto/keys.hpp"
+#include "faults/sim/cluster/options.hpp"
+
+namespace breakwater::sim {
+
+inline constexpr std::uint32_t kCoordinators = 4;
+inline constexpr std::uint32_t kSecondOperator = 19;  // the last founder in a world that may change
+ClientRole role_of(ClientId client);
+std::string client_name(ClientId client);
+
+// Lists `replicas` replicas, and clients 0 to `desks`: the operator, the coordinators, then the other desks. The roster
+// holds no keys, because the simulated crypto identifies signers by name.
+Roster make_roster(const Digest& cluster, std::uint32_t replicas, std::uint32_t desks);
+
+// The keys that a host makes, by their number. End votes and readiness are signed with them, with real Ed25519.
+SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t number);
+Member member_at(ReplicaId id, const PublicKeys& keys);
+// Its members have no keys yet. Its settings need not be valid, because tests use extreme ones.
+Configuration first_configuration(const ClusterOptions& options);
+
+}  // namespace breakwater::sim

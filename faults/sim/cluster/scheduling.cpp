@@ -1,0 +1,43 @@
+// How a simulated replica spends the time of its processor.
+#include "faults/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+void Cluster::take_in(Node& node, const Payer& payer, std::size_t bytes, std::function<void()> input) {
+  if (!node.processor) return input();
+  const auto refused = node.processor->accept(payer, bytes, std::move(input), now_ns());
+  if (refused) node.replica->count_rejected(*refused);
+  serve(node);
+}
+
+// Serves the waiting input as soon as the processor is free.
+void Cluster::serve(Node& node) {
+  Processor& processor = *node.processor;
+  if (node.replica != nullptr && node.tick_is_due && !processor.is_busy(now_ns())) tick(node);
+  processor.run(now_ns(),
+                [&](const Processor::Entry& entry) { return node.replica == nullptr ? 0 : cost_of(entry.item); });
+  if (node.is_to_serve || (!processor.has_input() && !node.tick_is_due)) return;
+  node.is_to_serve = true;
+  at(std::max(now_ms_ + 1, processor.busy_until_ns() / 1'000'000), [this, &node] {
+    node.is_to_serve = false;
+    serve(node);
+  });
+}
+
+void Cluster::tick(Node& node) {
+  node.tick_is_due = false;
+  const AgreedTime wall_clock(wall_clock_us(node));
+  if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
+  const std::uint64_t cost = cost_of([&] {
+    node.replica->check_late(*node.authenticator);
+    node.succession->tick(wall_clock);
+    if (options_.may_change) ask_around(node);
+    settle(node);
+  });
+  if (node.processor) node.processor->spend(now_ns(), cost);
+  if (observer_ != nullptr && node.replica != nullptr && !is_byzantine(node.id.value)) {
+    observer_->ticked(node.id, *node.replica);
+  }
+}
+
+}  // namespace breakwater::sim

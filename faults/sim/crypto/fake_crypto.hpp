@@ -1,0 +1,90 @@
+// The signatures of a simulated world: real Ed25519, or a fast stand-in that cannot be forged inside the simulation.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+
+#include "crypto/digest.hpp"
+#include "crypto/keys.hpp"
+#include "crypto/digest_cache.hpp"
+#include "crypto/roster.hpp"
+#include "faults/sim/cluster/costs.hpp"
+
+namespace breakwater::sim {
+
+// Signs and checks for everyone. Stand-in signatures are digests. Only sign() creates them, and an adversary's signer
+// signs only in its own name. One thread.
+class StandInCrypto final : public SignatureChecker {
+ public:
+  // If `real` is true, uses Ed25519 with keys derived from the cluster's id and the signer's name.
+  explicit StandInCrypto(Digest cluster, bool real = false) : cluster_(cluster), real_(real) {}
+
+  // Signs as anybody; hand each party a StandInSigner of its own.
+  Signature sign(const Statement& statement) const {
+    const auto bytes = statement.encode();
+    if (real_) return keys_of(statement.signer).first.sign(bytes);
+    Signature out;
+    const Digest low = hash("stand-in-signature", bytes);
+    std::copy(low.bytes.begin(), low.bytes.end(), out.bytes.begin());
+    return out;
+  }
+  bool holds(const SignedStatement& s) const override {
+    ++checks_;
+    if (s.statement.cluster != cluster_ && !later_names_.contains(s.statement.cluster)) return false;
+    if (real_) {
+      const auto bytes = s.statement.encode();
+      const Digest key = hash("held", bytes, s.signature.view());
+      if (held_.contains(key)) return true;
+      if (!ed25519_holds(keys_of(s.statement.signer).second, bytes, s.signature)) return false;
+      held_.insert(key);
+      return true;
+    }
+    return s.signature == sign(s.statement);
+  }
+  // Accepts the statements of a later configuration too.
+  void admit(const Digest& name) { later_names_.insert(name); }
+  // The number of signature checks so far.
+  std::uint64_t checks() const { return checks_; }
+  // Processor time of the checks and signatures that were charged for (faults/sim/crypto/metered_checker.hpp), in nanoseconds.
+  std::uint64_t work_ns() const { return work_ns_; }
+  void charge(std::uint64_t ns) const { work_ns_ += ns; }
+
+ private:
+  using Keys = std::pair<SigningKey, PublicKey>;
+  const Keys& keys_of(const Signatory& signer) const {
+    const auto known = keys_.find(signer);
+    if (known != keys_.end()) return known->second;
+    Writer name;
+    name.fixed(cluster_).u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.version.value);
+    SigningKey key = SigningKey::from_seed({hash("simulated key", name.bytes()).bytes});
+    const PublicKey public_key = key.public_key();
+    return keys_.emplace(signer, Keys{std::move(key), public_key}).first->second;
+  }
+
+  Digest cluster_;
+  std::set<Digest> later_names_;
+  bool real_;
+  mutable std::uint64_t checks_ = 0;
+  mutable std::uint64_t work_ns_ = 0;
+  mutable std::map<Signatory, Keys> keys_;
+  mutable Memo held_{4096};
+};
+
+class StandInSigner final : public Signer {
+ public:
+  StandInSigner(const StandInCrypto& crypto, Signatory identity) : crypto_(crypto), identity_(identity) {}
+  Signature sign(const Statement& statement) override {
+    // An adversary cannot forge signatures. If it tries to sign as someone else, it has a bug.
+    if (statement.signer != identity_) return Signature{};
+    crypto_.charge(costs::kSign);
+    return crypto_.sign(statement);
+  }
+  Signatory identity() const override { return identity_; }
+
+ private:
+  const StandInCrypto& crypto_;
+  Signatory identity_;
+};
+
+}  // namespace breakwater::sim

@@ -1,0 +1,190 @@
+#include "faults/sim/oracles/audit_oracle.hpp"
+
+#include <algorithm>
+#include <deque>
+
+#include "replica/audit/decided_slot.hpp"
+#include "crypto/batch.hpp"
+#include "pbft/messages.hpp"
+#include "replica/past_history.hpp"
+#include "store/content_check.hpp"
+
+namespace breakwater::sim {
+
+std::optional<Violation> ProofJudge::run() {
+  if (plan_.options.may_change) return run_across_borders();
+  Disks disks;
+  for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
+  // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
+  if (plan_.is_beyond_budget) std::erase_if(disks, [&](const auto& d) { return world_.is_byzantine(d.first); });
+  std::string problem = objection(examine(disks), std::nullopt);
+  if (!problem.empty()) return Violation{"proofs", problem};
+  const std::uint32_t id = std::next(disks.begin(), static_cast<std::ptrdiff_t>(random_.below(disks.size())))->first;
+  const std::string what = alter(disks.at(id), id, disks);
+  problem = objection(examine(disks), id);
+  if (!problem.empty())
+    return Violation{"proofs", "the store of replica " + std::to_string(id) + " " + what + ": " + problem};
+  return std::nullopt;
+}
+
+// Audits the stores as they are. The hosts that are no members of the latest configuration give former stores.
+std::optional<Violation> ProofJudge::run_across_borders() const {
+  const Chain& chain = world_.history();
+  std::deque<Store> stores;
+  std::map<ReplicaId, audit::Exhibit> exhibits;
+  std::vector<audit::FormerStore> former;
+  for (std::uint32_t host = 0; host < plan_.options.hosts(); ++host) {
+    const ReplicaId id(host);
+    const auto store = Store::open(world_.disk(host), {chain.group(), id});
+    if (world_.is_lost(host) || !store || store->was_empty()) continue;
+    const Member* const member = chain.latest().configuration.member(id);
+    stores.push_back(*store);
+    if (member != nullptr && !member->is_vacant()) exhibits[id] = {&stores.back()};
+    else former.push_back({id, &stores.back()});
+  }
+  const audit::Group group(chain, world_.roster().clients(), &world_.crypto());
+  audit::Report report = audit::examine(group, exhibits, [](auto, auto) {}, former);
+  report.accused.merge(report.accused_before);
+  std::string problem = objection(report, std::nullopt);
+  if (problem.empty() && report.signatures.requests_forged != 0 && !plan_.is_beyond_budget)
+    problem = "the audit finds a decided request without a valid signature";
+  if (problem.empty() && !report.former_damage.empty())
+    problem = "the audit reports damage: " + report.former_damage.front();
+  // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.
+  const bool liar_is_behind = std::ranges::any_of(report.short_stores, [&](const audit::ShortStore& store) {
+    return world_.is_byzantine(store.replica.value) && store.end < report.from;
+  });
+  if (liar_is_behind)
+    std::erase_if(report.doubts, [](const std::string& doubt) { return doubt.contains("no slot in common"); });
+  if (problem.empty() && report.missing.empty() && !report.doubts.empty())
+    problem = "the audit doubts a sound group: " + report.doubts.front();
+  return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
+}
+
+audit::Report ProofJudge::examine(Disks& disks) const {
+  const Roster& roster = world_.roster();
+  const Digest& cluster = roster.cluster();
+  std::map<std::uint32_t, Store> stores;
+  std::map<ReplicaId, audit::Exhibit> exhibits;
+  for (auto& [id, disk] : disks) {
+    const auto check = check_content(disk);
+    if (!check || check->empty) continue;
+    std::vector<std::string> problems = check->problems();
+    const auto store = Store::open(disk, {cluster, ReplicaId(id)});
+    if (store) stores.emplace(id, *store);
+    else problems.push_back(store.error().message);
+    exhibits[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
+  }
+  const bool raft = plan_.options.engine == Engines::raft;
+  GroupRules rules = world_.group_rules();
+  rules.service = plan_.options.service;
+  audit::Group group({roster, raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
+                     raft ? std::nullopt : std::optional(audit::SignedGroup{world_.crypto(), world_.config(0)}));
+  group.replay_with(plan_.options.own_service.make);
+  return audit::examine(group, exhibits, [](auto, auto) {});
+}
+
+std::string ProofJudge::objection(const audit::Report& report, std::optional<std::uint32_t> altered) const {
+  for (const ReplicaId id : report.accused) {
+    if (!world_.is_byzantine(id.value)) return "the audit accuses replica " + std::to_string(id.value);
+  }
+  for (const audit::Damage& damage : report.damage) {
+    const std::uint32_t id = damage.replica.value;
+    if (id != altered && !may_lack_its_store(id)) return "the audit reports damage in a sound store: " + damage.what;
+  }
+  if (!decided_twice_.empty()) {
+    if (!altered && !report.violated()) {
+      return "slot " + std::to_string(decided_twice_.begin()->value) +
+             " was decided twice, but the audit does not report it";
+    }
+    return report.verdict == audit::Verdict::safe ? "the audit says safe, though a slot was decided twice" : "";
+  }
+  if (report.violated() && !plan_.is_beyond_budget) return "the audit says violated, though there was no violation";
+  const bool is_missed = altered && !report.accused.contains(ReplicaId(*altered));
+  if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe without enough evidence";
+  return "";
+}
+
+// Damages, wipes or replaces the store. Returns a description of the change.
+std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks) {
+  std::vector<Bytes> slots;
+  (void)disk.scan(Table::archive, {}, [&](ByteView key, ByteView) {
+    slots.emplace_back(key.begin(), key.end());
+    return true;
+  });
+  const std::uint64_t how = random_.below(slots.empty() ? 3 : 6);
+  if (how == 0) {
+    disk.wipe();
+    return "is gone";
+  }
+  if (how == 1 && plan_.options.engine == Engines::pbft) {
+    disk = invention(disk, id);
+    return "is a liar's invention";
+  }
+  if (how <= 2) {
+    const auto next = disks.upper_bound(id);
+    disk = next == disks.end() ? disks.begin()->second : next->second;
+    return "is another replica's";
+  }
+  const std::size_t which = random_.below(slots.size());
+  const Bytes& slot = slots[which];
+  const std::string name = to_hex(slot);
+  if (how == 3 && which > 0 && which + 1 < slots.size()) {
+    // Erase the slot and update the store's head to match, so that only the neighbouring slots reveal the gap. This
+    // does not work after a state transfer (the neighbours are missing), or if a fault has destroyed the head.
+    auto store = Store::open_any(disk);
+    const Record erased{Table::archive, slot, std::nullopt};
+    if (store && taken_over(*store)->empty()) BW_ASSERT(store->commit({&erased, 1}));
+    else disk.lose(Table::archive, slot);
+    return "lacks slot " + name;
+  }
+  if (how == 4) {
+    disk.damage(Table::archive, slot, random_.below(16), 1);
+    return "has a flipped bit in slot " + name;
+  }
+  for (const Bytes& key : slots) {
+    if (key >= slot) disk.lose(Table::archive, key);
+  }
+  return "ends before slot " + name;
+}
+
+// Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
+// genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
+// also holds a desk's signature as "proof" against the replica that has the desk's number.
+MemoryDisk ProofJudge::invention(MemoryDisk& genuine, std::uint32_t id) const {
+  const Roster& roster = world_.roster();
+  const pbft::Config& config = world_.config(0);
+  const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),
+                                   booking::encode(booking::Reserve{{"invented", std::nullopt, "royal"}, 1})};
+  const Request request = make_request(ClientId(0), RequestNumber(1), encode_commands(sale), {});
+  const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
+  const SequenceNumber first(1);
+  Certificate commits{without_signer({StatementKind::commit, roster.cluster(), {}, {}, first, batch->digest}), {}};
+  for (std::uint32_t other = 0; other < config.quorums.quorum; ++other)
+    commits.entries.push_back({ReplicaId(other), {}});
+  std::vector<Record> records = {{Table::archive, sequence_key(first), pbft::encode_archived(commits, batch)}};
+  if (const auto store = Store::open_any(genuine)) {
+    (void)store->scan(Table::archive, sequence_key(first.next()), [&](ByteView key, ByteView slot) {
+      records.push_back({Table::archive, Bytes(key.begin(), key.end()), Bytes(slot.begin(), slot.end())});
+      return true;
+    });
+  }
+  for (std::uint32_t other = 0; other < world_.replicas(); ++other) {
+    const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
+    const Statement asked{StatementKind::view_change,
+                          roster.cluster(),
+                          {SignerRole::client, other},
+                          ViewNumber(1),
+                          SequenceNumber(config.checkpoint_interval),
+                          pbft::view_change_body_digest(body)};
+    const pbft::Evidence evidence{
+        pbft::EvidenceKind::bad_view_change, {asked, world_.crypto().sign(asked)}, std::nullopt, body};
+    records.push_back({Table::evidence, pbft::evidence_key(evidence), pbft::encode(evidence)});
+  }
+  MemoryDisk disk;
+  auto store = Store::open(disk, {roster.cluster(), ReplicaId(id)});
+  BW_ASSERT(store && store->claim() && store->commit(records));
+  return disk;
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,43 @@
+// Audits a world after its run, and checks that the audit's findings are true.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "replica/audit/audit.hpp"
+#include "faults/sim/cluster/cluster.hpp"
+#include "faults/sim/oracles/oracles.hpp"
+#include "faults/sim/plan/plan.hpp"
+
+namespace breakwater::sim {
+
+// Audits the world's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares the
+// findings with what really happened. Does not change the world. The audit must not:
+// - accuse a correct replica, or report damage in an intact store;
+// - say "safe" if an available store contradicts that, or a damaged store might;
+// - say "violated" if the group kept its promises.
+class ProofJudge {
+ public:
+  // `decided_twice`: slots for which correct replicas ever archived certificates of two batches.
+  ProofJudge(Cluster& world, const Plan& plan, const std::set<SequenceNumber>& decided_twice)
+      : world_(world), plan_(plan), random_(plan.options.seed * 15485863 + 11), decided_twice_(decided_twice) {}
+
+  std::optional<Violation> run();
+
+ private:
+  using Disks = std::map<std::uint32_t, MemoryDisk>;
+
+  std::optional<Violation> run_across_borders() const;
+  audit::Report examine(Disks& disks) const;
+  std::string objection(const audit::Report& report, std::optional<std::uint32_t> altered) const;
+  std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);
+  MemoryDisk invention(MemoryDisk& genuine, std::uint32_t id) const;
+  bool may_lack_its_store(std::uint32_t id) const { return world_.is_byzantine(id) || world_.is_lost(id); }
+
+  Cluster& world_;
+  const Plan& plan_;
+  Random random_;
+  const std::set<SequenceNumber>& decided_twice_;
+};
+
+}  // namespace breakwater::sim

@@ -1,0 +1,177 @@
+#include "faults/sim/oracles/oracles.hpp"
+
+#include <algorithm>
+
+#include "faults/sim/cluster/rosters.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+Digest digest_of(const std::vector<Application::Answer>& answers) {
+  Writer out;
+  for (const Application::Answer& a : answers) {
+    out.u32(a.request->client.value).u64(a.request->number.value).u8(static_cast<std::uint8_t>(a.verdict));
+    for (const Bytes& result : a.results) out.blob(result);
+  }
+  return hash("outcomes", out.bytes());
+}
+
+}  // namespace
+
+void Oracles::violated(std::string property, std::string detail) {
+  violated_.insert(property);
+  if (!violation_) violation_ = Violation{std::move(property), std::move(detail)};
+}
+
+SequenceNumber Oracles::executed_by(ReplicaId id) const {
+  const auto last = executed_.find(id);
+  return last == executed_.end() ? SequenceNumber(0) : last->second;
+}
+
+bool Oracles::is_executed(SequenceNumber sequence) const {
+  return std::ranges::any_of(executed_, [&](const auto& entry) { return entry.second >= sequence; });
+}
+
+void Oracles::started(ReplicaId id, SequenceNumber executed) { executed_[id] = executed; }
+
+void Oracles::installed(ReplicaId id, SequenceNumber sequence) {
+  if (sequence <= executed_[id]) violated("integrity", text_of(id) + " went back to " + text_of(sequence));
+  executed_[id] = sequence;
+}
+
+void Oracles::agree(ReplicaId id, SequenceNumber sequence, const Digest& digest) {
+  const auto [held, is_new] = decided_.try_emplace(sequence, digest);
+  if (!is_new && held->second != digest) {
+    violated("agreement", text_of(id) + " disagrees with others on the batch of " + text_of(sequence));
+  }
+}
+
+void Oracles::kept(SequenceNumber sequence, const Digest& digest) {
+  if (kept_.try_emplace(sequence, digest).first->second != digest) decided_twice_.insert(sequence);
+}
+
+void Oracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+  SequenceNumber& last = executed_[id];
+  if (slot.sequence != last.next()) {
+    violated("integrity", text_of(id) + " executed " + text_of(slot.sequence) + " after " + text_of(last));
+  }
+  last = slot.sequence;
+  note_execution(id, slot, answers);
+}
+
+// The slot's transaction was complete, although the process died during it. Clients may get answers from this slot.
+void Oracles::replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+  note_execution(id, slot, answers);
+}
+
+void Oracles::note_execution(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+  agree(id, slot.sequence, slot.batch == nullptr ? kNullDigest : slot.batch->digest);
+  const auto [held, is_first] = results_.try_emplace(slot.sequence, digest_of(answers));
+  if (is_first) {
+    if (sees_all_) note_first_execution(slot, answers);
+  } else if (held->second != digest_of(answers)) {
+    violated("agreement", text_of(id) + " disagrees with others on the results of " + text_of(slot.sequence));
+  }
+}
+
+// Checks that a client signed each request (validity), and that each request number executes exactly once. Also checks
+// that no suite goes to two bookings, that no client writes with a lost lease or in a past epoch, and that no client
+// changes another client's booking.
+void Oracles::note_first_execution(const Committed& slot, const std::vector<Application::Answer>& answers) {
+  if (slot.batch != nullptr && slot.batch->time > now_) now_ = slot.batch->time;
+  occupancy_.at_time(now_);
+  fencing_.at_time(now_);
+  rights_.at_time(now_);
+  std::map<ClientId, std::size_t> listed;  // in this slot
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const Application::Answer& a = answers[i];
+    const ClientKey key{a.request->client, a.request->number};
+    const std::string what =
+        "client " + std::to_string(key.first.value) + "'s request " + std::to_string(key.second.value);
+    if (!submitted_.contains({key, a.request->digest})) {
+      violated("validity", what + " in " + text_of(slot.sequence) + " was signed by nobody");
+    }
+    if (a.verdict != SessionVerdict::fresh) continue;
+    const auto [held, is_new] = once_.try_emplace(key, Executed{{slot.sequence, i}, a.results});
+    if (!is_new) violated("exactly-once", what + " executed in " + text_of(held->second.place.sequence) + " and again");
+    const auto commands = decode_commands(a.request->body);
+    const bool is_operators = role_of(key.first) == ClientRole::operator_role;
+    for (std::size_t c = 0; commands && c < commands->size() && c < a.results.size(); ++c) {
+      const auto command = booking::decode_command((*commands)[c]);
+      const auto result = booking::decode_result(a.results[c]);
+      if (!command || !result) continue;
+      const auto* const voyage = std::get_if<booking::VoyageView>(&result->view);
+      if (voyage != nullptr && !is_operators) listed[key.first] += voyage->suites.size();
+      if (const auto twice = occupancy_.note(*command, *result)) {
+        violated("no-double-sale", "suite " + twice->suite.suite + " in " + text_of(slot.sequence));
+      }
+      if (const auto stale = fencing_.note(*command, *result)) {
+        violated("no-deposed-writer", *stale + ", in " + text_of(slot.sequence));
+      }
+      if (const auto wrong = rights_.note({key.first, role_of(key.first)}, *command, *result)) {
+        violated("rights", *wrong + ", in " + text_of(slot.sequence));
+      }
+    }
+  }
+  for (const auto& [client, suites] : listed) {
+    if (suites <= booking::kMaxSuitesPerVoyage) continue;
+    violated("bounded-work", "client " + std::to_string(client.value) + " had " + std::to_string(suites) +
+                                 " suites listed in " + text_of(slot.sequence));
+  }
+}
+
+void Oracles::ticked(ReplicaId id, const Replica& replica) {
+  const EngineStatus status = replica.status();
+  if (!replica.is_paused()) {  // a paused replica has not yet stored or announced what it knows
+    if (status.view < views_[id])
+      violated("views-grow", text_of(id) + " went back to view " + std::to_string(status.view.value));
+    views_[id] = status.view;
+  }
+  if (status.quarantined) violated("checkpoint-digests", text_of(id) + " is quarantined: " + status.waiting_for);
+  for (const Held& held : replica.held()) {
+    if (held.count <= held.bound) continue;
+    violated("bounded-memory", text_of(id) + " holds " + std::to_string(held.count) + " " + std::string(held.what));
+  }
+}
+
+void Oracles::submitted(const Request& request) {
+  submitted_.insert({{request.client, request.number}, request.digest});
+}
+
+void Oracles::has_read(ReplicaId, SequenceNumber sequence, const Request& request, const std::vector<Bytes>& results) {
+  if (results.size() == 1) reads_[{request.client, request.number}].emplace(sequence, results[0]);
+}
+
+// Checks linearizability, with the log as the witness. Each answer must match the log's order. A request that was sent
+// after another request was answered must come later in the log.
+void Oracles::answered(const Request& request, SequenceNumber sequence, ByteView result, std::size_t asked_after) {
+  note_answer(judge_answer(request, sequence, result, asked_after));
+}
+
+void Oracles::note_answer(const Place& place) {
+  latest_answered_.push_back(latest_answered_.empty() ? place : std::max(place, latest_answered_.back()));
+}
+
+Oracles::Place Oracles::judge_answer(const Request& request, SequenceNumber sequence, ByteView result,
+                                     std::size_t asked_after) {
+  const std::string what =
+      "client " + std::to_string(request.client.value) + "'s request " + std::to_string(request.number.value);
+  const auto executed = once_.find({request.client, request.number});
+  const auto read = reads_.find({request.client, request.number});
+  const bool is_read = read != reads_.end() && read->second.contains({sequence, Bytes(result.begin(), result.end())});
+  // A read is ordered after all requests in the slots that it saw.
+  Place place{sequence, is_read ? SIZE_MAX : 0};
+  if (!is_read && (executed == once_.end() || executed->second.place.sequence != sequence ||
+                   executed->second.results.size() != 1 || !std::ranges::equal(executed->second.results[0], result))) {
+    violated("linearizability", what + " got an answer that no correct replica produced");
+  } else {
+    if (!is_read) place = executed->second.place;
+    if (asked_after > 0 && place < latest_answered_[asked_after - 1]) {
+      violated("linearizability", what + " was sent after an answer, but is ordered before it in " + text_of(sequence));
+    }
+  }
+  return place;
+}
+
+}  // namespace breakwater::sim

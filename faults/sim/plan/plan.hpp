@@ -1,0 +1,66 @@
+// The plan of one simulated world. It is fixed before the run, so that the run can be repeated and shrunk.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "faults/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+struct PlannedCommand {
+  std::uint64_t at_ms;
+  std::uint32_t client;
+  booking::Command command;
+  std::string text = {};  // sent instead, for a service other than the bookings
+};
+
+// What happens at the first border of a group of four with one liar. A set has a bit for each correct founder.
+struct BorderSchedule {
+  std::uint32_t liar = 0;
+  std::uint32_t gets_commits = 0;   // of the last slot; the others do not get the decided slot either
+  std::uint32_t hears_liar = 0;     // its end vote
+  std::uint32_t is_heard = 0;       // whose end vote and farewell reach the other correct members
+  std::optional<FaultEvent> crash;  // applied when the last slot is proposed
+};
+
+struct Plan {
+  ClusterOptions options;
+  std::vector<FaultEvent> faults;        // in order of time
+  std::vector<PlannedCommand> commands;  // in order of time
+  std::uint64_t faults_end_ms = 0;       // then everything heals, and liveness is judged
+  // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
+  bool is_beyond_budget = false;
+  std::optional<BorderSchedule> border;
+};
+
+// - mixed: a swarm. Each seed picks its own faults and liars, from calm to brutal.
+// - calm: no faults and no liars.
+// - brutal: every kind of fault at once.
+// - colluders: f+1 liars work together, more than a PBFT group tolerates. One mixed seed in sixteen does this too.
+// - twins: one replica runs twice under one key (Twins, Bano et al. 2020). Seeds 1 to 16,384 enumerate all two-sided
+//   partitions of four views, for each of four replicas. Later seeds are random.
+// - costly: processor time and memory can run out, and a liar searches for the costliest attack.
+// - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
+// - border: a member of four is exchanged. Seeds 1 to 16,384 enumerate all BorderSchedules. Later seeds repeat them
+// with
+//   other delays.
+enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, border };
+std::optional<Profile> profile_named(std::string_view name);
+
+struct PlanOptions {
+  Engines engine = Engines::pbft;
+  std::uint32_t replicas = 4;  // 0: by seed; 4, 5, 7 or 10, under Raft 3, 4, 5 or 7
+  std::uint32_t commands = 100;
+  Profile profile = Profile::mixed;
+  // If set, these liars replace those that the seed would pick. The engine must know their strategies.
+  std::map<std::uint32_t, std::string> byzantine;
+  OwnService own_service = {};
+};
+
+// A seed gives the same plan on every machine. At most f replicas lie or lose their disk, unless the plan has
+// is_beyond_budget set.
+Plan make_plan(std::uint64_t seed, const PlanOptions& options);
+
+}  // namespace breakwater::sim

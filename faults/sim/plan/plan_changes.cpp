@@ -1,0 +1,125 @@
+#include "faults/sim/plan/plan_changes.hpp"
+
+#include "pbft/messages.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+constexpr std::uint32_t kSpareHosts = 4;
+constexpr std::uint64_t kShortRetention = 50;   // slots; more than any window
+constexpr std::uint64_t kBorderPhaseMs = 2500;  // long enough for a view change
+constexpr std::uint64_t kCrashSteps = 5;        // prepare, commit, the last checkpoint, the move, the keys
+constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
+
+// A change takes some round trips. These faults come at about the time of its border.
+void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
+  constexpr FaultKind kKinds[] = {FaultKind::crash_at_commit, FaultKind::crash_at_send, FaultKind::sync_error,
+                                  FaultKind::disk_full,       FaultKind::isolate,       FaultKind::split,
+                                  FaultKind::kill_all};
+  const FaultKind kind = kKinds[random.below(std::size(kKinds))];
+  const std::uint64_t at_ms = change_ms + random.below(100 + 15 * plan.options.max_delay_ms);
+  const auto place = static_cast<std::uint32_t>(random.below(plan.options.hosts()));
+  plan.faults.push_back({at_ms, kind, place, 0, kind == FaultKind::split ? random.next() : random.below(8)});
+  const bool cuts = kind == FaultKind::isolate || kind == FaultKind::split;
+  const FaultKind end = cuts                           ? FaultKind::heal
+                        : kind == FaultKind::disk_full ? FaultKind::disk_room
+                                                       : FaultKind::restart;
+  plan.faults.push_back({at_ms + random.between(200, 4000), end, place, 0, 0});
+}
+
+}  // namespace
+
+void plan_changes(Plan& plan, std::uint64_t phase_ms) {
+  ClusterOptions& o = plan.options;
+  Random random(o.seed * 104729 + 3);
+  o.may_change = o.lies_about_chain = true;
+  o.spare_hosts = kSpareHosts;
+  if (random.percent(40)) o.far_behind = 8;
+  // Then a newcomer cannot get the first slots. An audit would miss them too, so these seeds are not audited ones.
+  if (o.seed % 4 == 2) o.archive_retention = kShortRetention;
+  const auto spare = [&] { return o.replicas + static_cast<std::uint32_t>(random.below(kSpareHosts)); };
+  const auto founder = [&] { return static_cast<std::uint32_t>(random.below(o.replicas)); };
+  const bool is_calm = plan.faults.empty();
+  if (!o.byzantine.empty() && random.percent(60)) {
+    const std::string strategy = o.byzantine.begin()->second;
+    o.byzantine[spare()] = strategy;
+  }
+  for (FaultEvent& fault : plan.faults) {
+    if (fault.kind != FaultKind::disk_full && fault.kind != FaultKind::disk_room && random.percent(20))
+      fault.place = spare();
+  }
+  const auto add = [&](std::uint64_t at_ms, FaultKind kind) {
+    plan.faults.push_back({at_ms, kind, 0, static_cast<std::uint32_t>(random.below(2)), random.next()});
+  };
+  for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
+    const std::uint64_t at_ms = random.below(phase_ms);
+    add(at_ms, FaultKind::change_group);
+    if (random.percent(25)) add(at_ms + random.below(500), FaultKind::change_group);
+    if (random.percent(30)) add(at_ms + random.below(500), FaultKind::change_client);
+    if (random.percent(40)) add(at_ms + random.below(3000), FaultKind::leak_keys);
+    if (is_calm) continue;
+    if (random.percent(25)) plan.faults.push_back({random.below(at_ms + 500), FaultKind::wipe_disk, founder(), 0, 0});
+    while (random.percent(60)) aim_at_change(plan, random, at_ms);
+  }
+  while (random.percent(50)) add(random.below(phase_ms), FaultKind::change_client);
+}
+
+void plan_border(Plan& plan) {
+  ClusterOptions& o = plan.options;
+  std::uint64_t index = o.seed - 1;
+  const auto digit = [&](std::uint64_t base) {
+    return static_cast<std::uint32_t>(std::exchange(index, index / base) % base);
+  };
+  BorderSchedule& schedule = plan.border.emplace();
+  schedule.liar = digit(2) == 0 ? 0 : 3;  // the primary, or a backup
+  const std::uint32_t first_correct = schedule.liar == 0 ? 1 : 0;
+  schedule.gets_commits = digit(8) << first_correct;
+  schedule.hears_liar = digit(8) << first_correct;
+  schedule.is_heard = digit(8) << first_correct;
+  if (const std::uint32_t crash = digit(1 + 3 * kCrashSteps); crash > 0) {
+    schedule.crash = FaultEvent{0, FaultKind::crash_at_commit, first_correct + (crash - 1) % 3, 0, (crash - 1) / 3};
+  }
+  o.may_change = true;
+  o.spare_hosts = 1;
+  o.real_crypto = false;
+  o.byzantine[schedule.liar] = "silent:from=1000000000";  // it lies only by what the schedule holds back
+  plan.faults.push_back({kBorderPhaseMs / 2, FaultKind::restart, 0, 0, 0});
+  plan.faults.push_back({kBorderPhaseMs / 2, FaultKind::leak_keys, 0, 0, 0});
+  plan.faults_end_ms = kBorderPhaseMs;
+}
+
+void stage_border(Cluster& world, const BorderSchedule& schedule) {
+  world.change({.add = {kNewcomer}, .remove = {kLeaver}});
+  world.filter([&world, schedule, last = std::optional<SequenceNumber>()](ReplicaId from, ReplicaId to,
+                                                                          const Message& m) mutable {
+    const auto has = [](std::uint32_t set, ReplicaId id) { return (set >> id.value & 1) != 0; };
+    const auto* const proposal = dynamic_cast<const pbft::PrePrepare*>(&m);
+    if (!last && proposal != nullptr && may_end_configuration(proposal->batch)) {
+      last = proposal->sequence();
+      if (schedule.crash) world.apply(*schedule.crash);
+    }
+    if (!last || to.value == schedule.liar || to.value == kNewcomer) return true;
+    if (chain_body<EndVote>(m) != nullptr || chain_body<ChainAnswer>(m) != nullptr) {
+      return from.value == schedule.liar ? has(schedule.hears_liar, to) : has(schedule.is_heard, from);
+    }
+    const auto* const commit = dynamic_cast<const pbft::Commit*>(&m);
+    const auto* const decided = dynamic_cast<const pbft::DecidedSlot*>(&m);
+    const bool decides = (commit != nullptr && commit->sequence() == last) ||
+                         (decided != nullptr && decided->commits.statement.sequence == last);
+    return !decides || has(schedule.gets_commits, to);
+  });
+}
+
+std::string describe(const BorderSchedule& schedule) {
+  const auto list = [](std::uint32_t set) {
+    std::string ids;
+    for (std::uint32_t id = 0; id < kNewcomer; ++id) ids += (set >> id & 1) != 0 ? " " + std::to_string(id) : "";
+    return ids.empty() ? " nobody" : ids;
+  };
+  return "at the border: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" +
+         list(schedule.hears_liar) + "; heard are" + list(schedule.is_heard) +
+         (schedule.crash ? "; then " + describe(*schedule.crash) : "");
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,32 @@
+// Runs many seeds in worker processes on all processors. An outcome depends on its seed, never on the number of
+// workers.
+#pragma once
+
+#include <expected>
+#include <functional>
+
+#include "faults/sim/run.hpp"
+
+namespace breakwater::sim {
+
+struct FailedSeed {
+  std::uint64_t seed;
+  std::string property;
+  std::string detail;
+};
+
+struct Totals {
+  std::uint64_t seeds = 0, commands = 0, slots = 0, simulated_ms = 0;
+  std::vector<FailedSeed> failures;  // by seed
+  FaultCounts faults;
+  std::uint64_t trace_hash = 0;  // covers all seeds; does not depend on the number of processes
+};
+
+// Runs the seeds first..last in `jobs` processes. If a process dies, its seed gets the violation "crash" and another
+// process continues. With `stop_at_first`, nothing starts after a violation. Calls `progress` often.
+// The caller has called crypto_start(). The error says which limit of the machine to raise.
+std::expected<Totals, std::string> run_seeds(std::uint64_t first, std::uint64_t last, const PlanOptions& options,
+                                             std::uint32_t jobs, bool stop_at_first,
+                                             const std::function<void(const Totals&)>& progress);
+
+}  // namespace breakwater::sim

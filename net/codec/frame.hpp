@@ -1,0 +1,94 @@
+// Code that the wire schemas share: verifying an untrusted frame, finishing our own frames, and converting the types of
+// net/codec/schema/common.fbs. Internal to net/. The generated types are only declared here.
+#pragma once
+
+#include <flatbuffers/flatbuffers.h>
+#include <algorithm>
+
+#include <expected>
+#include <functional>
+
+#include "crypto/statement.hpp"
+#include "core/reject_reason.hpp"
+#include "core/request.hpp"
+
+namespace breakwater::wire {
+
+struct Digest32;
+struct Signature64;
+struct Signatory;
+struct SignedStatement;
+struct Request;
+
+// Increase this whenever a schema changes. A frame with a different number is refused as `unexpected_message`.
+inline constexpr std::uint16_t kProtocol = 10;
+
+// The largest frames that a decoder accepts, even if the transport allows more.
+inline constexpr std::size_t kMaxReplicaFrameBytes = 16 * 1024 * 1024;
+inline constexpr std::size_t kMaxClientFrameBytes = 512 * 1024;
+inline constexpr std::size_t kMaxAnswerFrameBytes = 16 * 1024 * 1024;
+
+// A frame that is aligned for the widest number in the schemas, because generated accessors read in place. The ZeroMQ
+// transport delivers aligned bytes, so only other callers need a copy. `frame` must outlive this object.
+class AlignedFrame {
+ public:
+  explicit AlignedFrame(ByteView frame);
+  ByteView bytes() const { return bytes_; }
+
+ private:
+  std::vector<std::uint64_t> copy_;
+  ByteView bytes_;
+};
+
+// The envelope of `frame`, verified as a whole before any of its fields is read. Valid as long as `frame`.
+template <class Envelope>
+std::expected<const Envelope*, RejectReason> open_envelope(const AlignedFrame& frame, const char* identifier,
+                                                           std::uint32_t max_tables) {
+  flatbuffers::Verifier::Options options;
+  options.max_depth = 8;
+  // Each table takes some bytes, unless a liar refers to one table many times.
+  options.max_tables = static_cast<std::uint32_t>(std::min<std::size_t>(max_tables, frame.bytes().size() / 4));
+  flatbuffers::Verifier verifier(frame.bytes().data(), frame.bytes().size(), options);
+  if (!verifier.VerifyBuffer<Envelope>(identifier)) return std::unexpected(RejectReason::malformed);
+  const auto* envelope = flatbuffers::GetRoot<Envelope>(frame.bytes().data());
+  if (envelope->protocol() != kProtocol) return std::unexpected(RejectReason::unexpected_message);
+  return envelope;
+}
+
+// The finished buffer of `builder`.
+Bytes take_frame(const flatbuffers::FlatBufferBuilder& builder);
+
+// The bytes (as a view into the frame) or the size of a vector that may be absent.
+ByteView view_of(const flatbuffers::Vector<std::uint8_t>* bytes);
+template <class T>
+std::size_t size_of(const flatbuffers::Vector<T>* vector) {
+  return vector == nullptr ? 0 : vector->size();
+}
+flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> put_bytes(flatbuffers::FlatBufferBuilder& builder,
+                                                                 ByteView bytes);
+
+// Element `i` of a vector of structs, which the verifier checks for its bounds but not for its alignment.
+template <class Struct>
+Struct element(const flatbuffers::Vector<const Struct*>& vector, std::size_t i) {
+  Struct out;
+  std::memcpy(static_cast<void*>(&out), vector.Data() + i * sizeof(Struct), sizeof(Struct));
+  return out;
+}
+
+Digest32 to_wire(const Digest& digest);
+Signature64 to_wire(const Signature& signature);
+Signatory to_wire(const breakwater::Signatory& signatory);
+SignedStatement to_wire(const breakwater::SignedStatement& signed_statement);
+flatbuffers::Offset<Request> to_wire(flatbuffers::FlatBufferBuilder& builder, const breakwater::Request& request);
+
+Digest from_wire(const Digest32& digest);
+Signature from_wire(const Signature64& signature);
+// `malformed` for a role or a kind that does not exist.
+std::expected<breakwater::Signatory, RejectReason> from_wire(const Signatory& signatory);
+std::expected<breakwater::SignedStatement, RejectReason> from_wire(const SignedStatement& signed_statement);
+// Recomputes the digest. A body that is not a canonical list of commands is `malformed`.
+// `refuses`, if given, can reject the request before any work is spent on its body.
+using Refuses = std::function<std::optional<RejectReason>(const RequestHead&)>;
+std::expected<RequestPtr, RejectReason> from_wire(const Request& request, const Refuses& refuses = nullptr);
+
+}  // namespace breakwater::wire

@@ -1,0 +1,46 @@
+// Echoes and notices. Their sender may be anybody.
+#include "net/codec/codec.hpp"
+#include "net/codec/frame.hpp"
+#include "net/codec/schema/hint_generated.h"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::size_t kMostBytes = 128;
+
+template <class T>
+Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, flatbuffers::Offset<T> message) {
+  wire::hint::FinishEnvelopeBuffer(builder,
+                                   wire::hint::CreateEnvelope(builder, wire::kProtocol, kind, message.Union()));
+  return wire::take_frame(builder);
+}
+
+}  // namespace
+
+Bytes encode_frame(const Echo& echo) {
+  flatbuffers::FlatBufferBuilder builder(kMostBytes);
+  return seal(builder, wire::hint::Message::Echo, wire::hint::CreateEcho(builder, echo.sent, echo.is_answer));
+}
+
+Bytes encode_frame(const Notice& notice) {
+  flatbuffers::FlatBufferBuilder builder(kMostBytes);
+  const wire::Digest32 print = wire::to_wire(notice.print);
+  return seal(builder, wire::hint::Message::Notice, wire::hint::CreateNotice(builder, notice.number.value, &print));
+}
+
+std::optional<Hint> decode_hint_frame(ByteView frame) {
+  constexpr std::size_t kWithIdentifier = 8;
+  if (frame.size() < kWithIdentifier || frame.size() > kMostBytes ||
+      !wire::hint::EnvelopeBufferHasIdentifier(frame.data()))
+    return std::nullopt;
+  const wire::AlignedFrame aligned(frame);
+  const auto in = wire::open_envelope<wire::hint::Envelope>(aligned, wire::hint::EnvelopeIdentifier(), 2);
+  if (!in) return std::nullopt;
+  if (const auto* echo = (*in)->message_as_Echo()) return Echo{echo->sent(), echo->is_answer()};
+  const auto* notice = (*in)->message_as_Notice();
+  if (notice == nullptr) return std::nullopt;
+  return Notice{RequestNumber(notice->number()), wire::from_wire(*notice->print())};
+}
+
+}  // namespace breakwater

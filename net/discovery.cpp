@@ -1,0 +1,51 @@
+#include "net/discovery.hpp"
+
+#include "crypto/digest.hpp"
+#include "net/codec/codec.hpp"
+
+namespace breakwater {
+
+CurveKeyPair guest_keys(const Digest& group) {
+  const CurveSecretKey secret{hash("guest", group.view()).bytes};
+  return {curve_public_key(secret), secret};
+}
+
+std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration) {
+  std::map<ReplicaId, ClientTransportConfig::Server> servers;
+  for (const auto& [id, member] : configuration.replicas) {
+    if (!member.is_vacant()) servers[id] = {tcp_endpoint(member.host, member.client_port), member.curve_key};
+  }
+  return servers;
+}
+
+Inquiry::Inquiry(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io)
+    : question_(encode_chain_frame(ChainQuestion{chain.latest().name})) {
+  constexpr int kQuestionsQueued = 16;
+  const Configuration& latest = chain.latest().configuration;
+  ClientTransportConfig config{std::move(io), guest_keys(chain.group()), servers_of(latest), limits,
+                               latest.quorums().weak - 1};
+  config.limits.high_water_mark = kQuestionsQueued;
+  for (auto& [id, server] : config.servers) {
+    if (whom == Asks::anybody) server.key = config.keys.public_key;
+    asked_.push_back(id);
+  }
+  transport_ = ClientTransport::open(std::move(config)).value_or(nullptr);
+}
+
+void Inquiry::poll(Clock::time_point now, std::chrono::milliseconds timeout,
+                   const std::function<void(ReplicaId, const ChainAnswer&)>& on_answer) {
+  constexpr std::chrono::milliseconds kBetweenQuestions{250};
+  if (transport_ == nullptr) return;
+  if (now >= next_question_) {
+    for (const ReplicaId id : asked_) transport_->send(id, question_);
+    next_question_ = now + kBetweenQuestions;
+  }
+  std::set<ReplicaId> heard;  // one answer each, so that a liar cannot keep the caller checking signatures
+  transport_->poll(timeout, [&](ReplicaId from, ByteView frame) {
+    if (!heard.insert(from).second) return;
+    const auto body = decode_chain_frame(frame);
+    if (const auto* answer = body ? std::get_if<ChainAnswer>(&*body) : nullptr) on_answer(from, *answer);
+  });
+}
+
+}  // namespace breakwater

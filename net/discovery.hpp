@@ -1,0 +1,40 @@
+// Asks for the chain as a guest. Each configuration has new keys, so somebody who missed a border can connect to
+// nobody.
+#pragma once
+
+#include "replica/reconfig/messages.hpp"
+#include "net/transport/transport.hpp"
+
+namespace breakwater {
+
+// Everybody who knows the group's id knows these keys. They allow nothing but to ask for the chain.
+CurveKeyPair guest_keys(const Digest& group);
+
+// The clients' doors of a configuration's members, by the keys that it names.
+std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration);
+
+// One thread.
+class Inquiry {
+ public:
+  using Clock = std::chrono::steady_clock;
+  // Who cannot reach a quorum for this long may have missed a border.
+  static constexpr std::chrono::milliseconds kAfter{200};
+
+  // `anybody` at the members' addresses may answer, because borders prove themselves. `members` answer only while they
+  // have the keys of that configuration.
+  enum class Asks : std::uint8_t { anybody, members };
+  Inquiry(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io = nullptr);
+
+  // Repeats the question if that is due, and hands over the answers that come within `timeout`. It asks about the
+  // latest configuration that the chain had at the beginning.
+  void poll(Clock::time_point now, std::chrono::milliseconds timeout,
+            const std::function<void(ReplicaId, const ChainAnswer&)>& on_answer);
+
+ private:
+  Bytes question_;
+  std::vector<ReplicaId> asked_;
+  std::unique_ptr<ClientTransport> transport_;  // null if it could not be opened; the owner tries again later
+  Clock::time_point next_question_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,49 @@
+#include "net/transport/admission_token.hpp"
+
+#include <algorithm>
+
+namespace breakwater {
+
+namespace {
+
+// One half of the transient key is in the nonce, and the other half in the box.
+constexpr std::size_t kHalf = CurvePublicKey::kSize / 2;
+
+ByteView text_for(const CurvePublicKey& transient) { return transient.view().last(kHalf); }
+
+BoxKey::Nonce nonce_for(const CurvePublicKey& transient) {
+  const Bytes bytes = Writer().raw(as_bytes("KNOCK---")).raw(transient.view().first(kHalf)).take();
+  return BoxKey::Nonce::from(bytes).value_or(BoxKey::Nonce{});
+}
+
+}  // namespace
+
+Bytes knock_bytes(const CurveKeyPair& client, const CurvePublicKey& server, const CurvePublicKey& transient) {
+  const std::optional<BoxKey> shared = BoxKey::between(server, client.secret_key);
+  if (!shared) return {};
+  return Writer().fixed(client.public_key).raw(shared->seal(nonce_for(transient), text_for(transient))).take();
+}
+
+Knock read_knock(ByteView bytes, const CurvePublicKey& transient) {
+  Reader in(bytes);
+  const CurvePublicKey client = CurvePublicKey::from(in.raw(CurvePublicKey::kSize)).value_or(CurvePublicKey{});
+  const ByteView box = in.raw(BoxKey::kTagBytes + kHalf);
+  return {client, transient, Bytes(box.begin(), box.end())};
+}
+
+bool KnockChecker::takes(const Knock& knock, const CurveSecretKey& server, Clock::time_point now) {
+  const auto [entry, is_new] = knockers_.try_emplace(knock.client);
+  auto& [shared, next_knock] = entry->second;
+  if (is_new) shared = BoxKey::between(knock.client, server);
+  if (!shared || now < next_knock) return false;
+  const std::optional<Bytes> text = shared->open(nonce_for(knock.transient), knock.box);
+  if (!text || !std::ranges::equal(*text, text_for(knock.transient))) return false;
+  next_knock = now + std::chrono::seconds(1);
+  return true;
+}
+
+void KnockChecker::has_come_in(const CurvePublicKey& client) {
+  if (const auto found = knockers_.find(client); found != knockers_.end()) found->second.next_knock = {};
+}
+
+}  // namespace breakwater

@@ -1,0 +1,90 @@
+#include "net/transport/connection_table.hpp"
+
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
+
+namespace breakwater {
+
+namespace {
+constexpr std::size_t kStrangersAlwaysKept = 64;
+bool bounds_connections_of_a_key() { return !mutant(Mutant::connections_unbounded); }
+}  // namespace
+
+std::optional<Connections::Id> Connections::came(Id id, const std::string& address, bool is_from_familiar) {
+  left(id);
+  add(id, Address(address, is_from_familiar));
+  // A member that missed a border comes as a guest. So on a full port, strangers lose most of their room first.
+  const bool is_full = holders_.size() > room_.all;
+  if (strangers_ > room_.strangers || (is_full && strangers_ > kStrangersAlwaysKept)) {
+    const auto is_unfamiliar = [](const Holder& holder) { return is_stranger(holder) && !is_familiar(holder); };
+    return drop_oldest_of(greediest(2 * familiar_ > strangers_ ? is_familiar : +is_unfamiliar));
+  }
+  if (!is_full) return std::nullopt;
+  for (const Holder& first : {Holder(kGuests), Holder(Retired())}) {
+    if (const auto held = held_.find(first); held != held_.end()) return drop_oldest_of(held);
+  }
+  return drop_oldest_of(greediest([](const Holder&) { return true; }));
+}
+
+std::optional<Connections::Id> Connections::belongs_to(Id id, std::uint32_t owner) {
+  left(id);
+  add(id, owner);
+  const auto held = held_.find(owner);
+  const std::size_t most = owner == kGuests ? room_.of_guests : is_learner(owner) ? room_.of_learner : room_.of_one;
+  if (held->second.size() <= most || !bounds_connections_of_a_key()) return std::nullopt;
+  return drop_oldest_of(held);
+}
+
+void Connections::retire(Id id) {
+  left(id);
+  add(id, Retired());
+}
+
+void Connections::left(Id id) {
+  const auto known = holders_.extract(id);
+  if (!known) return;
+  const auto held = held_.find(known.mapped());
+  held->second.erase(id);
+  if (held->second.empty()) held_.erase(held);
+  strangers_ -= is_stranger(known.mapped());
+  familiar_ -= is_familiar(known.mapped());
+}
+
+void Connections::no_longer_familiar(const std::string& address) {
+  const auto held = held_.find(Address(address, true));
+  if (held == held_.end()) return;
+  for (const Id id : std::set(held->second)) {
+    left(id);
+    add(id, Address(address, false));
+  }
+}
+
+void Connections::add(Id id, const Holder& holder) {
+  held_[holder].insert(id);
+  holders_.emplace(id, holder);
+  strangers_ += is_stranger(holder);
+  familiar_ += is_familiar(holder);
+}
+
+Connections::Id Connections::drop_oldest_of(Held::const_iterator holder) {
+  const Id oldest = *holder->second.begin();
+  left(oldest);
+  return oldest;
+}
+
+// In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
+// addresses cannot keep a newcomer out by staying.
+Connections::Held::const_iterator Connections::greediest(bool (*is_among)(const Holder&)) const {
+  auto most = held_.end();
+  for (auto it = held_.begin(); it != held_.end(); ++it) {
+    if (!is_among(it->first)) continue;
+    const bool has_more = most == held_.end() || it->second.size() > most->second.size();
+    const bool is_older =
+        !has_more && it->second.size() == most->second.size() && *it->second.begin() < *most->second.begin();
+    if (has_more || is_older) most = it;
+  }
+  BW_ASSERT(most != held_.end());
+  return most;
+}
+
+}  // namespace breakwater

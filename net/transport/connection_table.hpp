@@ -1,0 +1,58 @@
+// Which connections a port keeps when more come than it has room for.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+
+#include "core/admission/shares.hpp"
+
+namespace breakwater {
+
+// The newest connection stays, and the owner with the most connections loses its oldest. So a client or replica that
+// returns after a crash always gets in, even while its old connections look alive. An owner that keeps opening
+// connections cuts off only itself. Until its handshake is done, a connection belongs to a stranger and counts against
+// its source address. Half of the strangers' room is kept for familiar addresses, so that a flood from elsewhere cannot
+// end a member's handshake. When the port is full, all but a few strangers go first, then guests, and then
+// retired connections. Uses no sockets and no clock. One thread.
+class Connections {
+ public:
+  using Id = std::uint64_t;                                    // rises with each connection
+  static constexpr std::uint32_t kGuests = 0xFFFF'FFFF;        // the owner of all guests' connections
+  static constexpr std::uint32_t kFirstLearner = 0xFFFF'0000;  // the owners up to kGuests are members or newcomers
+  static bool is_learner(std::uint32_t owner) { return owner >= kFirstLearner && owner != kGuests; }
+  explicit Connections(ConnectionRoom room) : room_(room) {}
+
+  // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.
+  std::optional<Id> came(Id id, const std::string& address, bool is_from_familiar = false);
+  std::optional<Id> belongs_to(Id id, std::uint32_t owner);
+  // The connection is about to be closed. It still takes room, but no longer counts against its owner.
+  void retire(Id id);
+  void left(Id id);
+  // The strangers of this address lose the room of the familiar ones.
+  void no_longer_familiar(const std::string& address);
+
+  std::size_t size() const { return holders_.size(); }
+  std::size_t strangers() const { return strangers_; }
+
+ private:
+  using Retired = std::monostate;
+  using Address = std::pair<std::string, bool>;  // of strangers, and whether it is familiar
+  using Holder = std::variant<Address, std::uint32_t, Retired>;
+  using Held = std::map<Holder, std::set<Id>>;
+  static bool is_stranger(const Holder& holder) { return holder.index() == 0; }
+  static bool is_familiar(const Holder& holder) { return is_stranger(holder) && std::get<Address>(holder).second; }
+  void add(Id id, const Holder& holder);
+  Id drop_oldest_of(Held::const_iterator holder);
+  Held::const_iterator greediest(bool (*is_among)(const Holder&)) const;
+
+  const ConnectionRoom room_;
+  Held held_;
+  std::map<Id, Holder> holders_;
+  std::size_t strangers_ = 0, familiar_ = 0;  // the familiar ones are among the strangers
+};
+
+}  // namespace breakwater

@@ -1,0 +1,149 @@
+// A listening port. It admits connections, reads their messages, and decides which to close. Internal to net/.
+#pragma once
+
+#include "net/transport/channel.hpp"
+#include "net/transport/listener_backlog.hpp"
+#include "net/transport/handshake_queue.hpp"
+#include "net/transport/read_rate_limiter.hpp"
+#include "net/transport/tcp_connection.hpp"
+#include "net/transport/stream_socket.hpp"
+
+namespace breakwater {
+
+// One thread. The constructor throws zmq::error_t; `context`, `keys` and `counters` must outlive it.
+class Door {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Id = Connections::Id;                                // never used twice
+  using Admitted = std::map<CurvePublicKey, std::uint32_t>;  // the owner of each key
+  struct Rules {
+    Admitted admitted;
+    ConnectionRoom room;
+    std::size_t most_bytes;  // per message
+    bool has_pace;           // an owner that sends too fast has to wait, even if its frames are useful
+    StreamSocket::Options socket;
+    const CurveKeyPair* guest = nullptr;  // see Channel::of_server; it must outlive the door
+    bool renews = false;  // when the door takes new keys, its owners may prove them and keep their connections
+  };
+  Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
+       TransportCounters& counters);
+
+  StreamSocket& socket() { return socket_; }
+  // Replaces the admitted keys, and retires the connections that lose their right: they deliver and take nothing more,
+  // and are closed after kLastWords. `has_new_keys` says that the door's own `keys` have just changed.
+  void admit(Admitted admitted, bool has_new_keys);
+  // Names addresses from which admitted keys are likely to come. The door also remembers where each key came from.
+  void expect_from(std::multiset<std::string> addresses);
+  // Frees the door's address. All its connections are retired, because ZeroMQ cannot keep them without their listener.
+  void stop_listening();
+  // The connections that send() can use.
+  std::vector<Id> open_connections() const;
+
+  struct Arrival {
+    Id connection;
+    std::uint32_t owner;
+    ByteView message;  // valid until the next receive()
+  };
+  // Returns the next message. It reads at most `pieces` pieces, and subtracts the number that it read.
+  std::optional<Arrival> receive(std::size_t& pieces);
+  // Runs a few handshake steps, and closes the connections that take too much time or memory.
+  void tend(Clock::time_point now);
+  // The time at which receive() or tend() next has work, if nothing more arrives.
+  Clock::time_point due() const;
+  // Reports that `owner` sent a useless frame. A long one counts as several. Guests never wait for each other's waste.
+  void wasted(std::uint32_t owner, std::size_t bytes = 0) {
+    if (owner != Connections::kGuests) pace_.wasted(owner, 1 + bytes / kLeastReadBytes);
+  }
+  bool has_to_wait(std::uint32_t owner) const { return pace_.has_to_wait(owner); }
+
+  // Null when the connection is gone or retired.
+  const Receiver* receiver_at(Id id) const;
+  // Returns false if the connection is gone, retired or at its high-water mark.
+  bool send(Id id, ByteView message);
+
+ private:
+  // The knocks of an address count as one more address, however many keys they name: they may all be repeated ones.
+  // An address has at most 16 bytes, so the two kinds never meet.
+  static std::string knocks_from(const std::string& address) { return "the knocks that came from " + address; }
+  struct Connection {
+    StreamSocket::Route route;
+    TcpConnection tcp;
+    std::string address, whole_address;
+    Channel channel;
+    Clock::time_point until;  // the end of a connection that is retired or has no owner
+    std::optional<std::uint32_t> owner = {};
+    bool waits = false;           // reading from it is paused
+    std::size_t short_reads = 0;  // since its last message
+    int handshake_reads = 0;
+    bool is_retired = false;
+    std::size_t bytes_since_offer = 0;        // what its owner sent before it heard of the new keys is skipped
+    std::shared_ptr<Receiver> receiver = {};  // its owner's, or a guest's own
+    Clock::time_point next_message = {};      // of a guest
+    int early_messages = 0;
+    Clock::duration handshake_delay = {};  // that its steps have caused
+
+    std::optional<std::uint32_t> knocker = {};  // the owner whose knock it brought
+
+    bool is_guest() const { return owner == Connections::kGuests; }
+    bool is_in_use() const { return owner && !is_retired; }
+    HandshakeQueue::Lane lane() const { return {source(), channel.has_answered_hello()}; }
+    std::string source() const { return knocker ? knocks_from(address) : address; }
+  };
+  // A limit on the listener would also fix the largest TCP window, and so slow distant peers.
+  bool buffers_grow() const { return rules_.socket.kernel_buffer < 0; }
+  std::string source_of_last_piece();
+  void on_piece(const StreamSocket::Piece& piece);
+  void look_for_renewal(Id id, Connection& connection, ByteView bytes);
+  void accept(StreamSocket::Route route);
+  void limit_stranger(Id id, const TcpConnection& tcp);
+  bool takes_knock(Id id, Connection& connection);
+  void queue_step(Id id, Connection& connection);
+  HandshakeQueue& queue_of(const Connection& connection) { return connection.knocker ? knocked_ : handshakes_; }
+  void take_steps(HandshakeQueue& queue, Clock::time_point now);
+  void shake_hands(Id id);
+  void let_in(Id id, Connection& connection, std::uint32_t owner);
+  void remember_address(std::uint32_t owner, const std::string& address);
+  void no_longer_familiar(const std::string& address);
+  void let_guest_in(Connection& connection);
+  bool is_early(Connection& guest);
+  void retire(Id id, Connection& connection);
+  void pace_newcomers();
+  void keep_pace(Connection& connection);
+  void bound_memory();
+  void displace(std::optional<Id> id);
+  void end(Id id);
+  void shut_down_ended(Clock::time_point now);
+
+  const CurveKeyPair& keys_;
+  const std::chrono::milliseconds handshake_time_;
+  Rules rules_;
+  TransportCounters& counters_;
+  StreamSocket socket_;
+  std::map<Id, Connection> by_id_;
+  std::map<StreamSocket::Route, Id> ids_;
+  // Connections that we have ended, until ZeroMQ reports their end too. We shut them down after reading the round's
+  // input. By then we know which were already gone, so we leave a new connection with a reused descriptor alone.
+  std::map<StreamSocket::Route, TcpConnection> to_shut_down_;
+  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // with the time of the shutdown
+  std::multimap<Clock::time_point, HeldSocket> held_;           // the connections of an earlier address, by their end
+  Id last_id_ = 0;
+  std::size_t other_pieces_ = 0;  // pieces that did not come from an admitted owner
+  DoorBacklog backlog_;
+  std::set<std::string> kept_waiting_, spared_;     // addresses
+  std::map<std::uint32_t, std::string> came_from_;  // by owner
+  std::multiset<std::string> expected_;
+  std::multiset<std::string> familiar_;  // those addresses, and the expected ones
+  std::optional<Id> reading_;            // its channel may hold whole messages
+  Bytes room_;                           // the buffer for the current message
+  Connections connections_;
+  HandshakeQueue handshakes_;
+  HandshakeQueue knocked_;  // strangers cannot use up its time
+  KnockChecker knocks_;
+  ReadPace pace_;
+  std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner
+  Clock::time_point next_look_;
+  std::shared_ptr<Unread> unread_ = std::make_shared<Unread>(kMaxUnreadByClients);  // only clients are answered
+  std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;                    // by owner
+};
+
+}  // namespace breakwater

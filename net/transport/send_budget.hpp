@@ -1,0 +1,40 @@
+// Counts the bytes that were sent but not yet read. ZeroMQ limits only the number of messages, and one message may have
+// 16 MiB. Internal to net/.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+
+#include "core/admission/shares.hpp"
+
+namespace breakwater {
+
+// The total for all receivers of one kind. Everything here is thread-safe: one thread sends, and the I/O thread writes.
+struct Unread {
+  explicit Unread(std::size_t most, std::size_t most_of_one = SIZE_MAX) : room(most), room_of_one(most_of_one) {}
+  const std::size_t room, room_of_one;
+  std::atomic<std::size_t> bytes = 0;
+};
+
+// The unread bytes of one receiver, over all of its connections.
+class Receiver {
+ public:
+  explicit Receiver(std::shared_ptr<Unread> all, std::size_t most = SIZE_MAX) : all_(std::move(all)), most_(most) {}
+  bool has_room(std::size_t bytes) const;
+  void add(std::size_t bytes) {
+    bytes_ += bytes;
+    all_->bytes += bytes;
+  }
+  void remove(std::size_t bytes) {
+    bytes_ -= bytes;
+    all_->bytes -= bytes;
+  }
+
+ private:
+  const std::shared_ptr<Unread> all_;
+  const std::size_t most_;
+  std::atomic<std::size_t> bytes_ = 0;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,85 @@
+#include "pbft/deferred_verification.hpp"
+
+#include <algorithm>
+
+#include "core/mutant.hpp"
+
+namespace breakwater::pbft {
+
+namespace {
+std::size_t bytes_held(const PrePrepare& proposal) {
+  constexpr std::size_t kPerRequest = 256;
+  return 2 * proposal.batch->encoded.size() + kPerRequest * proposal.batch->requests.size();
+}
+}  // namespace
+
+bool Notices::add(ClientId client, KeyVersion key, const Notice& notice) {
+  OfClient& own = clients_[client];
+  own.ring[notice.number.value % kSessionWindow] = {notice.print, notice.number, key};
+  if (own.unanswered >= 2 * kSessionWindow) return false;
+  ++own.unanswered;
+  return true;
+}
+
+void Notices::executed(ClientId client) {
+  const auto own = clients_.find(client);
+  if (own != clients_.end() && own->second.unanswered > 0) --own->second.unanswered;
+}
+
+bool Notices::name(const Request& request) const {
+  const auto own = clients_.find(request.client);
+  if (own == clients_.end()) return false;
+  const Heard& heard = own->second.ring[request.number.value % kSessionWindow];
+  return heard.number == request.number &&
+         (heard.key == key_version_of(request.body) || mutant(Mutant::notice_of_any_key)) &&
+         (heard.print == notice_of(request).print || mutant(Mutant::notice_of_any_body));
+}
+
+void Unchecked::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {
+  if (proposal.spared.empty() || mutant(Mutant::never_checked_later)) return;
+  if (!entries_.try_emplace(place_of(proposal.header), proposal, std::move(new_view)).second) return;
+  bytes_ += bytes_held(proposal);
+  while (bytes_ > kMostBytes) erase(entries_.begin());
+}
+
+const Unchecked::Entry* Unchecked::at(const SignedStatement& proposal) const {
+  const auto entry = entries_.find(place_of(proposal));
+  const bool is_it = entry != entries_.end() && entry->second.proposal.header.statement == proposal.statement;
+  return is_it ? &entry->second : nullptr;
+}
+
+void Unchecked::erase(std::map<Place, Entry>::iterator entry) {
+  bytes_ -= bytes_held(entry->second.proposal);
+  entries_.erase(entry);
+}
+
+void Unchecked::forget(const SignedStatement& proposal) {
+  if (contains(proposal)) erase(entries_.find(place_of(proposal)));
+}
+
+std::shared_ptr<const PrePrepare> Unchecked::take(std::size_t most) {
+  if (entries_.empty()) return nullptr;
+  const auto newest = std::prev(entries_.end());
+  taken_ = newest->second;
+  std::vector<bool>& open = newest->second.proposal.spared;
+  auto part = std::make_shared<PrePrepare>(newest->second.proposal);
+  part->spared.assign(open.size(), true);
+  // The digest chooses where to begin, so that no place in a batch is safe from a check.
+  const std::size_t first = Reader(part->digest().view()).u32();
+  for (std::size_t step = 0; step < open.size() && most > 0; ++step) {
+    const std::size_t i = (first + step) % open.size();
+    if (!open[i]) continue;
+    open[i] = part->spared[i] = false;
+    --most;
+  }
+  if (std::ranges::find(open, true) == open.end()) erase(newest);
+  return part;
+}
+
+std::optional<std::shared_ptr<const NewView>> Unchecked::new_view_of(const SignedStatement& proposal) const {
+  if (taken_ && taken_->proposal.header.statement == proposal.statement) return taken_->new_view;
+  const Entry* const entry = at(proposal);
+  return entry == nullptr ? std::nullopt : std::optional(entry->new_view);
+}
+
+}  // namespace breakwater::pbft

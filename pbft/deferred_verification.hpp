@@ -1,0 +1,67 @@
+// What clients told a backup themselves, and what it let pass for that reason. docs/protocol.md, "Hearsay".
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "pbft/messages.hpp"
+#include "core/sessions.hpp"
+
+namespace breakwater::pbft {
+
+// The latest notices of each client. A notice starts no timer and is never relayed. One thread.
+class Notices {
+ public:
+  // `key` is the version of the key whose channel the notice came over. Returns false if the client sends far more
+  // notices than it has requests executed.
+  bool add(ClientId client, KeyVersion key, const Notice& notice);
+  void executed(ClientId client);
+  // Whether its client named exactly this request, signature included, over the channel of the key that it names.
+  bool name(const Request& request) const;
+
+ private:
+  struct Heard {
+    Digest print;  // zero: nothing
+    RequestNumber number;
+    KeyVersion key;
+  };
+  struct OfClient {
+    std::vector<Heard> ring = std::vector<Heard>(kSessionWindow);  // by number
+    std::uint64_t unanswered = 0;
+  };
+  std::map<ClientId, OfClient> clients_;
+};
+
+// Proposals with signatures that nobody has checked here. When there are too many, the oldest go. One thread.
+class Unchecked {
+ public:
+  static constexpr std::size_t kMostBytes = 4 * 1024 * 1024;
+
+  // `new_view` began the proposal's view; evidence needs it. Does nothing if the proposal has no such signatures.
+  void add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view);
+  bool contains(const SignedStatement& proposal) const { return at(proposal) != nullptr; }
+  void forget(const SignedStatement& proposal);
+  // Returns the newest proposal, with all but `most` of its unchecked requests spared, or null. These then count as
+  // checked.
+  std::shared_ptr<const PrePrepare> take(std::size_t most);
+  // For a proposal that is here, or that take() returned last. Returns nothing for any other.
+  std::optional<std::shared_ptr<const NewView>> new_view_of(const SignedStatement& proposal) const;
+  std::size_t bytes() const { return bytes_; }
+
+ private:
+  using Place = std::pair<ViewNumber, SequenceNumber>;
+  struct Entry {
+    PrePrepare proposal;
+    std::shared_ptr<const NewView> new_view;
+  };
+  static Place place_of(const SignedStatement& s) { return {s.statement.view, s.statement.sequence}; }
+  const Entry* at(const SignedStatement& proposal) const;
+  void erase(std::map<Place, Entry>::iterator entry);
+
+  std::map<Place, Entry> entries_;
+  std::optional<Entry> taken_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,44 @@
+// Which evidence a replica keeps.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "pbft/config.hpp"
+#include "pbft/evidence/evidence.hpp"
+
+namespace breakwater::pbft {
+
+// The pieces and bytes for each signer are bounded. More would add nothing to a conviction, and a liar could make every
+// correct replica store and forward it. The evidence itself is in the store. One thread.
+class KeptEvidence {
+ public:
+  explicit KeptEvidence(const Config& config);
+
+  // Returns false if the evidence is known, or there is no room for it.
+  bool add(const Evidence& evidence);
+  // For evidence that the store already holds.
+  void restore(const Evidence& evidence);
+
+  // These two are cheap. Ask them before checking `body`.
+  bool has_enough(const SignedStatement& s, ByteView body) const;
+  bool is_known(EvidenceKind kind, const SignedStatement& s, ByteView body = {}) const;
+
+  bool convicts(const Signatory& signer) const { return kept_.contains(signer); }
+  std::vector<Signatory> convicted() const;
+  Held most_pieces() const;
+  Held most_bytes() const;
+
+ private:
+  struct OfSigner {
+    std::set<Bytes> keys;
+    std::size_t bytes = 0;
+  };
+  bool has_room(const OfSigner& kept, std::size_t bytes) const;
+
+  const std::size_t max_bytes_;  // enough for a new-view and a batch of forged requests
+  std::map<Signatory, OfSigner> kept_;
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,77 @@
+#include "pbft/liveness/fairness_monitor.hpp"
+
+#include <algorithm>
+
+#include "core/mutant.hpp"
+#include "core/admission/request_queue.hpp"
+
+namespace breakwater::pbft {
+
+namespace {
+
+bool notices_clients_left_out() { return !mutant(Mutant::others_first); }
+
+}  // namespace
+
+std::uint64_t TurnsOfOthers::proposed(const Work& served, std::span<const ClientId> left_out, std::size_t clients) {
+  std::uint64_t work = 0;
+  for (const auto& [client, its] : served) work += its;
+  Work since_turn;
+  std::uint64_t most = 0;
+  for (const ClientId client : left_out) {
+    if (served.contains(client)) continue;
+    const std::uint64_t passed_over = since_turn_[client] + work / clients;
+    since_turn.emplace(client, passed_over);
+    most = std::max(most, passed_over);
+  }
+  since_turn_ = std::move(since_turn);
+  return most;
+}
+
+// A backup does not see the clients that wait only at the primary, and there may be more of them than a slot has
+// places. So it counts all that had one of the last requests, as many as can wait at once.
+std::size_t TurnMonitor::count_clients(std::span<const ClientId> left_out) {
+  std::erase_if(last_request_, [&](const auto& client) { return requests_ - client.second > kMaxWaitingRequests; });
+  return last_request_.size() +
+         std::ranges::count_if(left_out, [&](ClientId id) { return !last_request_.contains(id); });
+}
+
+void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_out) {
+  TurnsOfOthers::Work served;
+  std::uint64_t work = 0;
+  for (const RequestPtr& request : batch.requests) {
+    if (RequestQueue::is_large(*request)) continue;
+    served[request->client] += work_of(*request);
+    work += work_of(*request);
+  }
+  requests_ += batch.requests.size();
+  for (const auto& [client, its] : served) last_request_[client] = requests_;
+  const std::size_t clients = left_out.empty() ? 0 : count_clients(left_out);
+
+  // Half of a short slot, sixteen places, is shared equally by all clients.
+  constexpr std::uint32_t kLeastHalf = 16;
+  const std::uint64_t for_all = kLeastRequestWork * std::min(max_batch_requests_, 4 * kLeastHalf) / 4;
+  // Turns are not even from one slot to the next, and a large request takes longer than a small one.
+  const std::uint64_t uneven = 8 * std::max(kLeastRequestWork, work / std::max<std::size_t>(1, batch.requests.size()));
+  std::map<ClientId, std::uint64_t> owed;
+  bool is_starved = turns_of_others_.proposed(served, left_out, clients) > uneven;
+  for (const ClientId client : left_out) {
+    const std::uint64_t due = owed_[client] + for_all / clients;
+    owed[client] = due - std::min(due, served[client]);
+    is_starved |= owed[client] > uneven;
+  }
+  owed_ = std::move(owed);
+
+  // This threshold leaves a margin. If a batch has few places, only the turns can show unfairness.
+  constexpr std::uint64_t kFull = kLeastFullBatch * kLeastRequestWork;
+  const bool is_full = work >= kFull || max_batch_requests_ * kLeastRequestWork <= kFull;
+  is_unfair_ = !left_out.empty() && (!is_full || is_starved) && notices_clients_left_out();
+}
+
+void TurnMonitor::left_view() {
+  owed_.clear();
+  turns_of_others_.clear();
+  is_unfair_ = false;
+}
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,569 @@
+#include "replica/audit/audit.hpp"
+
+#include <algorithm>
+#include <list>
+
+#include "replica/audit/accountability.hpp"
+#include "replica/audit/blame.hpp"
+#include "replica/audit/models/sales.hpp"
+#include "replica/audit/states.hpp"
+#include "replica/audit/store_report.hpp"
+#include "replica/past_history.hpp"
+#include "replica/membership/past_memberships.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+class Examination {
+ public:
+  Examination(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
+              const std::vector<FormerStore>& former, const Unread& unread)
+      : group_(group), stores_(stores), progress_(progress) {
+    report_.doubts = unread;
+    if (group.chain() != nullptr) report_.chain = *group.chain();
+    for (const auto& [id, exhibit] : stores) {
+      if (exhibit.store != nullptr) sources_.push_back({id, exhibit.store, &stories_[id]});
+    }
+    for (const auto& [id, store, has_problems] : former) {
+      sources_.push_back({id, store, &former_stories_.emplace_back(), true});
+      former_stories_.back().has_problems = has_problems;
+    }
+  }
+
+  Report run() {
+    list_members();
+    // A running learner must not seem to be ahead of all members, so their stores are read last.
+    for (const bool is_former : {true, false}) {
+      for (const Source& source : sources_) {
+        if (source.is_former == is_former) read_slots(source);
+      }
+    }
+    look_for_short_stores();
+    find_conflicts();
+    compare_sales();
+    compare_certified_states();
+    if (group_.ever_signs()) judge_signatures();
+    account_for_conflicts(group_, report_);
+    compare_roots();
+    compare_installed_states();
+    compare_given_up_states();
+    conclude();
+    return std::move(report_);
+  }
+
+ private:
+  // What the audit knows about one store.
+  struct Story {
+    Findings findings;
+    bool has_problems = false;  // in its file; the caller reports them
+    std::optional<SequenceNumber> first;
+    std::optional<SequenceNumber> read_to;  // a store may have grown since
+    SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
+    std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
+    std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
+    SequenceNumber replayed_to;               // from slot 1 on
+    std::optional<Seat> seat;                 // nothing if it cannot be read
+    std::set<Digest> voted_in;                // the names of those configurations
+    InstalledStates installed_before;         // when the audit began to read it
+  };
+
+  struct Source {
+    ReplicaId replica;  // the store's owner
+    const Store* store;
+    Story* story;
+    bool is_former = false;
+  };
+
+  void list_members() {
+    for (const ReplicaId id : group_.members()) {
+      const auto exhibit = stores_.find(id);
+      if (exhibit == stores_.end()) {
+        report_.missing.insert(id);
+        continue;
+      }
+      for (const std::string& problem : exhibit->second.problems) stories_[id].findings.add(problem);
+    }
+  }
+
+  static bool begins_with_the_first_slot(const Store& store) {
+    bool is_first = false;
+    const auto read = store.scan_keys(Table::archive, [&](ByteView key) {
+      is_first = sequence_of_key(key) == SequenceNumber(1);
+      return false;
+    });
+    return read && is_first;
+  }
+
+  void read_slots(const Source& source) {
+    const auto& [id, store, story, is_former] = source;
+    story->installed_before = installed_states(*store).value_or(InstalledStates{});
+    if (const auto seat = seat_of(*store)) story->seat = *seat;
+    if (story->seat && group_.chain() != nullptr)
+      story->voted_in = voted_in(*store, *story->seat, *group_.chain()).value_or(std::set<Digest>{});
+    note_foreign_borders(group_, *store, story->findings);
+    Occupancy occupancy;
+    const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
+    const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
+    std::uint64_t slots_read = 0;
+    const auto visit = [&](const HistorySlot& history) {
+      const DecidedSlot& slot = history.slot;
+      progress_(id, {++slots_read, last.value - std::min(last, slot.sequence).value});
+      story->read_to = std::max(story->read_to.value_or(slot.sequence), slot.sequence);
+      if (history.standing == Standing::unproven) {
+        story->findings.add(store->where() + ": the certificate of slot " + std::to_string(slot.sequence.value) +
+                            " does not hold");
+        if (!is_former) report_.invalid_in.insert(id);
+        return true;
+      }
+      if (slot.commits) note_voters(*slot.commits);
+      Decision& decision = decided_[slot.sequence];
+      if (history.period.is_hearsay_from(id)) {
+        decision.hearsay.emplace(slot.digest, store);
+      } else {
+        decision.stores[slot.digest].insert(id);
+        decision.views.insert(slot.view);
+      }
+      if (history.is_past && !history.answers) story->last_unknown = std::max(story->last_unknown, slot.sequence);
+      if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
+      if (history.answers) story->replayed_to = slot.sequence;
+      for (const DoubleSale& sale : note_sales(history, occupancy)) add_double_sale(sale);
+      if (history.state) recomputed_.insert(slot.sequence);
+      if (history.state) note_state(slot.sequence, *history.state, source);
+      if (history.state && !history.is_past) story->states[slot.sequence] = *history.state;
+      return true;
+    };
+    const HistoryReport history = walk_history(*store, group_, signatures_, story->findings, visit);
+    story->first = history.first;
+    if (!is_former) report_.slots = std::max(report_.slots, history.last.value);
+  }
+
+  void note_voters(const Certificate& commits) {
+    for (const Certificate::Entry& entry : commits.entries) {
+      SequenceNumber& last = last_votes_[entry.signer];
+      last = std::max(last, commits.statement.sequence);
+    }
+  }
+
+  // Replicas may be running, so this check comes after all stores were read.
+  void look_for_short_stores() {
+    for (const auto& [id, exhibit] : stores_) {
+      if (exhibit.store == nullptr) continue;
+      const auto end = end_of(*exhibit.store);
+      if (!end) {
+        stories_[id].findings.add(end.error().message);
+        continue;
+      }
+      // It keeps no slots. A liar may claim the highest number, which has no next one.
+      if (!stories_[id].first && end->decided.value > 0)
+        stories_[id].first = std::max(end->decided, end->decided.next());
+      const Border* const ahead = border_ahead_of(group_, *exhibit.store);
+      const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
+      const ShortStore store{id, decided, end->known, last_vote_from_its_store(id)};
+      if (store.end.value < report_.slots || store.is_old_copy()) report_.short_stores.push_back(store);
+    }
+  }
+
+  // A store forgets its votes when its configuration ends, and a replaced replica had another store.
+  SequenceNumber last_vote_from_its_store(ReplicaId id) {
+    const SequenceNumber last = last_votes_[id];
+    const std::optional<Seat>& seat = stories_[id].seat;
+    const bool is_kept = seat && seat->votes && last >= seat->votes_from;
+    return is_kept || last > group_.latest().base() ? last : SequenceNumber(0);
+  }
+
+  void add_double_sale(const DoubleSale& sale) {
+    DoubleSale& known = double_sold_.try_emplace(sale.suite, sale).first->second;
+    known.bookings.insert(sale.bookings.begin(), sale.bookings.end());
+    known.sequence = std::max(known.sequence, sale.sequence);
+  }
+
+  void find_conflicts() {
+    for (auto& [sequence, decision] : decided_) {
+      for (const auto& [digest, store] : decision.hearsay) {
+        const bool agrees = decision.stores.empty() ? decision.hearsay.count(digest) == decision.hearsay.size()
+                                                    : decision.stores.contains(digest);
+        if (agrees || !disputed_.insert(store).second) continue;
+        report_.doubts.push_back(store->where() + " differs from another store in slot " +
+                                 std::to_string(sequence.value) +
+                                 ", which nobody signed; its replica was no member then");
+      }
+      if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
+    }
+    decided_.clear();
+  }
+
+  bool is_one_history() const { return report_.conflicts.empty() && report_.checkpoints_in_conflict.empty(); }
+
+  // Finds the sales in which conflicting histories differ.
+  void compare_sales() {
+    if (report_.conflicts.empty()) return;
+    std::list<SalesBook> books;
+    for (const Source& source : sources_) {
+      if (!begins_with_the_first_slot(*source.store) || disputed_.contains(source.store)) continue;
+      SalesBook& book = books.emplace_back();
+      Signatures uncounted;  // all this was read before
+      Findings known;
+      walk_history(*source.store, group_, uncounted, known, [&](const HistorySlot& slot) {
+        book.note(slot);
+        return slot.answers.has_value();
+      });
+    }
+    for (auto a = books.begin(); a != books.end(); ++a) {
+      for (auto b = std::next(a); b != books.end(); ++b) {
+        for (const DoubleSale& sale : sold_differently(*a, *b)) add_double_sale(sale);
+      }
+    }
+  }
+
+  void judge_signatures() {
+    std::vector<const Store*> stores;
+    for (const Source& source : sources_) {
+      signatures_.read_evidence(group_, *source.store, source.story->findings);
+      stores.push_back(source.store);
+    }
+    for (const Period& period : group_.periods()) {
+      if (!period.signatures || is_one_history()) continue;
+      report_.transcripts += blame(*period.signatures, stores, conflicts_in(period, report_), signatures_);
+    }
+    report_.signatures = signatures_.counts();
+    report_.evidence = signatures_.evidence();
+    report_.name_accused();
+    for (const Period& period : group_.periods()) count_liars(period);
+  }
+
+  void count_liars(const Period& period) {
+    std::set<ReplicaId> liars;
+    for (const pbft::Evidence& proof : report_.evidence) {
+      if (proof.first.statement.cluster == period.name()) liars.insert(proof.accused());
+    }
+    if (!period.signatures || liars.size() < period.signatures->config.quorums.weak) return;
+    if (period.end == nullptr) has_too_many_liars_ = true;
+    else report_.overrun.push_back({period.era->configuration.number, period.end->slot});
+  }
+
+  // A quorum vouches for the state of each stable checkpoint and each border. That state must be unique, and must match
+  // the slots.
+  void compare_certified_states() {
+    std::map<SequenceNumber, std::set<Digest>> certified;
+    for (const Period& period : group_.periods()) {
+      if (period.end == nullptr) continue;
+      if (period.signatures) certified[period.end->slot].insert(period.end->root);
+      states_.note(period.end->slot, period.end->root,
+                   "the beginning of configuration " + std::to_string(period.end->next.number), !period.signatures);
+    }
+    for (const Source& source : sources_) {
+      if (!group_.ever_signs()) break;
+      const auto stable = stable_certificate(*source.store);
+      if (!stable) source.story->findings.add(stable.error().message);
+      if (!stable || !*stable || !certifies_checkpoint(group_, **stable)) continue;
+      certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
+      note_state((*stable)->statement.sequence, (*stable)->statement.digest, source);
+    }
+    for (auto& [sequence, states] : certified) {
+      for (const Source& source : sources_) {
+        const auto recomputed = source.story->states.find(sequence);
+        if (recomputed != source.story->states.end()) states.insert(recomputed->second);
+      }
+      if (states.size() > 1) report_.checkpoints_in_conflict.push_back(sequence);
+    }
+  }
+
+  // The owner of a former store may have been correct while it used that store.
+  bool is_of_a_liar(const Source& source) const {
+    return !source.is_former && report_.accused.contains(source.replica);
+  }
+
+  // Compares each store's roots with its own slots, and with every other state of the same checkpoint. Roots are not
+  // signed. So in a group that signs, a root that differs is only a finding about that store.
+  void compare_roots() {
+    std::map<SequenceNumber, std::size_t> holders;
+    std::size_t compared = 0;
+    for (const Source& source : sources_) {
+      if (is_of_a_liar(source)) continue;
+      compared += source.is_former ? 0 : 1;
+      Story& story = *source.story;
+      const Border* const ahead = border_ahead_of(group_, *source.store);
+      read_records(*source.store, Table::roots, story.findings, [&](ByteView key, ByteView value) {
+        const std::optional<SequenceNumber> sequence = sequence_of_key(key);
+        const std::optional<Digest> root = Digest::from(value);
+        if (!sequence || !root || (ahead != nullptr && *sequence > ahead->slot)) return true;
+        if (!source.is_former) ++holders[*sequence];
+        const auto recomputed = story.states.find(*sequence);
+        const bool is_refuted = recomputed != story.states.end() && recomputed->second != *root;
+        // A former store may have been put aside because of such damage.
+        if (!is_refuted || !source.is_former) note_state(*sequence, *root, source);
+        if (!is_refuted) return true;
+        story.findings.add(source.store->where() + ": its state after checkpoint " + std::to_string(sequence->value) +
+                           " is not the one that its slots lead to");
+        return true;
+      });
+    }
+    for (const auto& [n, stores] : holders) {
+      if (stores == compared) report_.common_checkpoint = n;
+    }
+  }
+
+  // Comes after the roots were read: an installation erases them, and changes what the slots before it mean.
+  void compare_installed_states() {
+    for (const Source& source : sources_) {
+      if (is_of_a_liar(source)) continue;
+      const auto installed = installed_states(*source.store);
+      if (!installed) source.story->findings.add(installed.error().message);
+      if (installed && *installed != source.story->installed_before) {
+        report_.doubts.push_back("replica " + std::to_string(source.replica.value) +
+                                 " fetched a state during the audit; audit again");
+      }
+      source.story->installed = taken_over(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
+      // What a store took over beyond a break belongs to the history that was given up.
+      const Border* const ahead = border_ahead_of(group_, *source.store);
+      const auto is_void = [&](SequenceNumber n) { return ahead != nullptr && ahead->is_break && n > ahead->slot; };
+      std::erase_if(source.story->installed, is_void);
+      for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
+        if (is_void(n)) continue;
+        note_state(n, root, source);
+        source.story->installed.insert(n);
+      }
+    }
+  }
+
+  // Under Raft, a member may have answered clients from a wrong state that it replaced later. The verdict leaves out
+  // the slots before such a state if nothing can be compared with it.
+  void compare_given_up_states() {
+    for (const Source& source : sources_) {
+      const auto states = given_up_states(*source.store);
+      if (!states) source.story->findings.add(states.error().message);
+      for (const auto& [era, n, root] : states.value_or(std::vector<GivenUpState>{})) {
+        const Period* const period = group_.named(era);
+        const bool has_expired = !source.story->first || n < *source.story->first;
+        if (period == nullptr || period->signatures || has_expired || !source.story->voted_in.contains(era)) continue;
+        if (period->ends_before(n)) last_unconfirmed_ = std::max(last_unconfirmed_, period->end->slot);
+        else if (!states_.knows(n)) last_unconfirmed_ = std::max(last_unconfirmed_, n);
+        else note_state(n, root, source);
+      }
+    }
+  }
+
+  void note_state(SequenceNumber n, const Digest& root, const Source& source) {
+    const Period& period = group_.of_slot(n);
+    states_.note(n, root, source.store->where(), !period.signatures && !period.is_hearsay_from(source.replica));
+  }
+
+  // Equal batches give equal results only on equal states, and states can be compared only at checkpoints. So a store
+  // counts from the first checkpoint after which it holds all slots.
+  SequenceNumber comparable_from(const Story& story) const {
+    const std::uint64_t first = story.first.value_or(SequenceNumber(1)).value;
+    const Period& period = group_.of_slot(SequenceNumber(first));
+    if (first == period.base().value + 1) return SequenceNumber(first);
+    const std::uint64_t interval = period.reading.rules.checkpoint_interval;
+    const std::uint64_t skipped = (interval - (first - 1) % interval) % interval;
+    const SequenceNumber from(first + std::min(skipped, UINT64_MAX - first));
+    return period.ends_before(from) ? period.end->slot.next() : from;
+  }
+
+  // Two replicas may have executed the same slots on different states. Their roots would show that, but an installation
+  // erases them. So the verdict leaves out the slots before an installed state, unless a replay confirms both that
+  // state and the one that the replica gave up. Other stores' roots confirm nothing: f+1 liars can invent a state.
+  void leave_out_unconfirmed(const Source& source) {
+    for (const SequenceNumber n : source.story->installed) {
+      if (n < report_.to && !recomputed_.contains(n)) report_.from = std::max(report_.from, n.next());
+    }
+    const SequenceNumber last = source.story->last_unknown;
+    if (last < report_.to) {
+      report_.from = std::max(report_.from, last.next());
+    } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
+      report_.doubts.push_back(
+          "replica " + std::to_string(source.replica.value) +
+          " gave up a state that no replay confirms; audit again when every replica has executed a slot after " +
+          std::to_string(std::max(last.value, report_.slots)));
+    }
+  }
+
+  // Returns the last slot that all members have reached, or all that vote in the latest configuration.
+  SequenceNumber common_end(bool of_voters) const {
+    const auto counts = [&](ReplicaId id) {
+      const std::optional<Seat>& seat = stories_.at(id).seat;
+      const bool votes = !seat || (seat->votes && seat->era == group_.latest().name());
+      return !report_.accused.contains(id) && (votes || !of_voters);
+    };
+    SequenceNumber end(report_.slots);
+    for (const auto& [id, story] : stories_) {
+      if (story.read_to && counts(id)) end = std::min(end, *story.read_to);
+      // With the member's keys, it would vote as soon as it is in that configuration. So the member has another store.
+      const bool only_watches = story.seat && !story.seat->votes && story.seat->era == group_.latest().name();
+      if (only_watches && group_.has_changed() && !report_.accused.contains(id))
+        end = std::min(end, group_.latest().base());
+    }
+    for (const ShortStore& store : report_.short_stores) {
+      if (counts(store.replica) || (store.is_old_copy() && !report_.accused.contains(store.replica)))
+        end = std::min(end, store.end);
+    }
+    return end;
+  }
+
+  // True if one intact store replays from slot 1 to `end`, and confirms each state that another store began from.
+  bool one_replay_covers(SequenceNumber end) const {
+    SequenceNumber replayed;
+    for (const Source& source : sources_) {
+      if (source.story->findings.lines().empty()) replayed = std::max(replayed, source.story->replayed_to);
+    }
+    const auto is_confirmed = [&](SequenceNumber n) { return n <= replayed && recomputed_.contains(n); };
+    return replayed >= end && std::ranges::all_of(sources_, [&](const Source& source) {
+             const Story& story = *source.story;
+             return is_of_a_liar(source) || (story.first <= replayed.next() && story.last_unknown <= replayed &&
+                                             std::ranges::all_of(story.installed, is_confirmed));
+           });
+  }
+
+  // Sets the slots that the verdict is about.
+  void find_range() {
+    if (group_.has_changed() && is_one_history() && one_replay_covers(common_end(true))) {
+      report_.to = common_end(true);
+      return;
+    }
+    for (const ReplicaId member : group_.members()) {
+      if (!report_.accused.contains(member)) report_.from = std::max(report_.from, comparable_from(stories_[member]));
+    }
+    report_.to = common_end(false);
+    for (const Source& source : sources_) {
+      if (!is_of_a_liar(source)) leave_out_unconfirmed(source);
+    }
+  }
+
+  std::optional<Witness> witness_of(const Source& source) const {
+    const Story& story = *source.story;
+    const auto end = end_of(*source.store);
+    if (!story.seat || !end) return std::nullopt;
+    const Seat& seat = *story.seat;
+    const Border* const ahead = border_ahead_of(group_, *source.store);
+    const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
+    SequenceNumber from = story.first ? comparable_from(story) : std::max(decided, decided.next());
+    if (from > seat.votes_from) from = std::max(from, story.last_unknown.next());
+    const std::vector<Border> borders = borders_of(*source.store).value_or(std::vector<Border>{});
+    const bool has_left = !seat.votes && std::ranges::count(borders, seat.era, &Border::previous) > 0;
+    const bool is_intact = !story.has_problems && story.findings.lines().empty();
+    return Witness{source.replica, is_intact, story.voted_in, from, decided, has_left};
+  }
+
+  // Lets the verdict begin after the slots for which these stores cannot vouch, in a group that has changed.
+  void leave_out_unseen() {
+    if (!group_.has_changed()) return;
+    std::vector<Witness> witnesses;
+    for (const Source& source : sources_) {
+      const std::optional<Witness> witness = witness_of(source);
+      if (!witness) continue;
+      witnesses.push_back(*witness);
+      // Another store's replay does not show what a present member decided in slots that have expired.
+      const bool votes_now = source.story->seat->votes && source.story->seat->era == group_.latest().name();
+      if (votes_now && !source.is_former && !is_of_a_liar(source) &&
+          witness->holds_from > group_.latest().base().next())
+        report_.from = std::max(report_.from, witness->holds_from);
+    }
+    Coverage coverage = coverage_of_ended(group_, witnesses);
+    report_.unseen = std::move(coverage.unseen);
+    report_.from = std::max({report_.from, coverage.from, last_unconfirmed_.next()});
+    for (const Overrun& ended : report_.overrun) report_.from = std::max(report_.from, ended.to.next());
+  }
+
+  // True if the latest configuration has a guaranteed border, and its members have not yet all decided a slot.
+  bool has_just_begun() const {
+    const SequenceNumber base = group_.latest().base();
+    const bool is_guaranteed = report_.overrun.empty() || report_.overrun.back().to < base;
+    return is_guaranteed && (report_.to == base || report_.slots == base.value);
+  }
+
+  void conclude() {
+    for (const auto& [id, story] : stories_) {
+      for (std::string& line : story.findings.lines()) report_.damage.push_back({id, std::move(line)});
+    }
+    for (const Story& story : former_stories_) {
+      for (std::string& line : story.findings.lines()) report_.former_damage.push_back(std::move(line));
+    }
+    for (auto& [suite, sale] : double_sold_) report_.double_sold.push_back(std::move(sale));
+    // The audit needs the decisions of every member that may be honest.
+    for (const ReplicaId member : group_.members()) {
+      const std::string name = "replica " + std::to_string(member.value);
+      if (report_.accused.contains(member)) continue;
+      if (report_.missing.contains(member)) {
+        report_.doubts.push_back(name + " has no store here, so what it decided is not known");
+      } else if (stores_.at(member).store == nullptr) {
+        report_.doubts.push_back("the store of " + name + " cannot be read, so what it decided is not known");
+      } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
+        report_.doubts.push_back("the store of " + name + " is damaged or was altered");
+      }
+    }
+    for (const ShortStore& store : report_.short_stores) {
+      if (report_.accused.contains(store.replica)) continue;
+      if (store.voted.value > report_.slots) {  // otherwise this is only an older copy than the others
+        report_.doubts.push_back("replica " + std::to_string(store.replica.value) +
+                                 " decided more than any store here holds");
+      }
+    }
+    find_range();
+    // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
+    report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
+    const bool stores_overlap = report_.from <= report_.to;
+    leave_out_unseen();
+    if (report_.slots > 0 && report_.to < report_.from && !(stores_overlap && has_just_begun())) {
+      report_.doubts.push_back(
+          "these stores have no slot in common that can be compared; audit again when every replica has executed "
+          "slot " +
+          std::to_string(report_.from.value));
+    }
+    if (has_too_many_liars_) {
+      report_.doubts.emplace_back("more replicas are proven liars than the group can tolerate");
+    }
+    report_.states_differ_at = states_.differ_at();
+    if (report_.states_differ_at) {
+      report_.doubts.push_back("the stores hold different states of one checkpoint: see " + states_.differing_places());
+    }
+    const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
+    // Backups take a client's word in place of its signature. No store shows whether the client gave it.
+    const bool has_unsigned = report_.signatures.requests_forged != 0;
+    if (has_unsigned) {
+      report_.doubts.emplace_back(
+          "a decided request has no valid signature: either its client sent it so and a lying primary proposed it, or "
+          "a quorum lied; 'breakwater log --json' marks its slot as forged");
+    }
+    if (!report_.conflicts.empty() || !report_.double_sold.empty() || (has_unsigned && has_too_many_liars_) ||
+        states_violate) {
+      report_.verdict = Verdict::violated;
+      report_.doubts.clear();
+    } else if (!report_.doubts.empty()) {
+      report_.verdict = Verdict::indeterminate;
+    }
+  }
+
+  struct Decision {
+    std::map<Digest, std::set<ReplicaId>> stores;
+    std::set<ViewNumber> views;
+    std::multimap<Digest, const Store*> hearsay;
+  };
+
+  const Group& group_;
+  const std::map<ReplicaId, Exhibit>& stores_;
+  const OnProgress& progress_;
+  Signatures signatures_;
+  Report report_;
+  std::map<ReplicaId, Story> stories_;  // of the members' present stores
+  std::list<Story> former_stories_;
+  std::vector<Source> sources_;  // every store that can be read
+  std::map<SequenceNumber, Decision> decided_;
+  std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
+  std::map<SuiteId, DoubleSale> double_sold_;
+  std::set<const Store*> disputed_;  // their hearsay differs from another store
+  States states_;
+  SequenceNumber last_unconfirmed_;      // the last slot of a state that was given up, and cannot be compared
+  std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
+  bool has_too_many_liars_ = false;
+  SequenceNumber recomputed_to_;  // from slot 1 on, in some store
+};
+
+}  // namespace
+
+Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
+               const std::vector<FormerStore>& former, const Unread& unread) {
+  return Examination(group, stores, progress, former, unread).run();
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,88 @@
+// The settings and keys needed to read and check a group's stores, for each of its configurations.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+
+#include "replica/audit/decided_slot.hpp"
+#include "replica/audit/records.hpp"
+#include "replica/reconfig/chain.hpp"
+#include "crypto/roster.hpp"
+#include "pbft/config.hpp"
+#include "replica/application.hpp"
+
+namespace breakwater::audit {
+
+// How to read a configuration's slots. The roster must outlive it.
+struct Reading {
+  const Roster& roster;
+  SlotDecoder decode;
+  GroupRules rules;
+};
+
+// The settings and the checker for a configuration's signatures. The checker must outlive this struct.
+struct SignedGroup {
+  const SignatureChecker& checker;
+  pbft::Config config;  // `self` is meaningless here
+};
+
+// One configuration as a reader sees it.
+struct Period {
+  Reading reading;
+  std::optional<SignedGroup> signatures;  // nothing where replicas sign nothing
+  const Era* era = nullptr;               // null if the group has no chain
+  const Border* end = nullptr;            // null for the latest configuration
+
+  const Digest& name() const { return reading.roster.cluster(); }
+  SequenceNumber base() const { return era == nullptr ? SequenceNumber(0) : era->base; }
+  bool ends_before(SequenceNumber n) const { return end != nullptr && end->slot < n; }
+  // True if nothing is signed here, and that replica was no member. Its store then proves nothing about these slots.
+  bool is_hearsay_from(ReplicaId id) const;
+};
+
+// All configurations of a group. Copies share the keys and checkers.
+class Group {
+ public:
+  // A group without a chain, which can never change.
+  Group(Reading reading, std::optional<SignedGroup> signatures) : periods_{{reading, std::move(signatures)}} {}
+  // The simulator checks signatures with `stand_in`, which must outlive the group.
+  Group(Chain chain, const Clients& clients, const SignatureChecker* stand_in = nullptr);
+
+  std::span<const Period> periods() const { return periods_; }
+  const Period& latest() const { return periods_.back(); }
+  const Period& of_slot(SequenceNumber n) const;
+  // Null for a name that is not in the chain.
+  const Period* named(const Digest& name) const;
+  const Chain* chain() const;  // may be null
+  bool has_changed() const { return periods_.size() > 1; }
+  bool ever_signs() const;
+  // The members of the latest configuration, without the vacant places.
+  std::set<ReplicaId> members() const;
+
+  // For a group that runs without its signatures, to measure their cost.
+  void ignore_signatures();
+
+  // A replay needs the service that knows the group's rules. The default is the booking service.
+  using MakeService = std::unique_ptr<StateMachine> (*)(std::uint64_t seed);
+  void replay_with(MakeService make) { make_service_ = make; }
+  std::unique_ptr<StateMachine> make_service() const;
+
+ private:
+  struct Owned;
+  std::shared_ptr<const Owned> owned_;
+  std::vector<Period> periods_;
+  MakeService make_service_ = nullptr;
+};
+
+// Returns the settings that certificates and evidence of this era are judged by. `group` is the group's id.
+pbft::Config judging_config(const Digest& group, const Era& era);
+
+// Adds the valid borders of `store` to `chain`. A store cannot prove a break.
+void follow_borders_in(const Store& store, Chain& chain);
+// Reports a border or a seat of `store` that is not in the group's chain.
+void note_foreign_borders(const Group& group, const Store& store, Findings& findings);
+// Returns the border that the store has not crossed yet, or null. Whatever it holds beyond that border is void.
+const Border* border_ahead_of(const Group& group, const Store& store);
+
+}  // namespace breakwater::audit

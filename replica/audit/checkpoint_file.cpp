@@ -1,0 +1,282 @@
+#include "replica/audit/checkpoint_file.hpp"
+
+#include <algorithm>
+
+#include "replica/audit/store_report.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
+#include "crypto/digest.hpp"
+#include "crypto/keys.hpp"
+#include "crypto/merkle.hpp"
+#include "replica/leaf_keys.hpp"
+#include "replica/past_history.hpp"
+#include "replica/membership/membership_record.hpp"
+#include "store/repair.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+constexpr std::string_view kMagic = "breakwater checkpoint\n";
+constexpr std::size_t kMaxEngineBytes = 32;
+constexpr std::size_t kMaxBlob = std::size_t{64} << 20;
+constexpr std::size_t kRecordsPerTransaction = 1000;
+
+Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
+
+std::string at(SequenceNumber n) { return "checkpoint " + std::to_string(n.value); }
+
+const Border* border_at(SequenceNumber n, const Chain& chain) {
+  const Border* const end = chain.end_of(chain.of_slot(n));
+  return end != nullptr && end->slot == n ? end : nullptr;
+}
+
+// Returns the chain that the file's own borders lead to, if it is part of the history of `trusted`.
+std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, const Chain& trusted) {
+  Chain carried = trusted.up_to(trusted.eras().front());
+  for (const Border& border : file.borders) {
+    if (border.slot > file.sequence) return std::unexpected("it carries a border after its checkpoint");
+    // A second restore from this checkpoint has taken the place of the first one.
+    const Border* const again = border.slot == file.sequence ? border_at(file.sequence, trusted) : nullptr;
+    const bool is_restored_again = again != nullptr && again->is_break && again->previous == border.previous;
+    const bool is_confirmed = border.votes.empty() && (trusted.named(border.name()) != nullptr || is_restored_again);
+    const auto added = carried.add(border, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused);
+    if (!added) return std::unexpected("its " + added.error());
+  }
+  // A restore from a checkpoint at a border takes the place of that border. So only the root must be the same there.
+  const Chain known = chain_with(file, trusted);
+  if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
+    return std::unexpected("its configuration had ended before " + at(file.sequence) +
+                           ", or a restore has given it up");
+  }
+  for (const Border* const border : {file.border(), border_at(file.sequence, known)}) {
+    if (border == nullptr || border->root == file.root) continue;
+    return std::unexpected("configuration " + std::to_string(border->next.number) + " began with another state");
+  }
+  // Leaked keys of an ended configuration can sign another end of it.
+  for (const Border& border : file.borders) {
+    const Era* const ending = trusted.named(border.previous);
+    const Border* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
+    if (real == nullptr || real->name() == border.name()) continue;
+    if (real->is_break && real->slot == border.slot && border.slot == file.sequence) continue;
+    return std::unexpected("it carries another end of configuration " + std::to_string(ending->configuration.number) +
+                           " than cluster.toml: a restore has given it up, or old keys have forged it");
+  }
+  return carried;
+}
+
+std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Period& period) {
+  const std::optional<SignedGroup>& signers = period.signatures;
+  if (!file.slot.empty()) {
+    if (!signers && file.border() != nullptr) return "it carries a last slot that its border does not vouch for";
+    const std::optional<DecidedSlot> slot = period.reading.decode(file.slot);
+    if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
+    if (signers && !certifies(*signers, *slot))
+      return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
+  } else if (!signers && file.border() == nullptr) {
+    return "it lacks its last slot, which is needed to continue the log";
+  }
+  if (!signers && file.certificate) return "it carries a certificate, but this group signs nothing";
+  if (!signers || (file.border() != nullptr && !file.certificate)) return std::nullopt;
+  if (!file.certificate) return "nobody vouches for it: it carries no certificate";
+  const Statement& vouched = file.certificate->statement;
+  if (vouched.sequence != file.sequence || vouched.digest != file.root) return "its certificate is for another state";
+  if (!certifies_checkpoint(*signers, *file.certificate)) return "its certificate does not hold";
+  return std::nullopt;
+}
+
+// Leaves change only together with the checkpoint. So if that is still the file's, the frozen leaves belong to it.
+std::expected<void, StoreError> read_leaves(Store& store, CheckpointFile& file) {
+  const StoreError moved_on{store.where() + ": its replica made another checkpoint meanwhile; try again"};
+  const auto frozen = store.freeze(Table::leaves);
+  if (!frozen) return std::unexpected(frozen.error());
+  const auto sequence = checkpoint_of(store);
+  if (!sequence) return std::unexpected(sequence.error());
+  if (*sequence != file.sequence) return std::unexpected(moved_on);
+  const auto scanned = frozen->scan({}, [&](ByteView stored, ByteView value) {
+    const ByteView key = leaf_key(stored);
+    file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  if (!*scanned) return std::unexpected(moved_on);
+  return {};
+}
+
+}  // namespace
+
+Bytes encode(const CheckpointFile& file) {
+  Writer out;
+  out.raw(as_bytes(kMagic)).u32(file.format()).fixed(file.cluster).text(file.engine);
+  out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
+  if (file.certificate) encode(out, *file.certificate);
+  out.blob(file.slot).u64(file.leaves.size());
+  for (const auto& [key, value] : file.leaves) out.blob(key).blob(value);
+  if (!file.borders.empty()) encode(out, std::span<const Border>(file.borders));
+  out.fixed(sum_of(out.bytes()));
+  return out.take();
+}
+
+std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes) {
+  Reader in(bytes);
+  if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
+  const std::uint32_t format = in.u32();
+  if (!in.failed() && format != 1 && format != 2) {
+    return std::unexpected("it has checkpoint format " + std::to_string(format) +
+                           ", this program knows format 1 and format 2; use the program that wrote it");
+  }
+  if (in.remaining() < Digest::kSize ||
+      sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
+    return std::unexpected("it is damaged or cut short: its checksum does not hold");
+  }
+  CheckpointFile file;
+  file.cluster = in.fixed<Digest>();
+  file.engine = in.text(kMaxEngineBytes);
+  file.sequence = SequenceNumber(in.u64());
+  file.root = in.fixed<Digest>();
+  if (in.u8() != 0) file.certificate = decode_certificate(in);
+  const ByteView slot = in.blob(kMaxBlob);
+  file.slot.assign(slot.begin(), slot.end());
+  for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
+    const ByteView key = in.blob(kMaxBlob), value = in.blob(kMaxBlob);
+    file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
+  }
+  if (format == 2) file.borders = decode_borders(in, kMaxCarriedBytes);
+  in.fixed<Digest>();
+  if (!in.finished() || encode(file) != Bytes(bytes.begin(), bytes.end())) {
+    return std::unexpected("it does not decode");
+  }
+  return file;
+}
+
+std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted) {
+  const Digest& cluster = trusted.group();
+  if (file.cluster != cluster) {
+    return "it belongs to cluster " + to_hex(file.cluster.view()).substr(0, 16) + ", this harbor is cluster " +
+           to_hex(cluster.view()).substr(0, 16);
+  }
+  const auto carried = carried_chain(file, trusted);
+  if (!carried) return carried.error();
+  const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
+  if (file.engine != engine) return "it is for engine " + file.engine + ", this harbor's is " + engine;
+  StateTree tree;
+  const Bytes* before = nullptr;
+  for (const auto& [key, value] : file.leaves) {
+    if (key.empty() || (before != nullptr && *before >= key)) return "its leaves are out of order";
+    tree.put(key, value);
+    before = &key;
+  }
+  if (tree.root() != file.root) return "its leaves do not hash to its root";
+  return refusal_of_proof(file, Group(*carried, {}).of_slot(file.sequence));
+}
+
+std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted) {
+  const auto sequence = checkpoint_of(store);
+  if (!sequence) return std::unexpected(sequence.error());
+  if (sequence->value == 0) {
+    return std::unexpected(StoreError{store.where() + " holds no checkpoint yet; run the group until it makes one"});
+  }
+  follow_borders_in(store, trusted);
+  const Configuration& configuration = trusted.of_slot(*sequence).configuration;
+  const bool signs = configuration.kind().signs;
+  CheckpointFile file{trusted.group(), configuration.engine, *sequence, {}, std::nullopt, {}, {}};
+  for (const Border& border : trusted.borders()) {
+    if (border.slot > *sequence) break;
+    file.borders.push_back(border);
+    if (border.is_break) file.borders.back().votes.clear();  // only the reader's own chain can confirm a break
+  }
+  if (file.border() == nullptr) {  // the next configuration needs nothing but the state
+    const auto slot = store.get(Table::archive, sequence_key(*sequence));
+    if (!slot) return std::unexpected(slot.error());
+    file.slot = slot->value_or(Bytes{});
+    if (signs && !file.borders.empty() && decode_raft_slot(file.slot)) file.slot.clear();  // it is void
+  }
+  if (file.border() == nullptr && signs) {
+    const auto certificate = stable_certificate(store);
+    if (!certificate) return std::unexpected(certificate.error());
+    const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
+    if (!*certificate || (*certificate)->statement.sequence != *sequence) {
+      if (const auto seat = seat_of(store); seat && !seat->votes) {
+        return std::unexpected(StoreError{store.where() + " is a learner's, and holds no certificate for " +
+                                          at(*sequence) + "; export the store of a member that votes"});
+      }
+      return std::unexpected(StoreError{store.where() + ": its state is at " + at(*sequence) +
+                                        ", the last certified is " + certified +
+                                        "; run the replica until they match, or use another replica's store"});
+    }
+    file.certificate = **certificate;
+  }
+  if (auto read = read_leaves(store, file); !read) return std::unexpected(read.error());
+  StateTree tree;
+  for (const auto& [key, value] : file.leaves) tree.put(key, value);
+  file.root = tree.root();
+  std::ranges::sort(file.leaves);  // the store has them by bucket
+  return file;
+}
+
+void forget_unproven_break(CheckpointFile& file, const Chain& trusted) {
+  const Border* const own = file.border();
+  if (own == nullptr || !own->is_break || trusted.named(own->name()) != nullptr) return;
+  file.borders.back() = *border_at(file.sequence, trusted);
+  file.borders.back().votes.clear();
+}
+
+Chain chain_with(const CheckpointFile& file, Chain trusted) {
+  static_cast<void>(trusted.follow(file.borders));  // where they differ, `trusted` holds
+  return trusted;
+}
+
+std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known) {
+  Roster founders(file.cluster);
+  for (const auto& [id, client] : founders_among(known)) founders.add_client(id, client);
+  GroupState state(founders);
+  for (const auto& [key, value] : file.leaves) {
+    if (GroupState::owns(key) && !state.load_leaf(key, value)) return std::unexpected("its clients do not decode");
+  }
+  return state.clients();
+}
+
+std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted) {
+  std::uint32_t needed = trusted.of_slot(file.sequence).configuration.protocol.operators_needed;
+  for (const Border* const border : {file.border(), border_at(file.sequence, trusted)}) {
+    if (border != nullptr) needed = std::max(needed, border->next.protocol.operators_needed);
+  }
+  return needed;
+}
+
+std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known) {
+  const Border* const border = border_at(file.sequence, trusted);
+  if (border == nullptr || !border->is_break) return std::nullopt;
+  const auto clients = clients_in(file, known);
+  if (!clients) return clients.error();
+  const auto signers = std::ranges::count_if(border->votes, [&](const auto& vote) {
+    const auto signer = clients->find(ClientId(vote.first));
+    return signer != clients->end() && signer->second.is_live_operator() &&
+           ed25519_holds(signer->second.key, border->statement(vote.first).encode(), vote.second);
+  });
+  const std::uint32_t needed = operators_needed_at(file, trusted);
+  if (signers >= needed) return std::nullopt;
+  return "cluster.toml restores the group from it, but " + std::to_string(signers) +
+         " of its operators signed that, and " + std::to_string(needed) + " must";
+}
+
+std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted) {
+  const Chain chain = chain_with(file, trusted);
+  const Bytes number = Writer().u64(file.sequence.value).take();
+  std::vector<Record> records{{Table::meta, to_bytes("checkpoint"), number}};
+  records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
+  records.push_back(installed_states_record({{file.sequence, file.root}}));
+  records.push_back(seat_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));
+  for (const Border& border : chain.borders()) records.push_back(border_record(border));
+  // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.
+  const bool is_needed = border_at(file.sequence, chain) == nullptr || file.certificate;
+  if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
+  for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
+  const std::span<const Record> all(records);
+  for (std::size_t done = 0; done < all.size(); done += kRecordsPerTransaction) {
+    const auto part = all.subspan(done, std::min(kRecordsPerTransaction, all.size() - done));
+    if (auto written = empty.commit(part); !written) return written;
+  }
+  return empty.claim();
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,41 @@
+// Finds the slots that a store could contradict although the audit has not seen it.
+//
+// A member decides only slots of its own configuration, and the next configuration begins from the border's state. So
+// what a member of an ended configuration decided can contradict the slots up to that border, and no later ones.
+#pragma once
+
+#include <set>
+
+#include "replica/audit/audited_group.hpp"
+
+namespace breakwater::audit {
+
+// What one store shows of its owner's own decisions.
+struct Witness {
+  ReplicaId replica;
+  bool is_intact;
+  std::set<Digest> voted_in;  // the names of the configurations in which its owner voted with this store
+  SequenceNumber holds_from;  // its earlier slots have expired, or cannot be compared
+  SequenceNumber end;         // the last slot that it decided
+  bool has_left;              // it heard that the configuration of slot `end` is over, and stopped voting there
+};
+
+// What a member of an ended configuration decided up to a slot is not known here.
+struct Unseen {
+  enum class Why : std::uint8_t { missing, damaged, ends_early };  // said of the store that it used there
+
+  ReplicaId replica;
+  std::uint32_t configuration;  // the latest one for which that is so
+  SequenceNumber to;            // the last slot of that configuration
+  Why why;
+};
+
+struct Coverage {
+  SequenceNumber from{1};      // from this slot on, no decision of an ended configuration is unknown
+  std::vector<Unseen> unseen;  // one per replica; none for slots that expired or came before a restore
+};
+
+// A convicted member is needed like any other: its key may have leaked after the end, so it may have been correct.
+Coverage coverage_of_ended(const Group& group, std::span<const Witness> witnesses);
+
+}  // namespace breakwater::audit

@@ -1,0 +1,60 @@
+// Tracks who may write, using only the results. This model is independent of the booking machine, so that each exposes
+// bugs in the other.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "booking/commands.hpp"
+#include "core/ids.hpp"
+
+namespace breakwater::audit {
+
+// Takes the results of one history, in order. It reports these violations, in one line each:
+// - a token is granted that is not above all earlier tokens, or while another lease of the job runs;
+// - a command (a fenced one, `renew`, `release`, `check-fence`) is accepted with a token that is not the job's highest,
+//   or whose lease is over;
+// - a command is accepted with the wrong epoch for the harbor (--epoch, `bump-epoch`) or for the shard;
+// - an epoch does not grow by exactly one.
+// A refusal is never a violation. One thread.
+class Fencing {
+ public:
+  // Sets the agreed time of the next slot.
+  void at_time(AgreedTime now) { now_ = now; }
+  // Records a result. Returns the violation, if there is one.
+  std::optional<std::string> note(const booking::Command& command, const booking::Result& result);
+
+ private:
+  struct Job {
+    booking::Token highest = 0;
+    std::uint64_t over_us = 0;  // when its last lease ends, or ended
+  };
+  using Objection = std::optional<std::string>;
+
+  // Commands that change no lease, shard or epoch. A new command must be added here, or get a function of its own.
+  template <
+      booking::OneOf<booking::Open, booking::Reserve, booking::Hold, booking::Confirm, booking::Cancel, booking::Show,
+                     booking::ShowShard, booking::ShowJob, booking::ShowEpoch, booking::ChangeSuite, booking::Party,
+                     booking::Wait, booking::Extend, booking::CloseSuite, booking::ReopenSuite, booking::CloseVoyage>
+          Command>
+  Objection of(const Command&, const booking::Result&) {
+    return std::nullopt;
+  }
+  Objection of(const booking::Acquire& acquire, const booking::Result& result);
+  Objection of(const booking::Renew& renew, const booking::Result& result);
+  Objection of(const booking::Release& release, const booking::Result& result);
+  Objection of(const booking::CheckFence& check, const booking::Result& result);
+  Objection of(const booking::AssignShard& assign, const booking::Result& result);
+  Objection of(const booking::BumpEpoch& bump, const booking::Result& result);
+  Objection under_token(const std::string& job, booking::Token token) const;
+  Objection at_epoch(booking::Epoch claimed) const;
+  void note_lease(const booking::Result& result);
+
+  AgreedTime now_;
+  std::map<std::string, Job> jobs_;
+  std::map<std::string, booking::Epoch> shards_;
+  booking::Epoch epoch_ = 0;
+};
+
+}  // namespace breakwater::audit

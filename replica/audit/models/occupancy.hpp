@@ -1,0 +1,61 @@
+// Tracks who has which suite, using only the results. This model is independent of the booking machine, so that each
+// exposes bugs in the other.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "booking/commands.hpp"
+#include "core/ids.hpp"
+
+namespace breakwater::audit {
+
+struct SuiteId {
+  std::string voyage, suite;
+  auto operator<=>(const SuiteId&) const = default;
+};
+
+// A suite that two bookings hold at once.
+struct DoubleSale {
+  SuiteId suite;
+  std::set<booking::BookingNumber> bookings;
+  SequenceNumber sequence = {};  // the last slot that made one of these sales; Occupancy does not know it
+  bool operator==(const DoubleSale&) const = default;
+};
+
+// Takes the accepted results of one history, in order. No result tells who got a suite from a waitlist, so the model
+// works that out itself. If the suite went to anybody else, that shows as a double sale. One thread.
+class Occupancy {
+ public:
+  // Sets the agreed time of the next slot, and frees the expired holds.
+  void at_time(AgreedTime now);
+  // Records a result. Returns the double sale that it causes, if any.
+  std::optional<DoubleSale> note(const booking::Command& command, const booking::Result& result);
+
+  const std::map<SuiteId, booking::BookingNumber>& occupied() const { return occupied_; }
+  // Called with each suite that a booking gets (true) or gives back.
+  std::function<void(const SuiteId&, booking::BookingNumber, bool gets)> on_change;
+
+ private:
+  using ClassId = std::pair<std::string, std::string>;  // voyage and class
+  void free(booking::BookingNumber booking);
+  std::optional<DoubleSale> take(const booking::BookingView& view);
+  std::optional<DoubleSale> note_booking(const booking::Command& command, booking::BookingView view);
+  void offer(const SuiteId& suite);
+  void add_suites(const ClassId& suite_class, std::uint32_t count, std::vector<std::string> names);
+  void close_voyage(const std::string& voyage);
+
+  std::map<SuiteId, std::string> class_of_;
+  std::set<SuiteId> closed_;
+  std::map<ClassId, std::deque<booking::BookingNumber>> waitlists_;
+  std::map<booking::BookingNumber, ClassId> waits_for_;
+  std::map<SuiteId, booking::BookingNumber> occupied_;
+  std::map<booking::BookingNumber, SuiteId> suite_of_;
+  std::map<booking::BookingNumber, std::uint64_t> hold_expires_us_;
+};
+
+}  // namespace breakwater::audit

@@ -1,0 +1,42 @@
+// Derives the current and past holders of each suite from the slots of a history.
+#pragma once
+
+#include <functional>
+
+#include "replica/audit/history.hpp"
+#include "replica/audit/models/occupancy.hpp"
+
+namespace breakwater::audit {
+
+// Records what a slot sold and freed, and returns the suites that it sold a second time. It skips a slot whose answers
+// are unknown. `before_command` is called for each recorded command.
+std::vector<DoubleSale> note_sales(const HistorySlot& slot, Occupancy& occupancy,
+                                   const std::function<void()>& before_command = {});
+
+// Every sale of one history, the cancelled ones included. One thread.
+class SalesBook {
+ public:
+  SalesBook();
+  SalesBook(const SalesBook&) = delete;
+  SalesBook& operator=(const SalesBook&) = delete;
+
+  void note(const HistorySlot& slot);
+
+  // Returns the suites that two histories had sold to different bookings at the same point, up to the end of the
+  // shorter history. A later cancellation changes nothing: both customers were told that the suite was theirs.
+  friend std::vector<DoubleSale> sold_differently(const SalesBook& a, const SalesBook& b);
+
+ private:
+  // A slot, and how many of its commands came before.
+  using Place = std::pair<SequenceNumber, std::uint64_t>;
+  struct Sale {
+    booking::BookingNumber booking;
+    Place from, until;
+  };
+
+  Occupancy occupancy_;
+  Place place_;  // every slot before it was noted
+  std::map<SuiteId, std::vector<Sale>> sales_;
+};
+
+}  // namespace breakwater::audit

@@ -1,0 +1,162 @@
+#include "replica/audit/store_report.hpp"
+
+#include <algorithm>
+
+#include "crypto/merkle.hpp"
+#include "pbft/journal_records.hpp"
+#include "pbft/validation.hpp"
+#include "replica/leaf_keys.hpp"
+#include "store/repair.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+class StoreReading {
+ public:
+  StoreReading(const Group& group, const Store& store) : group_(group), store_(store) {}
+
+  StoreReport run() {
+    read_checkpoint();
+    note_foreign_borders(group_, store_, findings_);
+    if (group_.ever_signs()) read_certificate();
+    compare_with_border();
+    read_archive();
+    if (group_.ever_signs()) read_evidence();
+    report_.signatures = signatures_.counts();
+    report_.problems = findings_.lines();
+    return std::move(report_);
+  }
+
+ private:
+  void problem(std::string line) { findings_.add(std::move(line)); }
+  template <class T>
+  std::optional<T> taken(std::expected<T, StoreError> value) {
+    if (value) return std::move(*value);
+    problem(value.error().message);
+    return std::nullopt;
+  }
+
+  void read_checkpoint() {
+    const auto checkpoint = taken(checkpoint_of(store_));
+    StateTree tree;
+    std::uint64_t leaves = 0;
+    const auto scanned = store_.scan(Table::leaves, {}, [&](ByteView stored, ByteView value) {
+      tree.put(leaf_key(stored), value);
+      ++leaves;
+      return true;
+    });
+    if (!scanned) problem(scanned.error().message);
+    if (!checkpoint || !scanned) return;
+    if (checkpoint->value == 0) {
+      if (leaves != 0) problem("there are leaves of a checkpoint, but none is named");
+      return;
+    }
+    report_.checkpoint = *checkpoint;
+    report_.root = tree.root();
+    const auto root = taken(store_.get(Table::roots, sequence_key(*checkpoint)));
+    if (root && (!*root || Digest::from(**root) != report_.root)) {
+      problem("the leaves of checkpoint " + std::to_string(checkpoint->value) + " do not hash to its root");
+    }
+  }
+
+  void read_certificate() {
+    const auto certificate = taken(stable_certificate(store_));
+    if (!certificate || !*certificate) return;
+    const Statement& stable = (*certificate)->statement;
+    report_.stable_checkpoint = stable.sequence;
+    if (!certifies_checkpoint(group_, **certificate)) {
+      return problem("the certificate of checkpoint " + std::to_string(stable.sequence.value) + " does not hold");
+    }
+    report_.checkpoint_is_certified = report_.checkpoint == stable.sequence && report_.root == stable.digest;
+    if (report_.checkpoint == stable.sequence && !report_.checkpoint_is_certified) {
+      problem("this replica's state at checkpoint " + std::to_string(stable.sequence.value) +
+              " is not the one that its group certified");
+    }
+  }
+
+  void compare_with_border() {
+    const Border* const end = report_.checkpoint ? group_.of_slot(*report_.checkpoint).end : nullptr;
+    if (end == nullptr || end->slot != report_.checkpoint) return;
+    report_.checkpoint_is_certified = report_.root == end->root;
+    if (report_.checkpoint_is_certified) return;
+    problem("this replica's state at slot " + std::to_string(end->slot.value) + " is not the one that configuration " +
+            std::to_string(end->next.number) + " began with");
+  }
+
+  void read_archive() {
+    const auto visit = [&](const HistorySlot& slot) {
+      if (slot.standing == Standing::unproven) {
+        problem("the certificate of slot " + std::to_string(slot.slot.sequence.value) + " does not hold");
+      }
+      return true;
+    };
+    const HistoryReport history = walk_history(store_, group_, signatures_, findings_, visit);
+    report_.first_slot = history.first;
+    if (history.first) report_.last_slot = history.last;
+  }
+
+  void read_evidence() {
+    signatures_.read_evidence(group_, store_, findings_);
+    report_.evidence = signatures_.evidence().size();
+    if (signatures_.counts().evidence_rejected != 0) {
+      problem(std::to_string(signatures_.counts().evidence_rejected) + " pieces of evidence convict nobody");
+    }
+  }
+
+  const Group& group_;
+  const Store& store_;
+  Signatures signatures_;
+  Findings findings_;
+  StoreReport report_;
+};
+
+}  // namespace
+
+StoreReport read_store(const Group& group, const Store& store) { return StoreReading(group, store).run(); }
+
+std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store) {
+  const auto value = store.get(Table::journal, pbft::stable_record_key());
+  if (!value) return std::unexpected(value.error());
+  if (!*value) return std::optional<Certificate>{};
+  std::optional<Certificate> certificate = pbft::read_stable_record(**value);
+  if (!certificate) {
+    return std::unexpected(StoreError{store.where() + ": the stable checkpoint's certificate does not decode"});
+  }
+  return certificate;
+}
+
+std::expected<StoreEnd, StoreError> end_of(const Store& store) {
+  StoreEnd end;
+  for (const Table table : {Table::archive, Table::roots}) {
+    const auto last = store.last_key(table);
+    if (!last) return std::unexpected(last.error());
+    if (*last) end.decided = std::max(end.decided, sequence_of_key(**last).value_or(SequenceNumber(0)));
+  }
+  // A stable checkpoint replaces the votes below it. If its record is damaged, reading the store has reported that.
+  const std::optional<Certificate> stable = stable_certificate(store).value_or(std::nullopt);
+  end.known = std::max(end.decided, stable ? stable->statement.sequence : SequenceNumber(0));
+  const auto read = store.scan_keys(Table::journal, [&](ByteView key) {
+    Reader in(key);
+    const std::uint8_t kind = in.u8();
+    const SequenceNumber n((kind == 's' || kind == 'k' || kind == 'e') ? in.ordered_u64() : 0);
+    if (!in.failed()) end.known = std::max(end.known, n);
+    return true;
+  });
+  if (!read) return std::unexpected(read.error());
+  return end;
+}
+
+bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate) {
+  return pbft::is_stable_certificate(certificate, group.config) &&
+         std::ranges::all_of(certificate.entries, [&](const Certificate::Entry& entry) {
+           return group.checker.holds(certificate.signed_by(entry));
+         });
+}
+
+bool certifies_checkpoint(const Group& group, const Certificate& certificate) {
+  const Period& period = group.of_slot(certificate.statement.sequence);
+  return period.signatures && certifies_checkpoint(*period.signatures, certificate);
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,24 @@
+// What a store remembers about configurations. All of it is in Table::meta.
+#pragma once
+
+#include "replica/reconfig/chain.hpp"
+#include "store/store.hpp"
+
+namespace breakwater {
+
+// A store without this record has voted in the first configuration from the beginning.
+struct Seat {
+  Digest era;  // the name of the configuration that decides the slot after the store's state
+  bool votes;  // the journal holds all that this replica has promised in that configuration
+  // The store holds this replica's decisions from this slot on. It knows earlier slots only from others. 0: none yet.
+  SequenceNumber votes_from;
+  bool operator==(const Seat&) const = default;
+};
+Record seat_record(const Seat& seat);
+std::expected<Seat, StoreError> seat_of(const Store& store);
+
+Record border_record(const Border& border);
+// Returns the store's borders in order, unchecked.
+std::expected<std::vector<Border>, StoreError> borders_of(const Store& store);
+
+}  // namespace breakwater

@@ -1,0 +1,62 @@
+// What a store remembers for an audit about its replica's own part in earlier configurations. It is in Table::meta.
+#pragma once
+
+#include <set>
+
+#include "replica/membership/membership_record.hpp"
+
+namespace breakwater {
+
+inline constexpr std::string_view kVotedInKey = "voted in ";  // and the name of a configuration
+
+// Goes into the transaction in which the store stops voting in that configuration.
+inline Record voted_in_record(const Digest& era) {
+  return {Table::meta, Writer().raw(as_bytes(kVotedInKey)).fixed(era).take(), Bytes{1}};
+}
+
+// Returns the names of the configurations in which the replica voted with this store. In between, its id may have voted
+// on another host. Older programs kept no list, so their stores show only the first and the present configuration.
+inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const Seat& seat, const Chain& chain) {
+  std::set<Digest> eras;
+  if (seat.votes) eras.insert(seat.era);
+  if (seat.votes_from.value > 0) eras.insert(chain.of_slot(seat.votes_from).name);
+  const auto read = store.scan(Table::meta, as_bytes(kVotedInKey), [&](ByteView key, ByteView) {
+    if (!as_text(key).starts_with(kVotedInKey)) return false;
+    if (const auto era = Digest::from(key.subspan(kVotedInKey.size()))) eras.insert(*era);
+    return true;
+  });
+  if (!read) return std::unexpected(read.error());
+  return eras;
+}
+
+// A state that the replica computed itself, and gave up for another. Under Raft, clients believed its answers from that
+// state. Its slots do not show if the state was wrong, and an installation erases its roots.
+struct GivenUpState {
+  Digest era;  // the configuration that the replica took itself to be in
+  SequenceNumber slot;
+  Digest root;
+};
+inline Bytes given_up_states_key() { return to_bytes("given-up states"); }
+
+inline std::expected<std::vector<GivenUpState>, StoreError> given_up_states(const Store& store) {
+  const auto value = store.get(Table::meta, given_up_states_key());
+  if (!value) return std::unexpected(value.error());
+  std::vector<GivenUpState> states;
+  if (!*value) return states;
+  for (Reader in(**value); in.remaining() >= sizeof(std::uint64_t) + 2 * Digest::kSize;) {
+    states.push_back({in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>()});
+  }
+  return states;
+}
+
+inline Record given_up_states_record(const std::vector<GivenUpState>& states) {
+  Writer value;
+  for (const auto& [era, slot, root] : states) value.fixed(era).u64(slot.value).fixed(root);
+  return {Table::meta, given_up_states_key(), value.take()};
+}
+
+// Returns the record that adds `present` and the store's last checkpoint, and drops the states before `first_kept`.
+std::expected<Record, StoreError> give_up_state(const Store& store, const GivenUpState& present,
+                                                SequenceNumber first_kept);
+
+}  // namespace breakwater

@@ -1,0 +1,140 @@
+// What a replica signs about a border: that it is ready for the next configuration, and that its own has ended.
+#include <algorithm>
+#include <utility>
+
+#include "replica/reconfig/proof_of_possession.hpp"
+#include "replica/membership/reconfigurator.hpp"
+#include "core/assert.hpp"
+#include "core/mutant.hpp"
+
+namespace breakwater {
+
+// The caller guarantees that all executed slots are durable. The vote follows from the state alone, so a replica that
+// restarts signs the same again.
+void Succession::vote_for_end() {
+  const GroupState& group = replica_->group();
+  if (duty_ != Duty::votes || !group.end() || ticks_ < next_vote_tick_ || replica_->status().quarantined) return;
+  next_vote_tick_ = ticks_ + kVoteTicks;
+  const Border border{seat_.era, *group.end(), replica_->state_digest(), group.plan()->next};
+  if (!ending_ || ending_->name() != border.name()) {
+    const Signature signature = SigningKey::from_seed(keys_.seed).sign(border.statement(parts_.self.value).encode());
+    end_votes_[parts_.self] = {border.slot, border.name(), signature};
+    ending_ = border;
+  }
+  parts_.outlet.send(std::nullopt, std::make_shared<ChainMessage>(parts_.self, end_votes_.at(parts_.self)));
+  count_end_votes();
+}
+
+// A vote may come before this replica has executed the last slot. It keeps one for each member.
+bool Succession::take(ReplicaId from, const EndVote& vote) {
+  const Member* const member = era().configuration.member(from);
+  std::optional<RejectReason> refusal;
+  if (duty_ != Duty::votes || move_ || member == nullptr || from == parts_.self) {
+    refusal = RejectReason::unexpected_message;
+  } else if (const auto held = end_votes_.find(from); held != end_votes_.end() && held->second.next == vote.next) {
+    refusal = RejectReason::duplicate;
+  } else if (!ed25519_holds(member->key, end_statement(seat_.era, from, vote.slot, vote.next).encode(),
+                            vote.signature)) {
+    refusal = RejectReason::bad_signature;
+  }
+  if (refusal) {
+    replica_->count_rejected(*refusal);
+    return false;
+  }
+  const bool is_first = end_votes_.insert_or_assign(from, vote).second;
+  count_end_votes();
+  return is_first;
+}
+
+void Succession::count_end_votes() {
+  if (!ending_ || heard_.latest().name != seat_.era) return;
+  const Digest name = ending_->name();
+  const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : era().configuration.quorums().quorum;
+  Border border = *ending_;
+  for (const auto& [id, vote] : end_votes_) {
+    if (vote.slot == border.slot && vote.next == name && border.votes.size() < needed)
+      border.votes[id.value] = vote.signature;
+  }
+  if (border.votes.size() == needed) BW_ASSERT(heard_.add(border, Chain::Breaks::refused));
+}
+
+GroupReport Succession::answer(const GroupQuestion& question) {
+  const GroupState& group = replica_->group();
+  GroupReport report;
+  report.latest = chain_.latest().name;
+  report.votes = duty_ == Duty::votes;
+  report.latest_rules = parts_.host.latest_rules();
+  report.executed = replica_->executed();
+  report.affairs = group.affairs();
+  if (question.with_clients) report.clients = group.clients();
+  if (!question.with_next_keys || parts_.reader || duty_ == Duty::leaves || move_) return report;
+  const auto keys = keys_to_offer(question);
+  if (!keys) {
+    report.why_not_ready = keys.error();
+    return report;
+  }
+  report.next_keys = keys->public_keys();
+  if (question.challenge) report.possession = prove_possession(parts_.self, *keys, *question.challenge);
+  say_if_ready(report);
+  return report;
+}
+
+// A new plan gets new keys: an old spare may have been stolen from the disk long ago. But where several operators must
+// agree, the same command must lead each of them to the same plan.
+std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQuestion& question) {
+  const std::vector<PublicKeys> planned = replica_->group().affairs().planned_keys_of(parts_.self);
+  if (!question.challenge || chain_.latest().configuration.protocol.operators_needed > 1) {
+    const std::vector<SecretKeys> spares = planned.empty() ? std::vector<SecretKeys>{} : parts_.keys.spares();
+    for (const PublicKeys& keys : planned) {
+      const auto spare = std::ranges::find(spares, keys, &SecretKeys::public_keys);
+      if (spare != spares.end() && chain_.era_with(keys.curve_key) == nullptr) return *spare;
+    }
+  }
+  // A newcomer learns under its spare, and must find the same one after a restart.
+  if (!question.challenge || !is_member_) return parts_.keys.next_or_new(chain_);
+  const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
+  if (known != offers_.end()) return known->keys;
+  // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the border.
+  const auto is_unused = [&](const Offer& offer) {
+    const PublicKeys keys = offer.keys.public_keys();
+    return std::ranges::count(planned, keys) == 0 && !ready_keys_.contains(keys.key);
+  };
+  if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMostOffers)) {
+    // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
+    const auto oldest = std::ranges::find_if(offers_, is_unused);
+    if (wall_clock_ < oldest->made.plus(kOfferLastsUs)) return offers_.back().keys;
+    if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());
+    offers_.erase(oldest);
+  }
+  auto keys = parts_.keys.make_spare();
+  if (keys) offers_.push_back({*question.challenge, *keys, wall_clock_});
+  return keys;
+}
+
+void Succession::say_if_ready(GroupReport& report) {
+  const PlannedChange* const plan = replica_->group().plan();
+  const Member* const self = plan == nullptr ? nullptr : plan->next.member(parts_.self);
+  if (self == nullptr) return;
+  const std::vector<SecretKeys> spares = parts_.keys.spares();
+  const auto keys = std::ranges::find(spares, self->keys(), &SecretKeys::public_keys);
+  if (keys == spares.end()) {
+    report.why_not_ready = "it does not have the keys that the plan names";
+  } else if (plan->next.rules > report.latest_rules && !mutant(Mutant::ready_for_any_rules)) {
+    report.why_not_ready = "its program knows only rules up to " + std::to_string(report.latest_rules);
+  } else if (replica_->status().quarantined) {
+    report.why_not_ready = "its state is wrong";
+  } else {
+    report.why_not_ready = parts_.host.why_not(*self, plan->next);
+  }
+  const std::optional<Fetch>& called = replica_->state_at_roll_call();
+  if (!report.why_not_ready.empty() || !called) return;
+  if (!ready_ || ready_->plan != plan->digest() || ready_->roll_call != called->sequence) {
+    const Statement statement = ready_statement(*plan, parts_.self, called->sequence, called->root);
+    ready_ = {plan->digest(), called->sequence, called->root,
+              SigningKey::from_seed(keys->seed).sign(statement.encode())};
+    ready_keys_.insert(self->key);
+  }
+  report.ready = ready_;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,166 @@
+// Carries one replica from configuration to configuration (docs/protocol.md, "Configurations"). Like Replica, it has no
+// socket and no clock, so both a process and the simulator run it.
+#pragma once
+
+#include "replica/reconfig/messages.hpp"
+#include "replica/reconfig/key_ring.hpp"
+#include "replica/learner.hpp"
+#include "replica/replica.hpp"
+
+namespace breakwater {
+
+enum class Duty : std::uint8_t {
+  votes,   // in the latest configuration
+  learns,  // a newcomer, a member that is not at the border yet, or a reader
+  leaves,  // it only serves what it has, until the latest configuration has begun
+};
+
+// What a replica is now.
+struct Station {
+  const Chain& chain;
+  const Era& era;  // decides the slot after its state; the latest era if it votes
+  Duty duty;
+  SecretKeys keys;  // for its connections. Only a replica that votes signs with them.
+  // Set for a member that is not at the border yet: those who left there. They may be the only ones that have the last
+  // slot. The host must connect to them as a learner too, under their ids and old keys, and deliver their answers.
+  std::vector<Member> leavers = {};
+};
+
+// The parts of a replica that depend on its station.
+struct Equipment {
+  const Roster& roster;
+  EngineFactory& factory;                       // the era's engine; for a learner, it only reads the archive
+  Signer* signer;                               // of replies; null if they are unsigned, or the replica has no vote
+  std::function<bool(ByteView record)> proves;  // see Learner::Parts
+  std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};  // only used with a vote
+};
+
+// The process or the simulated world around a succession.
+class Host {
+ public:
+  virtual ~Host() = default;
+  // Called at the start and whenever the station changes. Nothing refers to the earlier equipment any more. From now
+  // on, the host must deliver only what was sent to the station's keys, by the keys of the latest configuration.
+  virtual std::expected<Equipment, std::string> equip(const Station& station) = 0;
+  // The highest version of the rules that this program can run.
+  virtual std::uint32_t latest_rules() const = 0;
+  // Returns why this host cannot be `self` in that configuration, such as a port in use. Empty if it can.
+  virtual std::string why_not(const Member& /*self*/, const Configuration&) const { return {}; }
+};
+
+// One thread. The parts must outlive it.
+class Succession {
+ public:
+  static constexpr std::uint64_t kVoteTicks = 5;  // between two copies of an end vote
+
+  struct Parts {
+    ReplicaId self;
+    Store& store;
+    StateMachine& machine;
+    Outlet& outlet;
+    KeyRing& keys;
+    Host& host;
+    std::optional<SecretKeys> reader = {};  // set for a learner that is no member; `keys` is then not used
+    std::string mend_of_a_lost_store = {};
+    std::uint64_t far_behind = 2048;  // see Learner::Parts
+    std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
+  };
+  // `known` is the chain that the host trusts; the store may know more. An empty store stays empty if its replica is a
+  // founding member: the caller must then find out whether the group is new. An error is one line.
+  static std::expected<std::unique_ptr<Succession>, StoreError> recover(Parts parts, Chain known);
+
+  // The same object in every configuration. Give it all input but that below, and call tick() and run() here instead.
+  Replica& replica() { return *replica_; }
+  const Replica& replica() const { return *replica_; }
+  const Chain& chain() const { return chain_; }
+  Duty duty() const { return duty_; }
+  const Learner* learner() const { return learner_; }  // null while it votes
+  const Era& era() const { return *chain_.named(seat_.era); }
+
+  // From a member of the latest configuration, over its authenticated channel. Returns whether it was useful.
+  bool take(ReplicaId from, const EndVote& vote);
+  // From anybody. Set `from` only if the channel has authenticated that member of the latest configuration.
+  bool take(const ChainAnswer& answer, std::optional<ReplicaId> from = std::nullopt);
+  ChainAnswer answer(const ChainQuestion& question) const;
+  // The caller clears `with_next_keys` unless an operator asks.
+  GroupReport answer(const GroupQuestion& question);
+
+  void tick(AgreedTime wall_clock);
+  // Like Replica::run(). Also an error if the replica cannot go on in the latest configuration.
+  std::expected<void, StoreError> run();
+
+  // True once a replica that leaves is no longer needed. Its keys are erased then.
+  bool is_released() const { return is_released_; }
+
+ private:
+  // Where this replica belongs.
+  struct Move {
+    Seat seat;
+    Duty duty;
+    SecretKeys keys;
+  };
+
+  // A spare for a plan that would end the latest era.
+  struct Offer {
+    CurvePublicKey challenge;
+    SecretKeys keys;
+    AgreedTime made;
+  };
+  static constexpr std::size_t kMostOffers = 8;
+  static constexpr std::uint64_t kOfferLastsUs = 30'000'000;
+
+  Succession(Parts parts, Chain chain) : parts_(std::move(parts)), chain_(std::move(chain)), heard_(chain_) {}
+  std::expected<void, StoreError> read_store();
+  std::expected<Move, StoreError> choose(Seat seat) const;
+  Seat seat_now();
+  bool may_have_to_move() const;
+  std::expected<void, StoreError> begin_move();
+  std::expected<void, StoreError> finish_move();
+  std::expected<void, StoreError> erase_unused_offers();
+  std::expected<void, StoreError> retire_keys(const Move& move);
+  std::expected<ReplicaParts, StoreError> equip(const Move& move);
+  void vote_for_end();
+  void count_end_votes();
+  std::expected<SecretKeys, std::string> keys_to_offer(const GroupQuestion& question);
+  void say_if_ready(GroupReport& report);
+  std::expected<void, StoreError> release();
+
+  class LearnerFactory final : public EngineFactory {
+   public:
+    LearnerFactory(Learner::Parts parts, Learner*& made) : parts_(std::move(parts)), made_(made) {}
+    std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override;
+    std::optional<Committed> read_archived(ByteView record) const override {
+      return parts_.archive.read_archived(record);
+    }
+    MessagePtr slot_message(ByteView) const override { return nullptr; }
+
+   private:
+    Learner::Parts parts_;
+    Learner*& made_;
+  };
+
+  Parts parts_;
+  Chain chain_;  // as the engine knows it
+  Chain heard_;  // the same, or longer until the next move
+  std::size_t saved_borders_ = 0;
+  Seat seat_{};
+  Duty duty_ = Duty::learns;
+  SecretKeys keys_{};
+  bool is_member_ = false;    // these keys are in the latest configuration
+  std::optional<Move> move_;  // its records wait for the disk
+  std::unique_ptr<LearnerFactory> learner_factory_;
+  Learner* learner_ = nullptr;  // the replica's engine, unless it votes
+  std::unique_ptr<Replica> replica_;
+
+  std::optional<Border> ending_;  // what this replica voted for, with the matching votes
+  std::map<ReplicaId, EndVote> end_votes_;
+  std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
+  AgreedTime wall_clock_;
+  std::optional<Readiness> ready_;
+  std::vector<Offer> offers_;       // the oldest first
+  std::set<PublicKey> ready_keys_;  // the keys that signed readiness since this process started
+  std::set<ReplicaId> begun_;       // members that said that they vote in the latest configuration
+  bool is_released_ = false;
+};
+
+}  // namespace breakwater

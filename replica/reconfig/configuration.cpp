@@ -1,0 +1,122 @@
+#include "replica/reconfig/configuration.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace breakwater {
+
+namespace {
+
+bool is_plain_host(const std::string& host) {
+  const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != '"' && c != '\\'; };
+  return !host.empty() && host.size() <= kMaxHostBytes && std::ranges::all_of(host, is_plain);
+}
+
+std::optional<std::string> fault_in_members(const std::map<ReplicaId, Member>& members) {
+  std::set<std::pair<std::string, std::uint16_t>> addresses;
+  std::set<PublicKey> keys;
+  std::set<CurvePublicKey> curve_keys;
+  for (const auto& [id, member] : members) {
+    const std::string name = "replica " + std::to_string(id.value);
+    if (id.value >= kMostReplicas) return name + " must have an id below " + std::to_string(kMostReplicas);
+    if (!is_plain_host(member.host)) return name + " needs the name or the address of a host";
+    for (const std::uint16_t port : {member.replica_port, member.client_port}) {
+      if (port == 0 || !addresses.emplace(member.host, port).second) {
+        return name + " cannot have port " + std::to_string(port) + " on " + member.host + "; choose another";
+      }
+    }
+    if (member.keys() == PublicKeys{}) continue;
+    if (member.key.is_zero() || member.curve_key.is_zero() || !keys.insert(member.key).second ||
+        !curve_keys.insert(member.curve_key).second) {
+      return name + " needs keys of its own";
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Quorums Configuration::quorums() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, member] : replicas) ids.insert(id);
+  return kind().quorums(static_cast<std::uint32_t>(ids.size())).among(ids, first);
+}
+
+const Member* Configuration::member(ReplicaId id) const {
+  const auto found = replicas.find(id);
+  return found == replicas.end() ? nullptr : &found->second;
+}
+
+std::string listed(const std::set<ReplicaId>& ids) {
+  std::string text;
+  for (const ReplicaId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value);
+  return text;
+}
+
+std::string ids_of(const Configuration& configuration) {
+  const std::vector<ReplicaId> ids = configuration.quorums().ids();
+  const bool has_no_gap = ids.back().value - ids.front().value + 1 == ids.size();
+  if (has_no_gap) return std::to_string(ids.front().value) + " to " + std::to_string(ids.back().value);
+  return listed({ids.begin(), ids.end()});
+}
+
+std::optional<std::string> fault_in_rules(std::uint32_t rules) {
+  if (rules >= kOldestRules) return std::nullopt;
+  return "the cluster has rules " + std::to_string(rules) + ", and this program runs only rules " +
+         std::to_string(kOldestRules) +
+         " and later; use the program that made it, or make a new one with 'breakwater init'";
+}
+
+std::optional<std::string> fault_in(const Configuration& c) {
+  if (engine_kind(c.engine) == nullptr) return "the engine must be " + engine_names();
+  if (c.replicas.size() < c.kind().least_replicas) {
+    return "a " + c.engine + " group needs at least " + std::to_string(c.kind().least_replicas) + " replicas (" +
+           std::string(c.kind().sizes) + ")";
+  }
+  if (auto fault = fault_in_rules(c.rules)) return fault;
+  if (!c.replicas.contains(c.first))
+    return "replica " + std::to_string(c.first.value) + " is not a member, so it cannot lead";
+  if (auto fault = fault_in_members(c.replicas)) return fault;
+  return fault_in(c.protocol, c.engine);
+}
+
+void encode(Writer& out, const Configuration& c) {
+  out.u32(c.number).text(c.engine).u32(c.rules);
+  for (const Setting& setting : all_settings()) out.u64(setting.get(c.protocol));
+  out.u32(c.first.value).u32(static_cast<std::uint32_t>(c.replicas.size()));
+  for (const auto& [id, m] : c.replicas) {
+    out.u32(id.value).text(m.host).u16(m.replica_port).u16(m.client_port).fixed(m.key).fixed(m.curve_key);
+  }
+}
+
+Configuration decode_configuration(Reader& in) {
+  constexpr std::size_t kMaxEngineName = 32, kLeastMemberBytes = 76;
+  Configuration c;
+  c.number = in.u32();
+  c.engine = in.text(kMaxEngineName);
+  c.rules = in.u32();
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t value = in.u64();
+    setting.set(c.protocol, value);
+    if (setting.get(c.protocol) != value) in.fail();
+  }
+  c.first = ReplicaId(in.u32());
+  for (std::uint32_t left = in.count(kMostReplicas, kLeastMemberBytes); left > 0; --left) {
+    const Member m{ReplicaId(in.u32()),   in.text(kMaxHostBytes),    in.u16(), in.u16(),
+                   in.fixed<PublicKey>(), in.fixed<CurvePublicKey>()};
+    if (!c.replicas.empty() && m.id <= c.replicas.rbegin()->first) in.fail();
+    c.replicas[m.id] = m;
+  }
+  return c;
+}
+
+std::set<ReplicaId> moved_members(const Configuration& from, const Configuration& to) {
+  std::set<ReplicaId> moved;
+  for (const auto& [id, member] : from.replicas) {
+    const Member* const next = to.member(id);
+    if (next != nullptr && (next->host != member.host || next->client_port != member.client_port)) moved.insert(id);
+  }
+  return moved;
+}
+
+}  // namespace breakwater

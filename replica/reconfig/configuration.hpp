@@ -1,0 +1,65 @@
+// replica/reconfig/ describes a group as a chain of configurations (docs/protocol.md, "Configurations"). It has no I/O. This file:
+// one configuration. Nothing in it changes while it lasts.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "replica/reconfig/engine_kind.hpp"
+#include "replica/reconfig/settings.hpp"
+#include "crypto/roster.hpp"
+
+namespace breakwater {
+
+inline constexpr std::size_t kMaxHostBytes = 255;
+
+struct Member {
+  ReplicaId id;
+  std::string host;
+  std::uint16_t replica_port = 0, client_port = 0;
+  PublicKey key;  // Ed25519
+  CurvePublicKey curve_key;
+
+  PublicKeys keys() const { return {key, curve_key}; }
+  // A member that was absent from a change could not make new keys. Its place stays empty until a later change.
+  bool is_vacant() const { return key.is_zero(); }
+  bool operator==(const Member&) const = default;
+};
+
+struct Configuration {
+  std::uint32_t number = 1;
+  std::string engine;                  // the name of a row of kEngineKinds
+  std::uint32_t rules = kOldestRules;  // the version of the state machine and the messages
+  ProtocolSettings protocol;
+  std::map<ReplicaId, Member> replicas;
+  ReplicaId first;  // the primary of view 0, or the first candidate
+
+  // The caller guarantees that `engine` is known. That is true of every valid configuration.
+  const EngineKind& kind() const { return *engine_kind(engine); }
+  Quorums quorums() const;
+  // Null if there is no such member.
+  const Member* member(ReplicaId id) const;
+  bool operator==(const Configuration&) const = default;
+};
+
+// For messages: "0, 1, 4".
+std::string listed(const std::set<ReplicaId>& ids);
+std::string ids_of(const Configuration& configuration);
+
+// Returns one line that says why this program no longer runs that version of the rules, or nothing.
+std::optional<std::string> fault_in_rules(std::uint32_t rules);
+// Returns one line that says why no group can run in this configuration, or nothing.
+std::optional<std::string> fault_in(const Configuration& configuration);
+
+// Layout: number u32 | engine text | rules u32 | each of all_settings() u64 | first u32 | count u32 | per member,
+// ascending: id u32, host text, two ports u16, key 32, CURVE key 32.
+void encode(Writer& out, const Configuration& configuration);
+// Fails the reader unless the bytes are canonical. The result may still be invalid.
+Configuration decode_configuration(Reader& in);
+
+// A member that moves leaves its old process behind, and nobody can ask that one for the last slot: its id is taken.
+std::set<ReplicaId> moved_members(const Configuration& from, const Configuration& to);
+
+}  // namespace breakwater

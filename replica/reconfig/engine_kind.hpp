@@ -1,0 +1,50 @@
+// The engines a harbor may run, and what a reader of cluster.toml must know of each. What a replica process does
+// differently for each is in app/node/engines/engine_adapter.hpp.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/quorum.hpp"
+
+namespace breakwater {
+
+struct EngineKind {
+  std::string_view name;  // as cluster.toml writes it
+  std::uint32_t least_replicas;
+  std::uint32_t default_replicas;
+  std::string_view sizes;  // says in words how many replicas survive how many faults
+  Quorums (*quorums)(std::uint32_t n);
+  // What f replicas may do, as in "1 of 4 may ...".
+  std::string_view may;
+  // The role names of working replicas: the one that orders requests, and the others.
+  std::string_view leading_role;
+  std::string_view following_role;
+  // If true, nothing is decided until a leader is elected. If false, a quorum replaces a missing primary as soon as a
+  // request arrives.
+  bool needs_a_leader;
+  bool signs;  // its members sign their votes and replies, and clients sign their requests
+};
+
+inline constexpr EngineKind kEngineKinds[] = {
+    {"pbft", 4, 4, "3f+1 survive f liars", Quorums::byzantine, "may lie or crash", "primary", "backup", false, true},
+    {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true,
+     false},
+};
+inline constexpr std::uint32_t kMostReplicas = Quorums::kIdLimit;
+
+// Null for a name that no engine has.
+constexpr const EngineKind* engine_kind(std::string_view name) {
+  for (const EngineKind& kind : kEngineKinds) {
+    if (kind.name == name) return &kind;
+  }
+  return nullptr;
+}
+
+// "pbft or raft", each in quotes: for error messages.
+std::string engine_names();
+
+// "1 of 3 may crash; none may lie".
+std::string survives(const EngineKind& kind, const Quorums& quorums);
+
+}  // namespace breakwater

@@ -1,0 +1,101 @@
+// The part of the replicated state that is about the group: its clients, the open approvals, and the planned change.
+#pragma once
+
+#include <utility>
+
+#include "replica/reconfig/commands.hpp"
+
+namespace breakwater {
+
+inline constexpr std::size_t kMaxClients = 10'000;  // with those that were revoked
+// Readiness goes stale: a member that was ready long ago may be gone.
+inline constexpr std::uint64_t kRollCallLastsUs = 30'000'000;
+
+// What is under way, for people to see.
+struct Affairs {
+  std::map<ClientId, Proposal> approvals;  // each operator's open approval
+  std::optional<PlannedChange> plan;       // approved
+
+  // The keys that the open proposals and the plan name for this member.
+  std::vector<PublicKeys> planned_keys_of(ReplicaId member) const;
+  bool operator==(const Affairs&) const = default;
+};
+void encode(Writer& out, const Affairs& affairs);
+Affairs decode_affairs(Reader& in);
+
+// Deterministic: it depends only on the executed commands, the founding clients and the era. Entering an era changes
+// no leaf, so an era begins with exactly the root that the last one ended with. One thread.
+class GroupState {
+ public:
+  // Takes the founding clients from `roster`, and tells it of each later key.
+  explicit GroupState(Roster roster);
+
+  // Later slots belong to this era.
+  void enter(const Era& era) { era_ = era; }
+  // The caller guarantees is_group_command(command). `is_first`: it is the first command of its request.
+  GroupResult apply(ByteView command, const CommandContext& context, SequenceNumber slot, bool is_first);
+
+  const Clients& clients() const { return clients_; }
+  const ClientEntry* client(ClientId id) const;
+  // Whether a request under this key may execute now.
+  bool accepts(ClientId id, KeyVersion version) const;
+  // Whether it never will.
+  bool is_outdated(ClientId id, KeyVersion version) const;
+  // Without what was meant for an earlier era.
+  Affairs affairs() const;
+  // Null unless a change of this era was approved.
+  const PlannedChange* plan() const;
+  SequenceNumber roll_call() const { return roll_call_; }
+  // The last slot of this era, once it has executed. plan() then names what follows.
+  std::optional<SequenceNumber> end() const;
+  // Returns the clients whose keys stopped counting since the last call.
+  std::vector<ClientId> take_dismissed() { return std::exchange(dismissed_, {}); }
+  // Grows whenever the clients or the affairs may have changed.
+  std::uint64_t changes() const { return changes_; }
+
+  // As in StateMachine. Leaf "gc" and a client's id: a client that was added or changed. Leaf "ga": everything else.
+  static bool owns(ByteView key) { return !key.empty() && key[0] == 'g'; }
+  std::vector<Bytes> take_changed();
+  std::optional<Bytes> leaf(ByteView key) const;
+  bool load_leaf(ByteView key, ByteView value);
+  void clear();
+
+ private:
+  GroupResult approve(const Proposal& proposal, ClientId by);
+  GroupResult reconfigure(const Reconfigure& command, AgreedTime now, SequenceNumber slot);
+
+  // Each kind of proposal has these three. A client that missed the answer may ask again for what is in effect.
+  bool is_in_effect(const PlannedChange& plan) const;
+  bool is_in_effect(const DropPlan& drop) const;
+  bool is_in_effect(const AddClient& add) const;
+  bool is_in_effect(const RotateClient& rotate) const;
+  bool is_in_effect(const RevokeClient& revoke) const;
+  GroupReason refusal(const PlannedChange& plan) const;
+  GroupReason refusal(const DropPlan& drop) const;
+  GroupReason refusal(const AddClient& add) const;
+  GroupReason refusal(const RotateClient& rotate) const;
+  GroupReason refusal(const RevokeClient& revoke) const;
+  void carry_out(const PlannedChange& plan);
+  void carry_out(const DropPlan& drop);
+  void carry_out(const AddClient& add);
+  void carry_out(const RotateClient& rotate);
+  void carry_out(const RevokeClient& revoke);
+
+  bool is_taken(const PublicKeys& keys) const;
+  std::size_t operators() const;
+  void put(ClientId id, const ClientEntry& entry);
+  void withdraw_trust_in(ClientId id);
+
+  Roster roster_;
+  Era era_;
+  Clients clients_;
+  Affairs affairs_;
+  SequenceNumber roll_call_;
+  AgreedTime roll_call_time_;
+  SequenceNumber end_;  // of the era that the plan ends; 0 while it lasts
+  std::vector<ClientId> dismissed_;
+  std::set<Bytes> changed_;
+  std::uint64_t changes_ = 0;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,42 @@
+// A replica's secret keys. Each configuration has its own (docs/protocol.md, "Configurations").
+#pragma once
+
+#include <expected>
+
+#include "replica/reconfig/chain.hpp"
+#include "crypto/keys.hpp"
+
+namespace breakwater {
+
+// A spare key has never voted. It becomes the current key only after the store has recorded that the replica votes in
+// the key's configuration. So a current key beside a store without that record shows that the store was lost.
+// Every change is durable when it returns. An error is one line. One thread.
+class KeyRing {
+ public:
+  using Changed = std::expected<void, std::string>;
+  virtual ~KeyRing() = default;
+
+  virtual std::optional<SecretKeys> current() const = 0;
+  virtual std::vector<SecretKeys> spares() const = 0;  // always in the same order
+  virtual std::expected<SecretKeys, std::string> make_spare() = 0;
+  // Erases the current keys. If `keys` were a spare, they are none afterwards.
+  virtual Changed make_current(const SecretKeys& keys) = 0;
+  virtual Changed erase(const SecretKeys& keys) = 0;
+  // Names the current keys in messages.
+  virtual std::string where() const = 0;
+
+  // Returns a spare that no configuration of the chain has used.
+  std::optional<SecretKeys> next(const Chain& chain) const {
+    for (const SecretKeys& keys : spares()) {
+      if (chain.era_with(keys.public_keys().curve_key) == nullptr) return keys;
+    }
+    return std::nullopt;
+  }
+  // Like next(), but makes one if there is none.
+  std::expected<SecretKeys, std::string> next_or_new(const Chain& chain) {
+    if (const auto keys = next(chain)) return *keys;
+    return make_spare();
+  }
+};
+
+}  // namespace breakwater

@@ -1,0 +1,139 @@
+#include "replica/reconfig/messages.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "core/admission/shares.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
+constexpr std::size_t kMostAnswerBytes = kMaxUnreadByGuest - 1024;  // of borders; the frame adds a little
+constexpr std::size_t kMaxComplaintBytes = 1024;
+
+Writer& flag(Writer& out, bool value) { return out.u8(value ? 1 : 0); }
+
+Bytes read_record(Reader& in) {
+  const ByteView record = in.blob(kMaxRecordBytes);
+  return {record.begin(), record.end()};
+}
+
+template <class Fixed>
+std::optional<Fixed> read_last(Reader& in) {
+  return in.remaining() == 0 ? std::nullopt : std::optional(in.fixed<Fixed>());
+}
+
+void write(Writer& out, const EndVote& m) { out.u64(m.slot.value).fixed(m.next).fixed(m.signature); }
+void write(Writer& out, const ChainQuestion& m) { out.fixed(m.known); }
+void write(Writer& out, const ChainAnswer& m) { encode(out.u32(m.votes_in), std::span<const Border>(m.borders)); }
+void write(Writer& out, const Follow& m) { flag(flag(out.u64(m.after.value), m.with_slots), m.with_checkpoint); }
+
+void write(Writer& out, const GroupQuestion& m) {
+  flag(flag(out, m.with_clients), m.with_next_keys);
+  if (m.challenge) out.fixed(*m.challenge);
+}
+
+void write(Writer& out, const Followed& m) {
+  flag(flag(out.u64(m.executed.value), m.leads), m.checkpoint.has_value());
+  if (m.checkpoint) out.u64(m.checkpoint->sequence.value).blob(m.checkpoint->slot).fixed(m.checkpoint->root);
+  flag(out.u64(m.after.value), m.slots.has_value());
+  if (!m.slots) return;
+  out.u32(static_cast<std::uint32_t>(m.slots->size()));
+  for (const Bytes& record : *m.slots) out.blob(record);
+}
+
+void write(Writer& out, const GroupReport& m) {
+  encode(flag(out.fixed(m.latest), m.votes).u32(m.latest_rules).u64(m.executed.value), m.affairs);
+  out.u32(static_cast<std::uint32_t>(m.clients.size()));
+  for (const auto& [id, client] : m.clients) encode(out.u32(id.value), client);
+  flag(out, m.next_keys.has_value());
+  if (m.next_keys) encode(out, *m.next_keys);
+  flag(out, m.ready.has_value());
+  if (m.ready) out.fixed(m.ready->plan).u64(m.ready->roll_call.value).fixed(m.ready->root).fixed(m.ready->signature);
+  out.text(std::string_view(m.why_not_ready).substr(0, kMaxComplaintBytes));
+  if (m.possession) out.fixed(*m.possession);
+}
+
+ChainAnswer read_chain_answer(Reader& in) {
+  const std::uint32_t votes_in = in.u32();
+  return {decode_borders(in, kMaxBordersPerAnswer), votes_in};
+}
+
+Followed read_followed(Reader& in) {
+  Followed m{SequenceNumber(in.u64()), in.flag()};
+  if (in.flag()) m.checkpoint = Snapshot{SequenceNumber(in.u64()), read_record(in), in.fixed<Digest>()};
+  m.after = SequenceNumber(in.u64());
+  if (!in.flag()) return m;
+  m.slots.emplace();
+  for (std::uint32_t left = in.count(kMaxSlotsPerAnswer, 4); left > 0; --left) m.slots->push_back(read_record(in));
+  return m;
+}
+
+GroupReport read_group_report(Reader& in) {
+  GroupReport m;
+  m.latest = in.fixed<Digest>();
+  m.votes = in.flag();
+  m.latest_rules = in.u32();
+  m.executed = SequenceNumber(in.u64());
+  m.affairs = decode_affairs(in);
+  for (std::uint32_t left = in.count(UINT32_MAX, 2 * PublicKey::kSize); left > 0 && !in.failed(); --left) {
+    const ClientId id(in.u32());
+    m.clients.emplace(id, decode_client(in));
+  }
+  if (in.flag()) m.next_keys = decode_public_keys(in);
+  if (in.flag()) m.ready = {in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
+  m.why_not_ready = in.text(kMaxComplaintBytes);
+  m.possession = read_last<Signature>(in);
+  return m;
+}
+
+std::optional<ChainMessage::Body> read_body(Reader& in) {
+  switch (in.u8()) {
+    case 0: return EndVote{SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Signature>()};
+    case 1: return ChainQuestion{in.fixed<Digest>()};
+    case 2: return read_chain_answer(in);
+    case 3: return Follow{SequenceNumber(in.u64()), in.flag(), in.flag()};
+    case 4: return read_followed(in);
+    case 5: return GroupQuestion{in.flag(), in.flag(), read_last<CurvePublicKey>(in)};
+    case 6: return read_group_report(in);
+    default: return std::nullopt;
+  }
+}
+
+}  // namespace
+
+std::string_view ChainMessage::name() const {
+  constexpr std::array<std::string_view, std::variant_size_v<Body>> kNames = {
+      "end-vote", "chain-question", "chain-answer", "follow", "followed", "group-question", "group-report"};
+  return kNames[body.index()];
+}
+
+Bytes encode(const ChainMessage::Body& body) {
+  Writer out;
+  out.u8(static_cast<std::uint8_t>(body.index()));
+  std::visit([&](const auto& m) { write(out, m); }, body);
+  return out.take();
+}
+
+std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes) {
+  Reader in(bytes);
+  std::optional<ChainMessage::Body> body = read_body(in);
+  if (!in.finished()) return std::nullopt;
+  return body;
+}
+
+ChainAnswer answer_from(const Chain& chain, const Digest& known) {
+  ChainAnswer answer;
+  Writer size;
+  for (const Border& border : chain.after(known)) {
+    encode(size, border);
+    const bool is_full = answer.borders.size() == kMaxBordersPerAnswer || size.bytes().size() > kMostAnswerBytes;
+    if (is_full && !answer.borders.empty()) break;
+    answer.borders.push_back(border);
+  }
+  return answer;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,98 @@
+// The messages about configurations, for every engine. They pass between members, learners, clients and guests.
+#pragma once
+
+#include <variant>
+
+#include "replica/reconfig/group_state.hpp"
+#include "core/engine.hpp"
+
+namespace breakwater {
+
+inline constexpr std::size_t kMaxBordersPerAnswer = 32;
+inline constexpr std::size_t kMaxSlotsPerAnswer = 256;
+
+// Member to member: I executed the last slot, and this is the name of what follows.
+struct EndVote {
+  SequenceNumber slot;
+  Digest next;
+  Signature signature;  // on end_statement()
+};
+
+// Anybody may ask what follows the configuration of this name. The answer proves itself.
+struct ChainQuestion {
+  Digest known;
+};
+struct ChainAnswer {
+  std::vector<Border> borders;
+  std::uint32_t votes_in = 0;  // the configuration that the sender has begun, or 0; only the channel vouches for this
+};
+
+// Learner to member.
+struct Follow {
+  SequenceNumber after;
+  bool with_slots = false, with_checkpoint = false;
+};
+struct Followed {
+  SequenceNumber executed;
+  bool leads = false;
+  std::optional<Snapshot> checkpoint = {};       // the sender's last one; with its slot only if that has no certificate
+  SequenceNumber after = {};                     // as asked
+  std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent if not asked for
+};
+
+// Client to replica.
+struct GroupQuestion {
+  bool with_clients = false;
+  bool with_next_keys = false;                   // for operators: the replica makes them if it has none
+  std::optional<CurvePublicKey> challenge = {};  // asks for a proof that it has them (replica/reconfig/proof_of_possession.hpp)
+};
+struct Readiness {
+  Digest plan;
+  SequenceNumber roll_call;
+  Digest root;
+  Signature signature;  // on ready_statement()
+};
+struct GroupReport {
+  Digest latest;                   // the name of the latest configuration that the sender knows
+  bool votes = false;              // in that configuration
+  std::uint32_t latest_rules = 0;  // the highest version that its program can run
+  SequenceNumber executed;
+  Affairs affairs;
+  Clients clients;
+  std::optional<PublicKeys> next_keys;
+  std::optional<Readiness> ready;
+  std::string why_not_ready;                 // if the sender cannot run the plan
+  std::optional<Signature> possession = {};  // of `next_keys`
+};
+
+class ChainMessage final : public Message {
+ public:
+  using Body = std::variant<EndVote, ChainQuestion, ChainAnswer, Follow, Followed, GroupQuestion, GroupReport>;
+
+  // `from` is not encoded: the channel names the sender.
+  ChainMessage(ReplicaId from, Body content) : body(std::move(content)), from_(from) {}
+  std::string_view name() const override;
+  ReplicaId sender() const override { return from_; }
+
+  Body body;
+
+ private:
+  ReplicaId from_;
+};
+
+// Returns the body of a chain message of this kind. Returns null for any other message.
+template <class Body>
+const Body* chain_body(const Message& message) {
+  const auto* const m = dynamic_cast<const ChainMessage*>(&message);
+  return m == nullptr ? nullptr : std::get_if<Body>(&m->body);
+}
+
+// The canonical layout: the index of the kind, then the fields in order. A challenge and its proof come last, and take
+// no byte if they are missing.
+Bytes encode(const ChainMessage::Body& body);
+std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes);
+
+// Returns what follows the configuration named `known`, as far as it fits in one answer.
+ChainAnswer answer_from(const Chain& chain, const Digest& known);
+
+}  // namespace breakwater

@@ -1,0 +1,30 @@
+#include "replica/reconfig/proof_of_possession.hpp"
+
+#include "crypto/digest.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Only the two sides can compute this, and the proof is a signature on it. So the proof needs both of the member's
+// keys. It names the member, so a liar cannot pass on another's proof. No box with this nonce ever leaves the process.
+std::optional<Digest> shared_secret(ReplicaId member, const CurvePublicKey& theirs, const CurveSecretKey& own) {
+  const std::optional<BoxKey> shared = BoxKey::between(theirs, own);
+  if (!shared) return std::nullopt;
+  return hash("possession", shared->seal({}, Writer().u32(member.value).bytes()));
+}
+
+}  // namespace
+
+std::optional<Signature> prove_possession(ReplicaId member, const SecretKeys& keys, const CurvePublicKey& challenge) {
+  const std::optional<Digest> secret = shared_secret(member, challenge, keys.curve);
+  return secret ? std::optional(SigningKey::from_seed(keys.seed).sign(secret->view())) : std::nullopt;
+}
+
+bool proves_possession(const Signature& proof, ReplicaId member, const PublicKeys& keys,
+                       const CurveKeyPair& challenge) {
+  const std::optional<Digest> secret = shared_secret(member, keys.curve_key, challenge.secret_key);
+  return secret && ed25519_holds(keys.key, secret->view(), proof);
+}
+
+}  // namespace breakwater

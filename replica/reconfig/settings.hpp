@@ -1,0 +1,61 @@
+// The settings that all members of a configuration share.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/state_machine.hpp"
+
+namespace breakwater {
+
+inline constexpr std::uint64_t kLongestLogWindow = 1024;  // slots
+inline constexpr std::uint64_t kLongestHoldSeconds = 366 * 24 * 60 * 60;
+
+// With their defaults. Those of the other engine keep their defaults.
+struct ProtocolSettings {
+  std::uint64_t checkpoint_interval = 128;  // K, in slots
+  std::uint64_t log_window = 512;           // L, in slots: a multiple of K, at least 2K
+  std::uint32_t max_batch_requests = 64;
+  std::uint32_t pipeline = 8;  // outstanding sequence numbers of the primary or leader
+  std::uint32_t tick_ms = 10;
+  std::uint64_t archive_retention = 1000000;  // decided slots kept, at least 100,000
+  std::uint64_t archive_mib = 16384;          // the most disk space that those slots may take
+  std::uint32_t max_clock_skew_ms = 5000;
+  std::uint32_t operators_needed = 1;  // how many operators must approve a change of the group or its clients
+  std::uint64_t lowest_request = 0;    // of every client; a restore raises it
+  // PBFT only
+  std::uint32_t view_change_timeout_ms = 2000;
+  std::uint32_t view_change_timeout_cap_ms = 30000;
+  std::uint32_t verify_threads = 0;  // 0: inline
+  // Raft only
+  std::uint32_t election_timeout_ms = 1000;
+  std::uint32_t heartbeat_ms = 100;
+  // Both engines: the rules that decide the results of bookings.
+  ServiceRules service;
+
+  // Converts milliseconds to ticks, rounding up to at least one.
+  std::uint64_t ticks(std::uint64_t ms) const { return ms <= tick_ms ? 1 : (ms + tick_ms - 1) / tick_ms; }
+  bool operator==(const ProtocolSettings&) const = default;
+};
+
+// One setting, as cluster.toml and `group change --set` name it.
+struct Setting {
+  std::string_view name;
+  std::string_view engine;  // empty: every engine has it
+  std::uint64_t low, high;
+  std::uint64_t (*get)(const ProtocolSettings&);
+  void (*set)(ProtocolSettings&, std::uint64_t);  // the caller guarantees the range
+
+  bool is_for(std::string_view an_engine) const { return engine.empty() || engine == an_engine; }
+  std::string range() const;  // "must be a whole number from ... to ..."
+};
+// The order is part of a configuration's encoding.
+std::span<const Setting> all_settings();
+
+// Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.
+std::optional<std::string> fault_in(const ProtocolSettings& settings, std::string_view engine);
+
+}  // namespace breakwater

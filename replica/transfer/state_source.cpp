@@ -1,0 +1,120 @@
+#include "replica/transfer/state_source.hpp"
+
+#include <algorithm>
+
+#include "replica/leaf_keys.hpp"
+#include "core/assert.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::size_t kSearchBytes = 1024;  // searching a bucket costs as much as reading this many bytes
+
+bool is_sound(StatePart part, const StateRequest::Want& want) {
+  switch (part) {
+    case StatePart::nodes:
+      return want.places.empty() &&
+             (want.index == 1 || (want.index >= kStateNodesPerWant && want.index < 2 * kStateNodesPerWant));
+    case StatePart::bucket: return want.places.empty() && want.index < StateTree::kBuckets;
+    case StatePart::leaves:
+      return want.index < StateTree::kBuckets && !want.places.empty() && std::ranges::is_sorted(want.places);
+  }
+  return false;
+}
+
+}  // namespace
+
+void StateSource::add(FrozenCheckpoint checkpoint) {
+  BW_ASSERT(held_.empty() || held_.back()->checkpoint.sequence < checkpoint.sequence);
+  held_.push_back(std::make_unique<Held>(Held{std::move(checkpoint), ticks_}));
+  prune();
+}
+
+bool StateSource::is_wanted(const Held& held) const {
+  return ticks_ - held.since <= kMaxPinTicks && std::ranges::any_of(asked_, [&](const auto& entry) {
+           const Asked& asked = entry.second;
+           return asked.checkpoint == held.checkpoint.sequence && ticks_ - asked.at <= kPinTicks;
+         });
+}
+
+void StateSource::prune() {
+  const auto recent = held_.end() - static_cast<std::ptrdiff_t>(std::min(held_.size(), kRecent));
+  held_.erase(std::remove_if(held_.begin(), recent, [&](const auto& held) { return !is_wanted(*held); }), recent);
+}
+
+StateSource::Held* StateSource::find(SequenceNumber sequence) {
+  const auto found = std::ranges::find(held_, sequence, [](const auto& held) { return held->checkpoint.sequence; });
+  return found == held_.end() ? nullptr : found->get();
+}
+
+std::optional<RejectReason> StateSource::admit(const StateRequest& request) {
+  std::size_t places = 0;
+  for (const StateRequest::Want& want : request.wants) {
+    places += want.places.size();
+    if (!is_sound(request.part, want)) return RejectReason::bad_structure;
+  }
+  const bool fits = !request.wants.empty() && request.wants.size() <= kMaxStateWants && places <= kMaxStatePlaces;
+  return fits ? std::nullopt : std::optional(RejectReason::bad_structure);
+}
+
+void StateSource::tick() {
+  ++ticks_;
+  prune();
+}
+
+std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRequest& request) {
+  Held* held = find(request.checkpoint);
+  auto answer = std::make_shared<StateAnswer>(self_, request.id, request.checkpoint, request.part, held != nullptr);
+  if (held == nullptr) return Answer{answer, 0};
+  asked_[request.sender()] = {request.checkpoint, ticks_};
+  Spent spent;
+  for (const StateRequest::Want& want : request.wants) {
+    StateAnswer::Given given{want.index, {}, {}};
+    const auto shown = give(held->checkpoint, request.part, want, given, spent);
+    if (!shown) return std::unexpected(shown.error());
+    if (!*shown) {
+      answer->held = false;
+      answer->given.clear();
+      break;
+    }
+    answer->given.push_back(std::move(given));
+    if (spent.given >= kStateChunkBytes || spent.read >= kMaxBytesRead) break;
+  }
+  return Answer{answer, spent.given + spent.read};
+}
+
+// Adds as many leaves as fit, but at least one. Returns false if the disk's snapshot is lost.
+std::expected<bool, StoreError> StateSource::give(const FrozenCheckpoint& from, StatePart part,
+                                                  const StateRequest::Want& want, StateAnswer::Given& given,
+                                                  Spent& spent) {
+  if (part == StatePart::nodes) {
+    for (std::uint32_t i = 0; i < kStateNodesPerWant; ++i) {
+      given.digests.push_back(from.nodes[want.index * kStateNodesPerWant + i]);
+    }
+    spent.given += kStateNodesPerWant * Digest::kSize;
+    return true;
+  }
+  spent.read += kSearchBytes;
+  std::uint32_t place = 0;
+  auto next = want.places.begin();
+  return from.leaves.scan(bucket_prefix(want.index), [&](ByteView stored, ByteView value) {
+    if (!is_in_bucket(stored, want.index)) return false;
+    const ByteView key = leaf_key(stored);
+    spent.read += key.size() + value.size();
+    if (part == StatePart::bucket) {
+      given.digests.push_back(state_leaf(key, value));
+      spent.given += Digest::kSize;
+      return true;
+    }
+    if (next != want.places.end() && *next == place) {
+      given.leaves.push_back({place, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
+      spent.given += key.size() + value.size();
+      ++next;
+    }
+    ++place;
+    return spent.given < kStateChunkBytes && next != want.places.end();
+  });
+}
+
+}  // namespace breakwater

@@ -1,0 +1,77 @@
+// Serves a replica's last checkpoints, frozen on its disk, to peers that fetch state.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "crypto/merkle.hpp"
+#include "core/transfer_messages.hpp"
+#include "store/store.hpp"
+
+namespace breakwater {
+
+// A snapshot of one checkpoint.
+struct FrozenCheckpoint {
+  SequenceNumber sequence;
+  StateNodes nodes;
+  FrozenRecords leaves;
+
+  const Digest& root() const { return nodes[1]; }
+};
+
+// One thread. Bounded: kRecent checkpoints, and one for each peer.
+class StateSource {
+ public:
+  static constexpr std::size_t kRecent = 3;  // kept whether anybody asks or not
+  // An older checkpoint stays while a peer fetches it. Each peer pins the one that it last asked for, and other peers
+  // cannot evict it.
+  static constexpr std::uint64_t kPinTicks = 200;      // since the peer last asked
+  static constexpr std::uint64_t kMaxPinTicks = 6000;  // in total, because a frozen disk grows
+  // The read limit for one answer; the first part is exempt. A part that does not exist still costs a search.
+  static constexpr std::size_t kMaxBytesRead = kStateChunkBytes;
+
+  explicit StateSource(ReplicaId self) : self_(self) {}
+
+  // The caller guarantees that the sequence numbers increase.
+  void add(FrozenCheckpoint checkpoint);
+  void clear() { held_.clear(); }
+  // The last checkpoint that is on disk; null when there is none.
+  const FrozenCheckpoint* latest() const { return held_.empty() ? nullptr : &held_.back()->checkpoint; }
+
+  static std::optional<RejectReason> admit(const StateRequest& request);
+  void tick();
+
+  struct Answer {
+    MessagePtr message;
+    std::size_t cost;  // bytes read and given
+  };
+  // The caller guarantees that admit() accepted the request. An error means a damaged value, which is never served.
+  std::expected<Answer, StoreError> answer(const StateRequest& request);
+
+ private:
+  struct Held {
+    FrozenCheckpoint checkpoint;
+    std::uint64_t since = 0;  // ticks
+  };
+  struct Asked {
+    SequenceNumber checkpoint;
+    std::uint64_t at;  // ticks
+  };
+  bool is_wanted(const Held& held) const;
+  void prune();
+  Held* find(SequenceNumber sequence);
+  struct Spent {
+    std::size_t given = 0, read = 0;  // bytes
+  };
+  static std::expected<bool, StoreError> give(const FrozenCheckpoint& from, StatePart part,
+                                              const StateRequest::Want& want, StateAnswer::Given& given, Spent& spent);
+
+  const ReplicaId self_;
+  std::deque<std::unique_ptr<Held>> held_;  // by sequence
+  std::map<ReplicaId, Asked> asked_;        // per peer, its last request for a checkpoint that we hold
+  std::uint64_t ticks_ = 0;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,62 @@
+// Both directions of a replica's state transfer: serving peers, and fetching from them.
+#pragma once
+
+#include "replica/transfer/state_fetcher.hpp"
+#include "replica/transfer/state_source.hpp"
+#include "core/verified.hpp"
+
+namespace breakwater {
+
+class Outlet;
+
+// One thread. The store and the outlet must outlive it.
+class StateTransfer {
+ public:
+  StateTransfer(ReplicaId self, const std::vector<ReplicaId>& donors, Store& store, Outlet& outlet)
+      : store_(store), outlet_(outlet), source_(self), fetcher_(self, donors) {}
+
+  // Cheap checks for the gate.
+  std::optional<RejectReason> admit(const TransferMessage& message) const;
+  // Returns the reason if the message was useless, otherwise nothing. The caller guarantees that it is not a request.
+  std::optional<RejectReason> step(const TransferMessage& message);
+  // Answers a peer's request. Returns the cost in bytes read and sent. An error means a damaged value.
+  std::expected<std::size_t, StoreError> answer(const StateRequest& request);
+  void tick();
+
+  // Holds the checkpoint that the last commit saved. `nodes` are the nodes of its tree.
+  std::expected<void, StoreError> hold(SequenceNumber sequence, const StateNodes& nodes);
+
+  void fetch(const Fetch& target);
+  // Ends a fetch that is under way.
+  void change_donors(const std::vector<ReplicaId>& donors) {
+    is_over_ = true;
+    fetcher_.change_donors(donors);
+  }
+  struct Outcome {
+    SequenceNumber sequence;
+    bool whole;
+  };
+  // Saves the parts that arrived, and asks for more. Returns the outcome of the fetch only once. After a "no room"
+  // error nothing is lost, and the caller may try again.
+  std::expected<std::optional<Outcome>, StoreError> run();
+  // Call this after the state with this root was fetched completely. See StateFetcher::installation.
+  std::expected<std::optional<std::vector<Record>>, StoreError> installation(const Digest& root) const {
+    if (!fetcher_.target() || fetcher_.target()->root != root) return std::nullopt;
+    return fetcher_.installation(source_.latest(), store_);
+  }
+  // The installed state replaces every checkpoint that was held. Fetching is over.
+  void installed();
+
+  // Returns one line during a fetch, otherwise an empty string.
+  std::string progress() const { return is_over_ ? "" : fetcher_.progress(); }
+  std::uint64_t bytes_fetched() const { return fetcher_.bytes(); }
+
+ private:
+  Store& store_;
+  Outlet& outlet_;
+  StateSource source_;
+  StateFetcher fetcher_;
+  bool is_over_ = true;  // nothing more is fetched until the engine asks for it
+};
+
+}  // namespace breakwater

@@ -1,0 +1,227 @@
+#include "sdk/client/client.hpp"
+
+#include <condition_variable>
+#include <deque>
+#include <future>
+#include <list>
+#include <mutex>
+#include <thread>
+
+#include "replica/reconfig/proof_envelope.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+class Teller::Inner {
+ public:
+  Inner(TellerOptions options, Harbor harbor)
+      : options_(std::move(options)), harbor_(std::move(harbor)), thread_([this] { work(); }) {}
+  ~Inner() {
+    {
+      const std::lock_guard lock(mutex_);
+      is_stopping_ = true;
+    }
+    has_news_.notify_one();
+    thread_.join();
+  }
+
+  void send(std::vector<Bytes> commands, Done done) {
+    std::size_t bytes = 0;
+    for (const Bytes& command : commands)
+      bytes += command.size() > kMaxCommandBytes ? kMaxRequestBodyBytes : command.size();
+    if (commands.empty() || commands.size() > kMaxCommandsPerRequest || bytes > kMaxRequestBodyBytes / 2)
+      return done({Fate::not_sent, "malformed"});  // it would spoil its whole bundle
+    std::unique_lock lock(mutex_);
+    if (waiting_.size() >= kMostWaiting) {
+      lock.unlock();
+      return done({Fate::not_sent, "overloaded"});
+    }
+    waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
+    has_news_.notify_one();
+  }
+
+ private:
+  using Clock = Client::Clock;
+  struct Order {
+    std::vector<Bytes> commands;
+    Done done;
+    Clock::time_point since;
+  };
+  using Bundle = std::vector<Order>;
+  static constexpr std::chrono::milliseconds kGathering{20}, kIdlePause{50};
+  static constexpr std::chrono::seconds kReconnect{3};
+  static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
+
+  void work() {
+    while (await_work()) {
+      try {
+        if (!client_) connect();
+        pump({&*client_}, std::chrono::milliseconds(under_way_.empty() && has_quorum() ? 0 : 1));
+        if (has_quorum()) had_quorum_at_ = Clock::now();
+        while (has_quorum() && submit_next()) client_->drive(Clock::now());
+        give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
+        if (Clock::now() > had_quorum_at_ + kReconnect) look_for_new_key();
+      } catch (
+          const std::runtime_error& trouble) {  // the harbor's files cannot be used now; the next order tries again
+        if (std::exchange(told_, trouble.what()) != trouble.what() && options_.on_trouble) options_.on_trouble(told_);
+        end_all("no_key");
+      }
+    }
+    end_all("stopping");
+  }
+
+  // An idle client still looks at its connections now and then, so that it follows a change of the group.
+  bool await_work() {
+    std::unique_lock lock(mutex_);
+    const auto has_work = [&] { return is_stopping_ || !waiting_.empty() || !under_way_.empty(); };
+    if (client_) has_news_.wait_for(lock, kIdlePause, has_work);
+    else has_news_.wait(lock, has_work);
+    return !is_stopping_;
+  }
+
+  void connect() {
+    const Harbor harbor = open_again(harbor_);
+    keys_ = keys_of_client(harbor, options_.client);
+    client_.emplace(harbor, options_.client, nullptr, 16);
+    if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
+    had_quorum_at_ = Clock::now();
+  }
+
+  // With a key that was replaced, the requests under way would never get an answer.
+  void look_for_new_key() {
+    had_quorum_at_ = Clock::now();
+    if (under_way_.empty() || keys_of_client(open_again(harbor_), options_.client) != keys_) hang_up("no_quorum");
+  }
+
+  // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
+  bool has_quorum() {
+    return client_->transport().open_links() >= client_->chain().latest().configuration.quorums().quorum;
+  }
+
+  // One request is prepared while another is decided. More go out only for orders that have waited, as over distance.
+  Bundle take_bundle() {
+    const std::lock_guard lock(mutex_);
+    const bool bundles = options_.bundles && !options_.wants_receipts;
+    if (waiting_.empty() || under_way_.size() >= (bundles ? kMostRequests : 4)) return {};
+    if (bundles && under_way_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kGathering)
+      return {};
+    Bundle bundle;
+    for (std::size_t commands = 0, bytes = 0; !waiting_.empty() && bytes < kBundleBytes; waiting_.pop_front()) {
+      commands += waiting_.front().commands.size();
+      if (!bundle.empty() && (!bundles || commands > kMaxCommandsPerRequest)) break;
+      for (const Bytes& command : waiting_.front().commands) bytes += command.size();
+      bundle.push_back(std::move(waiting_.front()));
+    }
+    return bundle;
+  }
+
+  bool submit_next() {
+    Bundle bundle = take_bundle();
+    if (bundle.empty()) return false;
+    std::vector<Bytes> commands;
+    for (const Order& order : bundle) commands.insert(commands.end(), order.commands.begin(), order.commands.end());
+    // On another host, the same client may have used many numbers meanwhile.
+    if (under_way_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
+    last_sent_ = Clock::now();
+    const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
+    const auto place = under_way_.insert(under_way_.end(), std::move(bundle));
+    client_->submit(std::move(commands), left, [this, place](const Outcome& outcome) {
+      answer(*place, outcome);
+      under_way_.erase(place);
+    });
+    return true;
+  }
+
+  void answer(const Bundle& bundle, const Outcome& outcome) {
+    std::size_t commands = 0;
+    for (const Order& order : bundle) commands += order.commands.size();
+    if (outcome.status == ReplyStatus::key_refused) return tell_all(bundle, {Fate::not_sent, "no_key"});
+    if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
+      return tell_all(bundle, {outcome.number.value == 0 ? Fate::not_sent : Fate::unknown, "no_quorum"});
+    const Chain& chain = client_->chain();
+    const Bytes receipt =
+        outcome.receipt ? with_borders(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt)) : Bytes();
+    auto next = outcome.results.begin();
+    for (const Order& order : bundle) {
+      const auto first = std::exchange(next, next + std::ssize(order.commands));
+      order.done({Fate::executed, "", outcome.sequence, {first, next}, receipt});
+    }
+  }
+
+  static void tell_all(const Bundle& bundle, const Answer& answer) {
+    for (const Order& order : bundle) order.done(answer);
+  }
+
+  void give_up(Clock::time_point before, const std::string& why) {
+    Bundle late;
+    {
+      const std::lock_guard lock(mutex_);
+      for (; !waiting_.empty() && waiting_.front().since < before; waiting_.pop_front())
+        late.push_back(std::move(waiting_.front()));
+    }
+    tell_all(late, {Fate::not_sent, why});
+  }
+
+  void hang_up(const std::string& why) {
+    client_.reset();
+    for (const Bundle& bundle : std::exchange(under_way_, {})) tell_all(bundle, {Fate::unknown, why});
+  }
+
+  void end_all(const std::string& why) {
+    hang_up(why);
+    give_up(Clock::time_point::max(), why);
+  }
+
+  const TellerOptions options_;
+  const Harbor harbor_;  // as it was at the start
+  std::mutex mutex_;     // for the next two
+  std::deque<Order> waiting_;
+  bool is_stopping_ = false;
+  std::condition_variable has_news_;
+  std::list<Bundle> under_way_;
+  std::optional<HarborClient> client_;
+  std::string told_;  // the last trouble
+  SecretKeys keys_;   // that `client_` uses
+  Clock::time_point had_quorum_at_, last_sent_;
+  std::thread thread_;
+};
+
+std::optional<booking::Result> Teller::Answer::result(std::size_t command) const {
+  return command < results.size() ? booking::decode_result(results[command]) : std::nullopt;
+}
+
+namespace {
+Harbor start_and_open(const std::filesystem::path& dir) {
+  if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
+  return open_harbor(dir);
+}
+}  // namespace
+
+Teller::Teller(const TellerOptions& options) : Teller(start_and_open(options.harbor), options) {}
+
+Teller::Teller(const Harbor& harbor, TellerOptions options) {
+  keys_of_client(harbor, options.client);
+  inner_ = std::make_unique<Inner>(std::move(options), harbor);
+}
+
+Teller::~Teller() = default;
+
+void Teller::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
+
+namespace {
+std::future<Teller::Answer> answer_of(Teller& teller, std::vector<Bytes> commands) {
+  const auto answer = std::make_shared<std::promise<Teller::Answer>>();
+  std::future<Teller::Answer> later = answer->get_future();
+  teller.send(std::move(commands), [answer](Teller::Answer given) { answer->set_value(std::move(given)); });
+  return later;
+}
+}  // namespace
+
+Teller::Answer Teller::ask(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
+
+Teller::Answer Teller::ask(const booking::Command& command, std::chrono::milliseconds patience) {
+  std::future<Answer> later = answer_of(*this, {booking::encode(command)});
+  return later.wait_for(patience) == std::future_status::ready ? later.get() : Answer{Fate::unknown, "no_quorum"};
+}
+
+}  // namespace breakwater

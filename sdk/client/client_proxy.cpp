@@ -1,0 +1,392 @@
+#include "sdk/client/client_proxy.hpp"
+
+#include <algorithm>
+
+#include "sdk/client/receipts.hpp"
+#include "crypto/batch.hpp"
+#include "core/mutant.hpp"
+#include "core/timing.hpp"
+
+namespace breakwater {
+
+namespace {
+constexpr auto kFirstPause = std::chrono::milliseconds(250);
+// After this many times the usual latency, assume that a replica that should order or answer may have stopped.
+constexpr int kUsualLatencies = 3;
+constexpr auto kShortestPause = std::chrono::milliseconds(50);
+// Slow answers mean a busy group. Sending each request to all replicas would slow it further.
+constexpr auto kBusyPause = std::chrono::milliseconds(500);
+constexpr auto kMuchLater = std::chrono::milliseconds(10);  // late: twice the first reply's latency plus this
+constexpr auto kLongestPause = std::chrono::milliseconds(4000);
+constexpr auto kLookPause = std::chrono::milliseconds(100);     // between two searches for the leader
+constexpr auto kReceiptPause = std::chrono::milliseconds(100);  // before replicas are asked again for signed replies
+
+constexpr auto kBetweenEchoes = std::chrono::milliseconds(500);
+constexpr int kRoundTripsOfRequest = 3;  // PBFT needs two and a half
+
+std::uint64_t stamp_of(Client::Clock::time_point time) {
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
+}
+
+std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (mutant(Mutant::f_replies) ? 1 : 0); }
+
+// True if two replies to one request say the same.
+bool agree(const Reply& a, const Reply& b) {
+  return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
+}
+}  // namespace
+
+Client::Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer)
+    : identity_(identity),
+      guide_(std::move(guide)),
+      quorums_(guide_->quorums()),
+      respondents_(quorums_),
+      transport_(transport),
+      signer_(signer) {}
+
+void Client::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
+                           std::optional<Signers> signers) {
+  if (!signers) signers = {SequenceNumber(0), quorums_.weak};
+  receipts_wanted_.erase(signers->base);
+  receipts_wanted_.emplace(signers->base, ReceiptsWanted{roster, checker, patience, signers->needed});
+}
+
+const Client::ReceiptsWanted* Client::receipt_for(const Reply& agreed) const {
+  const auto later = receipts_wanted_.lower_bound(std::max(agreed.sequence, SequenceNumber(1)));
+  if (later == receipts_wanted_.begin()) return nullptr;
+  const ReceiptsWanted& wanted = std::prev(later)->second;
+  return wanted.signers > 0 ? &wanted : nullptr;
+}
+
+// Replies of two configurations must never be counted together: each may have its own liars.
+void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
+  guide_ = std::move(guide);
+  quorums_ = guide_->quorums();
+  respondents_ = Respondents(quorums_);
+  routes_ = {};
+  claimed_views_.clear();
+  round_trips_ = {};
+  next_echo_ = {};
+  greet();
+  for (auto& [number, pending] : pending_) {
+    seal(pending);
+    pending.replies.clear();
+    pending.route = Route::all;
+    pending.pause = kShortestPause / 2;
+    ask_everybody(pending, now);
+  }
+}
+
+void Client::seal(Pending& pending) {
+  if (guide_->signs_requests()) {
+    pending.request.signature = signer_.sign(request_statement(identity_.cluster, pending.request));
+  }
+  pending.frame = encode_frame(pending.request);
+}
+
+// Returns the highest number that a weak quorum claims or exceeds, or 0 if fewer replicas have made a claim.
+template <class Number>
+Number Client::believed(const std::map<ReplicaId, Number>& claimed) const {
+  if (claimed.size() < quorums_.weak) return Number(0);
+  std::vector<Number> claims;
+  claims.reserve(claimed.size());
+  for (const auto& [replica, claim] : claimed) claims.push_back(claim);
+  std::ranges::sort(claims, std::greater{});
+  return claims[quorums_.weak - 1];
+}
+
+ViewNumber Client::believed_view() const { return believed(claimed_views_); }
+
+void Client::greet() {
+  last_requests_.clear();
+  greet_again();
+}
+
+void Client::greet_again() { send_to_all(encode_frame(StatusQuery{false})); }
+
+std::optional<RequestNumber> Client::spent() const {
+  if (last_requests_.size() < quorums_.quorum) return std::nullopt;
+  return believed(last_requests_);
+}
+
+void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
+                    Clock::duration timeout, Done done) {
+  Pending pending;
+  pending.request =
+      make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.version), {});
+  seal(pending);
+  pending.done = std::move(done);
+  pending.started = now;
+  pending.deadline = now + timeout;
+  pending.pause = first_pause();
+  pending.next_send = now + pending.pause;
+  pending.route = routes_.next(quorums_.weak > 1, now);
+  measure_distance(now);
+  add_notice(pending.request, now);
+  if (pending.route == Route::all) send_to_all(pending.frame);
+  else send_to_first_choice(pending.frame);
+  if (pending.route == Route::helped) send_to_helpers(number, pending.frame);
+  note_due(pending);
+  pending_.emplace(number, std::move(pending));
+}
+
+// A message with one notice costs nearly as much as the check that it saves. Over distance, notices wait a quarter of a
+// round trip for each other, because the proposal takes half of one more to reach the backups.
+void Client::add_notice(const Request& request, Clock::time_point now) {
+  if (!sends_hints_ || !guide_->sends_notices()) return;
+  if (notices_.empty()) notices_due_ = now + way_ / (4 * kRoundTripsOfRequest);
+  notices_.push_back(encode_frame(notice_of(request)));
+  if (now >= notices_due_) send_notices();
+}
+
+// A program that returns no echo does not know notices either.
+void Client::send_notices() {
+  const std::optional<ReplicaId> primary = guide_->first_choice(believed_view());
+  for (const ReplicaId id : quorums_.ids()) {
+    if (id == primary || !round_trips_.has_answered(id)) continue;
+    for (const Bytes& frame : notices_) transport_.send(id, frame);
+  }
+  notices_.clear();
+}
+
+void Client::measure_distance(Clock::time_point now) {
+  if (!sends_hints_ || now < next_echo_) return;
+  next_echo_ = now + kBetweenEchoes;
+  send_to_all(encode_frame(Echo{stamp_of(now)}));
+}
+
+Client::Clock::duration Client::first_pause() const {
+  if (usual_latency_ == Clock::duration::zero()) return kFirstPause + way_;
+  const auto pause =
+      std::clamp<Clock::duration>(kUsualLatencies * usual_latency_, kShortestPause + way_, kFirstPause + way_);
+  // Only the time in queues varies, so the distance does not count twice.
+  return std::max(pause, std::min<Clock::duration>(2 * usual_latency_ - way_, kBusyPause + way_));
+}
+
+void Client::receive(Clock::time_point now) {
+  transport_.poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
+    if (is_chain_frame(frame)) return take_about_chain(from, frame);
+    if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
+      if (const Echo* echo = std::get_if<Echo>(&*hint)) on_echo(from, *echo, now);
+      return;
+    }
+    auto answer = decode_answer_frame(frame);
+    if (!answer) return;  // ignore a malformed answer
+    if (Reply* reply = std::get_if<Reply>(&*answer)) {
+      on_reply(from, std::move(*reply), now);
+    } else if (const auto* report = std::get_if<StatusReport>(&*answer); report != nullptr && report->replica == from) {
+      claimed_views_[from] = report->view;
+      last_requests_[from] = report->last_request;
+      if (guide_->heard(from, *report)) redirect();
+    }
+  });
+}
+
+void Client::on_echo(ReplicaId from, const Echo& echo, Clock::time_point now) {
+  round_trips_.returned(from, echo.sent, stamp_of(now));
+  const Pace pace{.round_trip = round_trips_.to_quorum(quorums_, quorums_.n, stamp_of(now))};
+  way_ = std::chrono::microseconds(pace.is_far() ? kRoundTripsOfRequest * pace.round_trip : 0);
+}
+
+void Client::take_about_chain(ReplicaId from, ByteView frame) {
+  const auto body = decode_chain_frame(frame);
+  if (!body) return;
+  if (const auto* borders = std::get_if<ChainAnswer>(&*body); borders != nullptr && on_borders) on_borders(*borders);
+  if (const auto* report = std::get_if<GroupReport>(&*body); report != nullptr && on_report) on_report(from, *report);
+}
+
+void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
+  // The connection says who answers; a replica speaks for itself only.
+  if (reply.replica != from || reply.client != identity_.id) return;
+  claimed_views_[from] = reply.view;
+  respondents_.heard(from);
+  if (guide_->heard(from, reply)) redirect();
+  const auto it = pending_.find(reply.number);
+  if (it == pending_.end()) return;
+  Pending& pending = it->second;
+  const bool is_outcome = reply.status != ReplyStatus::overloaded && reply.status != ReplyStatus::redirected;
+  if (reply.request != pending.request.digest || !is_outcome) return;
+  const auto said = pending.replies.find(from);
+  // A restarted replica may repeat its reply without the proof. Keep the earlier reply, which has the proof.
+  const bool adds_nothing =
+      said != pending.replies.end() && agree(said->second, reply) && said->second.signed_reply && !reply.signed_reply;
+  if (adds_nothing) return;
+  if (!pending.first_reply) pending.first_reply = now;
+  const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
+  if (conclude(pending, last, now)) {
+    pending_.erase(it);
+  } else if (!pending.outcome && respondents_.has_choice() && pending.replies.size() >= quorums_.weak) {
+    ask_everybody(pending, now);  // the chosen replicas have answered, but they disagree
+  }
+}
+
+// Returns true if the request is finished and its outcome was reported.
+bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
+  if (pending.outcome ? !agree(last, pending.agreed) : !is_agreed(pending, last, now)) return false;
+  if (receipt_for(pending.agreed) != nullptr && pending.outcome->status == ReplyStatus::executed) {
+    look_for_receipt(pending);
+    if (!pending.outcome->receipt) return false;
+  }
+  pending.done(*pending.outcome);
+  return true;
+}
+
+// True if a weak quorum of distinct replicas say the same. At least one of them is correct.
+bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point now) {
+  Outcome outcome;
+  for (const auto& [replica, reply] : pending.replies) {
+    if (agree(reply, last)) outcome.replicas.push_back(replica);
+  }
+  if (outcome.replicas.size() < replies_needed(quorums_)) return false;
+  outcome.number = pending.request.number;
+  outcome.status = last.status;
+  outcome.view = believed_view();
+  outcome.sequence = last.sequence;
+  outcome.results = last.results;
+  outcome.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - pending.started);
+  learn_from(pending, now);
+  pending.outcome = std::move(outcome);
+  pending.agreed = last;
+  judge_respondents(pending, now);
+  if (const ReceiptsWanted* const wanted = receipt_for(last)) {
+    pending.deadline = std::min(pending.deadline, now + wanted->patience);
+    pending.pause = kReceiptPause;
+    pending.next_send = now + pending.pause;
+    note_due(pending);
+  }
+  return true;
+}
+
+// Sending to all replicas helped if the answer then took about its usual time. If the answer came much sooner, it was
+// already on its way and the group is just busy.
+void Client::learn_from(const Pending& pending, Clock::time_point now) {
+  const Clock::duration took = now - pending.told_all.value_or(pending.started);
+  const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
+  using enum Confidence::Help;
+  routes_.judge(pending.route, has_helped ? needed : pending.told_all ? unclear : none, now - pending.started);
+  if (pending.route == Route::alone && !pending.told_all) last_served_ = {pending.request.number, now};
+  const bool waited_for_one = now - *pending.first_reply > *pending.first_reply - pending.started + kMuchLater;
+  // Not a usual latency: our own pause, a new view or a liar caused it. One below the usual always counts.
+  if (has_helped || (waited_for_one && took > usual_latency_)) return;
+  const int weight = took > usual_latency_ ? 8 : 32;  // answers come in bursts, some for requests that were just sent
+  usual_latency_ += usual_latency_ == Clock::duration::zero() ? took : (took - usual_latency_) / weight;
+}
+
+// One of the agreeing replicas is correct, so a replica that answered differently is wrong.
+void Client::judge_respondents(const Pending& pending, Clock::time_point now) {
+  for (const auto& [replica, reply] : pending.replies) {
+    if (!agree(reply, pending.agreed)) respondents_.doubt(replica);
+  }
+  const bool wants_all = respondents_.completed(pending.agreed.replica, {pending.started, *pending.first_reply, now});
+  if (respondents_.agreed(guide_->first_choice(believed_view())) || wants_all) tell_respondents();
+}
+
+// Called when an outcome or a receipt is late, or when the answers disagree.
+void Client::ask_everybody(Pending& pending, Clock::time_point now) {
+  if (!pending.outcome && respondents_.has_choice()) {
+    for (const ReplicaId replica : quorums_.ids()) {
+      if (respondents_.is_wanted(replica) && !pending.replies.contains(replica)) respondents_.doubt(replica);
+    }
+    respondents_.want_all();
+    tell_respondents();
+    pending.pause = kFirstPause / 2;
+  }
+  if (!pending.outcome && !pending.told_all) pending.told_all = now;
+  send_to_all(pending.frame);
+  pending.pause = std::max(way_, std::min<Clock::duration>(pending.pause * 2, kLongestPause));
+  pending.next_send = now + pending.pause;
+  note_due(pending);
+}
+
+// Lower request numbers are ordered first. While their answers keep coming, this request is not late, and sending it to
+// all replicas would only slow the group. A liar can gain at most kBusyPause from this.
+void Client::wait_while_line_moves(Pending& pending) const {
+  const auto& [number, at] = last_served_;
+  if (pending.told_all) return;
+  pending.next_send = std::max(pending.next_send, pending.started + way_);  // the distance may have been unknown
+  if (pending.first_reply || number > pending.request.number) return;
+  pending.next_send = std::max(pending.next_send, std::min(at + pending.pause, pending.started + kBusyPause + way_));
+}
+
+// Records the earliest time at which drive() has work to do.
+void Client::note_due(const Pending& pending) {
+  next_due_ = std::min({next_due_, pending.next_send, pending.deadline});
+}
+
+void Client::tell_respondents() {
+  for (const ReplicaId id : quorums_.ids()) {
+    transport_.send(id, encode_frame(StatusQuery{false, !respondents_.is_wanted(id)}));
+  }
+}
+
+void Client::look_for_receipt(Pending& pending) const {
+  std::vector<Reply> agreeing;
+  for (const auto& [replica, reply] : pending.replies) {
+    if (agree(reply, pending.agreed)) agreeing.push_back(reply);
+  }
+  pending.outcome->replicas.clear();
+  for (const Reply& reply : agreeing) pending.outcome->replicas.push_back(reply.replica);
+  const ReceiptsWanted& wanted = *receipt_for(pending.agreed);
+  const std::vector<Reply> proved = with_good_proof(agreeing, wanted.roster, wanted.checker);
+  pending.outcome->signed_replies = proved.size();
+  pending.outcome->receipt = make_receipt(pending.request, proved, wanted.signers, wanted.roster);
+}
+
+void Client::drive(Clock::time_point now) {
+  if (!notices_.empty() && now >= notices_due_) send_notices();
+  if (!pending_.empty() && guide_->is_looking() && now >= next_look_) {
+    send_to_all(encode_frame(StatusQuery{false}));
+    next_look_ = now + kLookPause;
+  }
+  if (now < next_due_) return;
+  next_due_ = Clock::time_point::max();
+  std::vector<RequestNumber> given_up;
+  for (auto& [number, pending] : pending_) {
+    wait_while_line_moves(pending);
+    if (now >= pending.deadline) {
+      given_up.push_back(number);
+    } else if (now >= pending.next_send) {
+      ask_everybody(pending, now);
+    } else {
+      note_due(pending);
+    }
+  }
+  for (const RequestNumber number : given_up) {
+    const auto node = pending_.extract(number);
+    if (node.mapped().outcome) {  // the outcome is known, but no receipt came
+      node.mapped().done(*node.mapped().outcome);
+      continue;
+    }
+    routes_.judge(node.mapped().route, Confidence::Help::needed, now - node.mapped().started);
+    Outcome unknown;
+    unknown.number = number;
+    unknown.view = believed_view();
+    unknown.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - node.mapped().started);
+    node.mapped().done(unknown);
+  }
+}
+
+void Client::send_to_first_choice(const Bytes& frame) {
+  const std::optional<ReplicaId> choice = guide_->first_choice(believed_view());
+  if (!choice) return send_to_all(frame);
+  transport_.send(*choice, frame);
+}
+
+// One of f+1 replicas is correct, and orders or relays the request. The backups take turns, because each checks what it
+// gets and relays only so much in a tick.
+void Client::send_to_helpers(RequestNumber number, const Bytes& frame) {
+  std::vector<ReplicaId> backups = quorums_.ids();
+  std::erase(backups, guide_->first_choice(believed_view()));
+  for (std::uint32_t i = 0; i < quorums_.f; ++i) transport_.send(backups[(number.value + i) % backups.size()], frame);
+}
+
+void Client::redirect() {
+  for (const auto& [number, pending] : pending_) send_to_first_choice(pending.frame);
+}
+
+void Client::send_to_all(const Bytes& frame) {
+  for (const ReplicaId id : quorums_.ids()) transport_.send(id, frame);
+}
+
+}  // namespace breakwater

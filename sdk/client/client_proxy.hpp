@@ -1,0 +1,169 @@
+// The client library: sends requests and reports outcomes. It trusts only what a weak quorum of replicas says.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "sdk/client/routing_policy.hpp"
+#include "sdk/client/repliers.hpp"
+#include "sdk/client/routes.hpp"
+#include "crypto/receipt.hpp"
+#include "crypto/signer.hpp"
+#include "net/codec/codec.hpp"
+#include "net/transport/transport.hpp"
+#include "core/round_trip_estimator.hpp"
+
+namespace breakwater {
+
+// The outcome of a request. `status` is empty if no weak quorum agreed in time. The outcome is then unknown: neither
+// success nor failure.
+struct Outcome {
+  RequestNumber number;
+  std::optional<ReplyStatus> status;
+  ViewNumber view;  // a hint: a weak quorum has reached this view or term
+  SequenceNumber sequence;
+  std::vector<Bytes> results;
+  std::vector<ReplicaId> replicas;      // the replicas that agreed
+  std::chrono::microseconds latency{};  // until f+1 replicas agreed
+  std::optional<Receipt> receipt;       // set if a receipt was wanted and f+1 agreeing replicas signed
+  std::size_t signed_replies = 0;       // how many agreeing replicas signed; counted only for a receipt
+};
+
+struct ClientIdentity {
+  ClientId id;
+  Digest cluster;
+  std::uint64_t nonce = 0;  // random per Client, to tell its requests from another Client's (encode_commands)
+  KeyVersion version = {};  // of its key
+};
+
+// Sends one client's requests; several may be outstanding. The caller passes in the time. One thread. The transport and
+// the signer must outlive the client.
+class Client {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Done = std::function<void(const Outcome&)>;
+
+  // `guide` must match the group's engine and size.
+  Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer);
+
+  // From now on, an executed request is done only when f+1 agreeing replies carry a valid proof part. The client keeps
+  // asking for them until `patience` after the outcome is known, or until the request's timeout. `roster` and `checker`
+  // must outlive the client. They judge the slots after `base`, up to the `base` of a later call. Slots of an engine
+  // that does not sign have no receipts.
+  struct Signers {
+    SequenceNumber base;
+    std::size_t needed;  // 0 if the engine does not sign
+  };
+  void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
+                     std::optional<Signers> signers = {});
+
+  // From now on, the client measures its distance while it has requests, and waits longer if that is long. It also
+  // sends a notice of each request to the backups, which saves them the check of its signature.
+  void send_hints() { sends_hints_ = true; }
+
+  // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
+  std::function<void(const ChainAnswer&)> on_borders;
+  std::function<void(ReplicaId, const GroupReport&)> on_report;
+  void take_about_chain(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
+  // Goes on in another configuration, to which the transport must already lead. Sends all waiting requests again.
+  void follow(std::unique_ptr<Guide> guide, Clock::time_point now);
+
+  // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
+  // Without it the first request waits for its retransmission.
+  void greet();
+  // Asks again, and keeps the answers received so far.
+  void greet_again();
+  // How many replicas have answered since the last greet().
+  std::size_t greeted() const { return last_requests_.size(); }
+  // Returns this client's highest executed request number: a weak quorum knows of one at least that high. Returns
+  // nothing until a quorum has answered since the last greet().
+  std::optional<RequestNumber> spent() const;
+
+  // Sends the commands under `number`, which the caller has reserved durably (sdk/client/request_numbers.hpp). The request
+  // goes to the presumed primary or leader. It goes to all replicas if that replica is unknown, is slow to answer, or
+  // has often been slow lately. Every retry sends the same bytes. Calls `done` once.
+  void submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now, Clock::duration timeout,
+              Done done);
+
+  // Handles the answers that have arrived. Does not block.
+  void receive(Clock::time_point now);
+  // Resends waiting requests and gives up those that timed out. It is cheap; call it every few milliseconds.
+  void drive(Clock::time_point now);
+
+  std::size_t outstanding() const { return pending_.size(); }
+  // The lowest number among them, or 0.
+  RequestNumber first_outstanding() const { return pending_.empty() ? RequestNumber() : pending_.begin()->first; }
+  ClientTransport& transport() { return transport_; }
+
+ private:
+  struct Pending {
+    Request request;
+    Bytes frame;
+    Done done;
+    Clock::time_point started, deadline, next_send;
+    Clock::duration pause;
+    Route route = Route::all;
+    std::optional<Clock::time_point> told_all;  // when it was sent to all replicas because no outcome came
+    std::optional<Clock::time_point> first_reply;
+    std::map<ReplicaId, Reply> replies;
+    std::optional<Outcome> outcome;  // once set, the request only waits for a receipt
+    Reply agreed;                    // what f+1 said, once `outcome` is known
+  };
+  struct ReceiptsWanted {
+    const Roster& roster;
+    const SignatureChecker& checker;
+    Clock::duration patience;
+    std::size_t signers;
+  };
+  const ReceiptsWanted* receipt_for(const Reply& agreed) const;
+  void seal(Pending& pending);
+  void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
+  bool conclude(Pending& pending, const Reply& last, Clock::time_point now);
+  void send_to_first_choice(const Bytes& frame);
+  void send_to_helpers(RequestNumber number, const Bytes& frame);
+  void redirect();
+  void add_notice(const Request& request, Clock::time_point now);
+  void send_notices();
+  void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);
+  void measure_distance(Clock::time_point now);
+  Clock::duration first_pause() const;
+  void learn_from(const Pending& pending, Clock::time_point now);
+  bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
+  void look_for_receipt(Pending& pending) const;
+  void judge_respondents(const Pending& pending, Clock::time_point now);
+  void ask_everybody(Pending& pending, Clock::time_point now);
+  void wait_while_line_moves(Pending& pending) const;
+  void note_due(const Pending& pending);
+  void tell_respondents();
+  template <class Number>
+  Number believed(const std::map<ReplicaId, Number>& claimed) const;
+  ViewNumber believed_view() const;
+  void send_to_all(const Bytes& frame);
+
+  ClientIdentity identity_;
+  std::unique_ptr<Guide> guide_;
+  Quorums quorums_;
+  Respondents respondents_;
+  Routes routes_;
+  Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
+  std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
+  ClientTransport& transport_;
+  Signer& signer_;
+  std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by base
+  std::map<RequestNumber, Pending> pending_;
+  std::map<ReplicaId, ViewNumber> claimed_views_;
+  std::map<ReplicaId, RequestNumber> last_requests_;  // since the last greet()
+  bool sends_hints_ = false;
+  std::vector<Bytes> notices_;  // not sent yet
+  Clock::time_point notices_due_;
+  RoundTrips round_trips_;
+  Clock::duration way_{};  // what distance adds to each pause
+  Clock::time_point next_echo_;
+  Clock::time_point next_look_;
+  Clock::time_point next_due_;  // when a pending request must next be resent or given up
+};
+
+}  // namespace breakwater

@@ -1,0 +1,27 @@
+#include "sdk/client/routing_policy.hpp"
+
+namespace breakwater {
+
+namespace {
+
+class PbftGuide final : public Guide {
+ public:
+  explicit PbftGuide(const Quorums& quorums) : quorums_(quorums) {}
+
+  Quorums quorums() const override { return quorums_; }
+  bool signs_requests() const override { return true; }
+  bool sends_notices() const override { return true; }
+  std::optional<ReplicaId> first_choice(ViewNumber view) const override { return quorums_.in_turn(view.value); }
+  bool is_looking() const override { return false; }
+  bool heard(ReplicaId, const Reply&) override { return false; }
+  bool heard(ReplicaId, const StatusReport&) override { return false; }
+
+ private:
+  Quorums quorums_;
+};
+
+}  // namespace
+
+std::unique_ptr<Guide> pbft_guide(const Quorums& quorums) { return std::make_unique<PbftGuide>(quorums); }
+
+}  // namespace breakwater

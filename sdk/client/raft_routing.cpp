@@ -1,0 +1,74 @@
+#include "sdk/client/routing_policy.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// A term has at most one leader. News about a later term replaces news about an earlier one.
+class RaftGuide final : public Guide {
+ public:
+  explicit RaftGuide(const Quorums& quorums) : quorums_(quorums) {}
+
+  Quorums quorums() const override { return quorums_; }
+  bool signs_requests() const override { return false; }
+  std::optional<ReplicaId> first_choice(ViewNumber) const override { return leader_; }
+  bool is_looking() const override { return looking_; }
+
+  bool heard(ReplicaId from, const Reply& reply) override {
+    if (reply.status == ReplyStatus::redirected) return redirected(from, reply);
+    // Followers also answer requests that have already executed, so this is only a guess.
+    const bool is_news = reply.view > term_ || (reply.view == term_ && known_ == Known::nothing);
+    return reply.status == ReplyStatus::executed && is_news && learn(reply.view, Known::guess, from);
+  }
+
+  bool heard(ReplicaId from, const StatusReport& report) override {
+    if (report.role != "leader" || report.view < term_) return false;
+    looking_ = false;
+    return learn(report.view, Known::leader, from);
+  }
+
+ private:
+  // What we know about the leader of `term_`, in the order in which we learn it. `gone` means that the leader said it
+  // no longer leads. Only its own status report can reverse that.
+  enum class Known { nothing, guess, leader, gone };
+
+  bool redirected(ReplicaId from, const Reply& reply) {
+    if (reply.view < term_) return false;
+    if (!reply.leader || *reply.leader == from || !quorums_.has(*reply.leader)) {
+      denied(from, reply.view);
+      return false;
+    }
+    const bool is_news = reply.view > term_ || known_ < Known::leader;
+    // We were redirected again to a leader that did not answer. It may have died without the others knowing yet.
+    looking_ = !is_news;
+    return is_news && learn(reply.view, Known::leader, *reply.leader);
+  }
+
+  void denied(ReplicaId from, ViewNumber term) {
+    looking_ = true;
+    if (term == term_ && leader_ != from) return;
+    known_ = term == term_ && known_ == Known::leader ? Known::gone : Known::nothing;
+    term_ = term;
+    leader_.reset();
+  }
+
+  bool learn(ViewNumber term, Known known, ReplicaId leader) {
+    const bool is_another = term > term_ || leader_ != leader;
+    term_ = term;
+    known_ = known;
+    leader_ = leader;
+    return is_another;
+  }
+
+  Quorums quorums_;
+  ViewNumber term_;
+  Known known_ = Known::nothing;
+  std::optional<ReplicaId> leader_;
+  bool looking_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Guide> raft_guide(const Quorums& quorums) { return std::make_unique<RaftGuide>(quorums); }
+
+}  // namespace breakwater

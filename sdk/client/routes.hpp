@@ -1,0 +1,48 @@
+// Chooses who gets a request at first.
+#pragma once
+
+#include <chrono>
+
+#include "sdk/client/confidence.hpp"
+
+namespace breakwater {
+
+enum class Route {
+  alone,   // the primary or leader
+  helped,  // the primary and f backups, which take turns
+  all,
+};
+
+// The primary alone is cheapest. If that is not enough, sending to all is fastest, but each backup then checks and
+// relays every request. That limits only a busy client, so only a busy client uses helpers. It judges them by the
+// requests that it still sends to all. One thread.
+class Routes {
+ public:
+  using Clock = std::chrono::steady_clock;
+  // A client is busy if it sent its last kCounted requests within kBusyTime. It then notices a far helper in a second.
+  static constexpr std::uint32_t kCounted = 32, kMeasureEvery = 8;
+  static constexpr std::chrono::milliseconds kBusyTime{250};
+
+  // The caller must call judge() when that request has finished. Raft's followers relay nothing, so they cannot help.
+  Route next(bool backups_relay, Clock::time_point now) {
+    if (sent_++ % kCounted == 0) is_busy_ = now - std::exchange(counted_since_, now) < kBusyTime;
+    if (in_primary_.is_given()) return Route::alone;
+    const bool may_be_helped = backups_relay && is_busy_ && sent_ % kMeasureEvery != 0 && of_all_ > Clock::duration();
+    return may_be_helped && in_helpers_.is_given() ? Route::helped : Route::all;
+  }
+
+  void judge(Route route, Confidence::Help help, Clock::duration latency) {
+    if (route == Route::alone) in_primary_.judge(help);
+    if (route == Route::helped) in_helpers_.judge(latency > 2 * of_all_ ? Confidence::Help::needed : help);
+    if (route == Route::all) of_all_ += of_all_ == Clock::duration() ? latency : (latency - of_all_) / 4;
+  }
+
+ private:
+  Confidence in_primary_, in_helpers_;
+  Clock::duration of_all_{};  // the recent latency of requests that went to all; 0 before the first
+  std::uint64_t sent_ = 0;
+  Clock::time_point counted_since_;
+  bool is_busy_ = false;
+};
+
+}  // namespace breakwater

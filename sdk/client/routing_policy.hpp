@@ -1,0 +1,43 @@
+// Tells a client which replica to ask first, and how many matching answers make an outcome.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "net/codec/codec.hpp"
+#include "core/quorum.hpp"
+#include "core/reply.hpp"
+
+namespace breakwater {
+
+// One per client and engine. Learns from everything that the client hears. One thread.
+class Guide {
+ public:
+  virtual ~Guide() = default;
+
+  virtual Quorums quorums() const = 0;
+  // Whether replicas want a client's signature on its requests.
+  virtual bool signs_requests() const = 0;
+  // Whether the replicas that do not order requests would check that signature.
+  virtual bool sends_notices() const { return false; }
+
+  // The replica that orders requests, as far as is known; `view` is what the client believes to be the view or term.
+  virtual std::optional<ReplicaId> first_choice(ViewNumber view) const = 0;
+  // True while it is unclear which replica orders requests. The client then polls all replicas for their status.
+  virtual bool is_looking() const = 0;
+
+  // Both return true if the first choice has changed. The client then sends its waiting requests there at once. The
+  // changes per term are bounded, so replicas that point at each other cannot send a client back and forth.
+  virtual bool heard(ReplicaId from, const Reply& reply) = 0;
+  virtual bool heard(ReplicaId from, const StatusReport& report) = 0;
+};
+
+// A PBFT client signs its requests and needs f+1 matching answers. It never searches for the primary: the view
+// determines the primary, and backups forward requests.
+std::unique_ptr<Guide> pbft_guide(const Quorums& quorums);
+
+// A Raft client does not sign its requests and needs one answer. It learns the leader from redirections and status
+// reports. Until then, it guesses that the replica that answers is the leader.
+std::unique_ptr<Guide> raft_guide(const Quorums& quorums);
+
+}  // namespace breakwater

@@ -1,0 +1,75 @@
+#include "sdk/client/session.hpp"
+
+#include <algorithm>
+
+namespace breakwater {
+
+namespace {
+constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // a question may be lost
+}
+
+void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
+                           Client::Done done) {
+  ++outstanding_;
+  waiting_.push_back({std::move(commands), now, now + timeout, std::move(done)});
+}
+
+std::expected<void, std::string> ClientSession::drive(Clock::time_point now) {
+  give_up_late(now);
+  if (waiting_.empty()) return {};
+  if (!spent_) ask_for_spent(now);
+  while (spent_ && !waiting_.empty()) {
+    const auto number = numbers_.take(*spent_);
+    if (!number) return std::unexpected(number.error());
+    if (!*number) break;
+    Waiting request = std::move(waiting_.front());
+    waiting_.pop_front();
+    send(**number, std::move(request), now);
+  }
+  return {};
+}
+
+void ClientSession::ask_for_spent(Clock::time_point now) {
+  if (is_asking_) spent_ = client_.spent();
+  if (spent_) {
+    is_asking_ = false;
+  } else if (!is_asking_ || now >= next_question_) {
+    if (is_asking_) client_.greet_again();
+    else client_.greet();
+    is_asking_ = true;
+    next_question_ = now + kQuestionPause;
+  }
+}
+
+void ClientSession::give_up_late(Clock::time_point now) {
+  std::vector<Waiting> late;
+  for (auto it = waiting_.begin(); it != waiting_.end();) {
+    if (now < it->deadline) {
+      ++it;
+      continue;
+    }
+    late.push_back(std::move(*it));
+    it = waiting_.erase(it);
+  }
+  for (const Waiting& request : late) {
+    --outstanding_;
+    Outcome outcome{};
+    outcome.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - request.submitted);
+    request.done(outcome);
+  }
+}
+
+void ClientSession::send(RequestNumber number, Waiting request, Clock::time_point now) {
+  const std::vector<Bytes> commands = request.commands;
+  const Clock::duration left = request.deadline - now;
+  client_.submit(number, commands, now, left, [this, number, request = std::move(request)](const Outcome& outcome) {
+    numbers_.release(number);
+    const bool is_reused = outcome.status == ReplyStatus::number_reused;
+    if (is_reused || outcome.status == ReplyStatus::expired) spent_.reset();  // others used more numbers than we knew
+    if (is_reused) return waiting_.push_front(request);
+    --outstanding_;
+    request.done(outcome);
+  });
+}
+
+}  // namespace breakwater

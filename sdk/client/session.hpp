@@ -1,0 +1,56 @@
+// Numbers and sends one client's requests, for callers that do not manage request numbers themselves.
+#pragma once
+
+#include <deque>
+
+#include "sdk/client/client_proxy.hpp"
+#include "sdk/client/request_numbers.hpp"
+
+namespace breakwater {
+
+// Before its first request, the session asks the group for the highest executed number, so that a counter restored from
+// a copy does no harm. It asks again whenever a number turns out to be spent. A request with a reused number has not
+// run and never will, so the session silently retries it with the next number. An expired request may have run, so the
+// caller gets "expired" as its outcome.
+//
+// A request waits here until the group has answered that question, and while its number would move the window past one
+// in use (sdk/client/request_numbers.hpp). One thread. The Client and its parts must outlive the session.
+class ClientSession {
+ public:
+  using Clock = Client::Clock;
+
+  ClientSession(Client& client, RequestNumbers& numbers) : client_(client), numbers_(numbers) {}
+
+  // `done` is called once, from drive() or Client::receive(); it may submit again. When a request was given up before
+  // it was sent, its outcome has the number 0: it did not run.
+  void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, Client::Done done);
+  // Sends the requests that are ready and gives up those that timed out. It is cheap; call it every few milliseconds,
+  // with Client::drive(). Returns a one-line error if it cannot take request numbers.
+  std::expected<void, std::string> drive(Clock::time_point now);
+
+  // It asks the group again before its next request.
+  void forget_spent() { spent_.reset(); }
+
+  // Requests without an outcome.
+  std::size_t outstanding() const { return outstanding_; }
+
+ private:
+  struct Waiting {
+    std::vector<Bytes> commands;
+    Clock::time_point submitted, deadline;
+    Client::Done done;
+  };
+  void ask_for_spent(Clock::time_point now);
+  void give_up_late(Clock::time_point now);
+  void send(RequestNumber number, Waiting request, Clock::time_point now);
+
+  Client& client_;
+  RequestNumbers& numbers_;
+  std::deque<Waiting> waiting_;  // in sending order
+  std::size_t outstanding_ = 0;
+  bool is_asking_ = false;  // asking the group which numbers are spent
+  std::optional<RequestNumber> spent_;
+  Clock::time_point next_question_;
+};
+
+}  // namespace breakwater

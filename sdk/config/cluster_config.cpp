@@ -1,0 +1,479 @@
+#include "sdk/config/cluster_config.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <toml++/toml.h>
+#include <algorithm>
+#include <fstream>
+#include <set>
+#include <sstream>
+
+#include "booking/limits.hpp"
+#include "crypto/certificate.hpp"
+#include "sdk/config/toml_section.hpp"
+#include "pbft/limits.hpp"
+#include "core/printable.hpp"
+#include "core/sessions.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::size_t kMaxFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
+constexpr std::size_t kMaxLineBytes = 16 * 1024;             // checked before the text is parsed
+
+static_assert(kLongestLogWindow == pbft::kMaxLogWindow && kLongestHoldSeconds == booking::kMaxTtlSeconds);
+
+// The settings of the other engine are unknown keys.
+void read_protocol(const toml::table& table, ClusterConfig& config, std::string& fault) {
+  Section s(table, "protocol", fault);
+  for (const Setting& setting : all_settings()) {
+    if (!setting.is_for(config.engine)) continue;
+    const std::string name(setting.name);
+    setting.set(config.protocol, s.number(name, setting.low, setting.high, setting.get(config.protocol)));
+  }
+  const std::optional<std::string> conflict = fault_in(config.protocol, config.engine);
+  if (conflict && fault.empty()) fault = "protocol." + *conflict;
+}
+
+void read_bench(const toml::table& table, ClusterConfig& config, std::string& fault) {
+  Section s(table, "bench", fault);
+  BenchSettings& b = config.bench;
+  b.in_memory = s.flag("in_memory", false);
+  if (config.engine == "raft") {
+    b.signed_requests = s.flag("signed_requests", false);
+    return;
+  }
+  b.insecure_unsigned_votes = s.flag("insecure_unsigned_votes", false);
+  b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests", false);
+}
+
+// The first item is the first configuration, and each other item is a border. They must lead to what the file says.
+void read_chain(const toml::table& table, ClusterConfig& config, std::string& fault) {
+  Section s(table, "chain", fault);
+  const std::vector<Bytes> links = s.blobs("links");
+  if (!fault.empty() || (links.empty() && config.number == 1)) return;
+  const std::string mend = "; take cluster.toml from another host";
+  Reader first(links.empty() ? ByteView() : ByteView(links.front()));
+  Chain chain(config.cluster, decode_configuration(first));
+  if (const auto too_old = fault_in_rules(chain.latest().configuration.rules); too_old && first.finished()) {
+    fault = *too_old;
+    return;
+  }
+  if (!first.finished() || chain.latest().configuration.number != 1 || fault_in(chain.latest().configuration)) {
+    return s.complain("links", "lacks the first configuration" + mend);
+  }
+  for (const Bytes& link : std::span(links).subspan(1)) {
+    Reader in(link);
+    const Border border = decode_border(in);
+    if (!in.finished()) return s.complain("links", "is damaged" + mend);
+    const auto added = chain.add(border, Chain::Breaks::trusted);
+    if (!added) return s.complain("links", "is damaged: " + added.error() + mend);
+  }
+  if (chain.latest().configuration != static_cast<const Configuration&>(config)) {
+    fault = "its engine, [protocol] or [[replica]] are not those of configuration " +
+            std::to_string(chain.latest().configuration.number) + "; undo that edit, and use 'breakwater group change'";
+  }
+  config.history = std::move(chain);
+}
+
+void read_limits(const toml::table& table, TransportLimits& limits, std::string& fault) {
+  Section s(table, "limits", fault);
+  const auto whole = [&](const char* key, auto& value, std::uint64_t low, std::uint64_t high) {
+    value = static_cast<std::remove_reference_t<decltype(value)>>(
+        s.number(key, low, high, static_cast<std::uint64_t>(value)));
+  };
+  whole("high_water_mark", limits.high_water_mark, 16, 1000000);
+  whole("replica_message_bytes", limits.replica_message_bytes, 4 << 20, 16 << 20);
+  whole("client_message_bytes", limits.client_message_bytes, 4096, 512 << 10);
+  whole("handshake_ms", limits.handshake_ms, 100, 60000);
+  whole("linger_ms", limits.linger_ms, 0, 10000);
+}
+
+void read_replica(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
+  Section s(table, "replica[" + std::to_string(index) + "]", fault);
+  Member r;
+  r.id = ReplicaId(static_cast<std::uint32_t>(s.number("id", 0, kMaxSigners - 1)));
+  r.host = s.text("host");
+  if (!r.host.empty() && !is_host(r.host))
+    s.complain("host", "must be the name or the address of a host, without a port");
+  r.replica_port = static_cast<std::uint16_t>(s.number("replica_port", 1, 65535));
+  r.client_port = static_cast<std::uint16_t>(s.number("client_port", 1, 65535));
+  r.key = s.hex<PublicKey>("key");
+  r.curve_key = s.hex<CurvePublicKey>("curve_key");
+  for (const auto& [id, other] : config.replicas) {
+    if (config.number > 1) break;  // the chain vouches for these members
+    if (other.key == r.key) s.complain("key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
+    if (other.curve_key == r.curve_key) {
+      s.complain("curve_key", "is also replica " + std::to_string(id.value) + "'s; each needs its own");
+    }
+    for (const std::uint16_t port : {other.replica_port, other.client_port}) {
+      if (other.host != r.host) continue;
+      const std::string mend = "is taken by replica " + std::to_string(id.value) + " on that host; choose another";
+      if (port == r.replica_port) s.complain("replica_port", mend);
+      if (port == r.client_port) s.complain("client_port", mend);
+    }
+  }
+  if (r.replica_port == r.client_port) s.complain("client_port", "must differ from replica_port");
+  if (r.id.value != index && config.number == 1)
+    s.complain("id", "must be " + std::to_string(index) + ": replicas are listed from 0 on");
+  config.replicas[r.id] = r;
+}
+
+void read_client(const toml::table& table, std::size_t index, ClusterConfig& config, std::string& fault) {
+  Section s(table, "client[" + std::to_string(index) + "]", fault);
+  const ClientId id(static_cast<std::uint32_t>(s.number("id", 0, kLastClient.value)));
+  ClientEntry c{};
+  c.name = s.text("name");
+  const std::optional<ClientRole> role = role_named(s.text("role"));
+  if (role) c.role = *role;
+  else s.complain("role", "must be \"operator\", \"coordinator\", \"desk\" or \"reader\"");
+  c.key = s.hex<PublicKey>("key");
+  c.curve_key = s.hex<CurvePublicKey>("curve_key");
+  c.is_revoked = s.flag("revoked", false);
+  for (const Bytes& keys : s.blobs("earlier_keys")) {
+    Reader in(keys);
+    c.earlier.push_back(decode_public_keys(in));
+    if (!in.finished()) s.complain("earlier_keys", "is damaged; take cluster.toml from another host");
+  }
+  c.version = KeyVersion(static_cast<std::uint32_t>(s.number("key_version", 0, c.earlier.size() + 1, 0)));
+  if (c.version.value < c.earlier.size()) s.complain("key_version", "must not be below the number of earlier_keys");
+  if (config.client_named(c.name) != nullptr) s.complain("name", "is given twice");
+  if (!config.clients.emplace(id, c).second) s.complain("id", "is given twice");
+}
+
+template <class Read>
+void read_list(const toml::table& root, const char* name, std::string& fault, Read read) {
+  const toml::array* list = root.get_as<toml::array>(name);
+  if (list == nullptr) {
+    if (fault.empty()) fault = std::string("[[") + name + "]] is missing";
+    return;
+  }
+  for (std::size_t i = 0; i < list->size(); ++i) {
+    const toml::table* table = list->get_as<toml::table>(i);
+    if (table != nullptr) {
+      read(*table, i);
+    } else if (fault.empty()) {
+      fault = std::string(name) + "[" + std::to_string(i) + "] must be a table";
+    }
+  }
+}
+
+ConfigError in_file(const std::filesystem::path& file, const std::string& what) {
+  return {file.string() + ": " + what};
+}
+
+}  // namespace
+
+std::string BenchSettings::warning() const {
+  std::string what;
+  const auto add = [&](bool is_so, const char* text) {
+    if (is_so) what += (what.empty() ? "" : ", ") + std::string(text);
+  };
+  add(insecure_unsigned_votes, "replicas sign nothing");
+  add(insecure_unsigned_requests, "clients sign nothing");
+  add(in_memory, "stores end with their processes");
+  return what.empty() ? "" : "INSECURE, for measurement only: " + what;
+}
+
+std::string misfit(const Configuration& configuration, const TransportLimits& limits) {
+  if (configuration.engine == "pbft") {
+    const pbft::BodyLimits largest =
+        pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
+    if (largest.new_view <= static_cast<std::uint64_t>(limits.replica_message_bytes)) return "";
+    return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
+           "replica_message_bytes; lower the first or raise the second";
+  }
+  // A snapshot is sent in whole leaves. The largest leaf holds what one request listed.
+  constexpr std::int64_t kLargestSnapshotFrame = std::int64_t{6} << 20;
+  static_assert(kLargestSnapshotFrame > std::int64_t{kMaxCachedBytesPerClient} + (1 << 20));
+  if (limits.replica_message_bytes >= kLargestSnapshotFrame) return "";
+  return "limits.replica_message_bytes must be at least " + std::to_string(kLargestSnapshotFrame) +
+         ": a part of a snapshot might not fit";
+}
+
+void ClusterConfig::move_to(const Chain& later) {
+  if (later.borders().empty()) return;
+  static_cast<Configuration&>(*this) = later.latest().configuration;
+  history = later;
+}
+
+Roster ClusterConfig::roster() const {
+  Roster group(cluster);
+  for (const auto& [id, client] : clients) group.add_client(id, client);
+  return chain().latest().roster(group);
+}
+
+const Clients::value_type* ClusterConfig::client_named(const std::string& name) const {
+  const auto found = breakwater::client_named(clients, name);
+  return found == clients.end() ? nullptr : &*found;
+}
+
+std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string& toml_text,
+                                                               const std::string& file_name) {
+  for (std::size_t at = 0, line = 1; at < toml_text.size(); ++line) {
+    const std::size_t end = std::min(toml_text.find('\n', at), toml_text.size());
+    if (end - at > kMaxLineBytes) {
+      return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(line) + ": the line is too long")});
+    }
+    at = end + 1;
+  }
+  toml::table root;
+  try {
+    root = toml::parse(toml_text);
+  } catch (const toml::parse_error& error) {
+    return std::unexpected(ConfigError{printable(file_name + ":" + std::to_string(error.source().begin.line) + ": " +
+                                                 std::string(error.description()) + "; fix that line")});
+  }
+  ClusterConfig config;
+  std::string fault;
+  const toml::table none;
+  const auto table = [&](const char* name) -> const toml::table& {
+    const toml::table* found = root.get_as<toml::table>(name);
+    if (found == nullptr && root.contains(name)) fault = std::string(name) + " must be a section: [" + name + "]";
+    return found == nullptr ? none : *found;
+  };
+  for (const auto& [key, value] : root) {
+    static const std::set<std::string_view> kKnown = {"cluster", "bench",  "protocol", "limits",
+                                                      "replica", "client", "chain"};
+    if (!kKnown.contains(key.str())) fault = std::string(key.str()) + " is not a known section; remove it";
+  }
+  std::uint64_t size = 0;
+  {
+    Section s(table("cluster"), "cluster", fault);
+    config.cluster = s.hex<Digest>("id");
+    if (table("cluster").contains("service")) config.service = s.text("service");
+    if (!is_service_name(config.service))
+      s.complain("service", "must have 1 to 64 lowercase letters, digits or hyphens");
+    size = s.number("replicas", 0, kMaxSigners, 0);
+    config.engine = s.text("engine");
+    config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
+    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));  // absent: 1
+    if (fault.empty()) fault = fault_in_rules(config.rules).value_or("");
+    config.first =
+        ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
+    config.fault_injection = s.flag("fault_injection", false);
+    s.flag("began_with_changes", true);  // a file may have this key, which has no effect
+    config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
+    if (engine_kind(config.engine) == nullptr) s.complain("engine", "must be " + engine_names());
+  }
+  read_bench(table("bench"), config, fault);
+  read_protocol(table("protocol"), config, fault);
+  read_limits(table("limits"), config.limits, fault);
+  read_list(root, "replica", fault, [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, fault); });
+  read_list(root, "client", fault, [&](const toml::table& t, std::size_t i) { read_client(t, i, config, fault); });
+  // With replicas missing, a proof would be checked against the wrong quorums and primaries.
+  if (fault.empty() && size != 0 && config.replicas.size() != size) {
+    fault = "lists " + std::to_string(config.replicas.size()) + " of the group's " + std::to_string(size) +
+            " replicas; take the group's whole cluster.toml";
+  }
+  if (fault.empty() && config.replicas.size() < config.kind().least_replicas) {
+    fault = "a " + config.engine + " group needs at least " + std::to_string(config.kind().least_replicas) +
+            " replicas (" + std::string(config.kind().sizes) + "); list the others";
+  }
+  read_chain(table("chain"), config, fault);
+  if (fault.empty()) fault = misfit(config, config.limits);
+  if (!fault.empty()) return std::unexpected(ConfigError{printable(file_name + ": " + fault)});
+  return config;
+}
+
+std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesystem::path& file) {
+  std::error_code none;
+  if (std::filesystem::is_directory(file, none)) {
+    return std::unexpected(in_file(file, "is a directory; name the file in it"));
+  }
+  std::ifstream in(file);
+  if (!in) {
+    return std::unexpected(
+        in_file(file, "cannot be read; check the path (--dir or --roster), or make a harbor with 'breakwater init'"));
+  }
+  std::string text;
+  for (char block[65536]; in && text.size() <= kMaxFileBytes;) {
+    in.read(block, sizeof block);
+    text.append(block, static_cast<std::size_t>(in.gcount()));
+  }
+  if (in.bad()) return std::unexpected(in_file(file, "cannot be read completely; copy it from another host"));
+  if (text.size() > kMaxFileBytes) return std::unexpected(in_file(file, "is too large for a cluster.toml"));
+  return parse_cluster_config(text, file.string());
+}
+
+static void write_bench(std::ostream& out, const BenchSettings& b) {
+  if (b == BenchSettings{}) return;
+  out << "\n# Made by `breakwater bench`, for measurement only.\n[bench]\n";
+  if (b.insecure_unsigned_votes) out << "insecure_unsigned_votes = true\n";
+  if (b.insecure_unsigned_requests) out << "insecure_unsigned_requests = true\n";
+  if (b.signed_requests) out << "signed_requests = true\n";
+  if (b.in_memory) out << "in_memory = true\n";
+}
+
+static void write_blobs(std::ostream& out, const char* key, const std::vector<Bytes>& blobs) {
+  constexpr std::size_t kBytesPerLine = 64;
+  out << key << " = [";
+  for (const Bytes& blob : blobs) {
+    out << "\"\"\"";
+    for (std::size_t at = 0; at < blob.size(); at += kBytesPerLine) {
+      out << "\n" << to_hex(ByteView(blob).subspan(at, std::min(kBytesPerLine, blob.size() - at)));
+    }
+    out << "\"\"\",";
+  }
+  out << "]\n";
+}
+
+static void write_client(std::ostream& out, ClientId id, const ClientEntry& c) {
+  out << "\n[[client]]\nid = " << id.value << "\nname = \"" << c.name << "\"\nrole = \"" << name_of(c.role)
+      << "\"\nkey = \"" << to_hex(c.key.view()) << "\"\ncurve_key = \"" << to_hex(c.curve_key.view()) << "\"\n";
+  if (c.is_revoked) out << "revoked = true\n";
+  if (c.version != KeyVersion(0)) out << "key_version = " << c.version.value << "\n";
+  std::vector<Bytes> earlier;
+  for (const PublicKeys& keys : c.earlier) {
+    Writer bytes;
+    encode(bytes, keys);
+    earlier.push_back(bytes.take());
+  }
+  if (!earlier.empty()) write_blobs(out, "earlier_keys", earlier);
+}
+
+static void write_chain(std::ostream& out, const Chain& chain) {
+  Writer first;
+  encode(first, chain.eras().front().configuration);
+  std::vector<Bytes> links{first.take()};
+  for (const Border& border : chain.borders()) {
+    Writer link;
+    encode(link, border);
+    links.push_back(link.take());
+  }
+  out << "\n# The first configuration, and the signed borders that lead from it to the one above. 'breakwater group "
+         "show'\n"
+         "# reads them.\n[chain]\n";
+  write_blobs(out, "links", links);
+}
+
+std::string to_toml(const ClusterConfig& config) {
+  std::ostringstream out;
+  const ProtocolSettings& p = config.protocol;
+  out << "# A Breakwater harbor: who belongs to the group, and the settings that all replicas must "
+         "share.\n\n[cluster]\n"
+      << "id = \"" << to_hex(config.cluster.view()) << "\"\nservice = \"" << config.service << "\"\nengine = \""
+      << config.engine << "\"\nreplicas = " << config.replicas.size() << "\n"
+      << "# Allows `start --byzantine`: for experiments only.\nfault_injection = "
+      << (config.fault_injection ? "true" : "false") << "\n";
+  if (config.number > 1) out << "configuration = " << config.number << "\nleads_first = " << config.first.value << "\n";
+  out << "rules = " << config.rules << "\n";
+  if (config.log.format != LogSettings().format) out << "log_format = \"" << config.log.format << "\"\n";
+  if (config.log.level != LogSettings().level) out << "log_level = \"" << config.log.level << "\"\n";
+  write_bench(out, config.bench);
+  out << "\n[protocol]\n"
+      << "checkpoint_interval = " << p.checkpoint_interval << "  # slots\n"
+      << "log_window = " << p.log_window << "  # slots, a multiple of checkpoint_interval\n"
+      << "max_batch_requests = " << p.max_batch_requests << "\npipeline = " << p.pipeline
+      << "  # outstanding slots of the primary or leader\ntick_ms = " << p.tick_ms
+      << "\narchive_retention = " << p.archive_retention << "  # decided slots kept on disk\n"
+      << "archive_mib = " << p.archive_mib << "  # size limit for those slots; the oldest are dropped first\n"
+      << "max_clock_skew_ms = " << p.max_clock_skew_ms << "\n"
+      << "# How long a hold may last, and how many one client may have at a time.\nmax_hold_seconds = "
+      << p.service.max_hold_seconds << "\nmax_holds_per_client = " << p.service.max_holds_per_client << "\n";
+  if (p.operators_needed > 1) out << "operators_needed = " << p.operators_needed << "\n";
+  if (p.lowest_request > 0) out << "lowest_request = " << p.lowest_request << "  # set by a restore\n";
+  if (config.engine == "raft") {
+    out << "# A follower that hears no leader for one to two times this long stands for election.\nelection_timeout_ms "
+           "= "
+        << p.election_timeout_ms << "\nheartbeat_ms = " << p.heartbeat_ms << "\n";
+  } else {
+    out << "view_change_timeout_ms = " << p.view_change_timeout_ms
+        << "\nview_change_timeout_cap_ms = " << p.view_change_timeout_cap_ms
+        << "\nverify_threads = " << p.verify_threads << "  # 0: signatures are checked on the event loop\n";
+  }
+  out << "\n[limits]\nhigh_water_mark = " << config.limits.high_water_mark
+      << "\nreplica_message_bytes = " << config.limits.replica_message_bytes
+      << "\nclient_message_bytes = " << config.limits.client_message_bytes
+      << "\nhandshake_ms = " << config.limits.handshake_ms << "\nlinger_ms = " << config.limits.linger_ms << "\n";
+  for (const auto& [id, r] : config.replicas) {
+    out << "\n[[replica]]\nid = " << id.value << "\nhost = \"" << r.host << "\"\nreplica_port = " << r.replica_port
+        << "\nclient_port = " << r.client_port << "\nkey = \"" << to_hex(r.key.view()) << "\"\ncurve_key = \""
+        << to_hex(r.curve_key.view()) << "\"\n";
+  }
+  for (const auto& [id, client] : config.clients) write_client(out, id, client);
+  if (config.history) write_chain(out, *config.history);
+  return out.str();
+}
+
+std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config) {
+  const std::string text = to_toml(config);
+  const std::filesystem::path fresh = file.string() + ".new";
+  ::unlink(fresh.c_str());  // another user may have left it
+  const int fd = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+  // The file is public, whatever the writer's umask is.
+  const bool written = fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+                       ::fchmod(fd, 0644) == 0 && ::fsync(fd) == 0;
+  if (fd >= 0) ::close(fd);
+  if (!written || ::rename(fresh.c_str(), file.c_str()) != 0 || !sync_directory(file.parent_path())) {
+    return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
+  }
+  return {};
+}
+
+std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
+                                                                const Clients& clients) {
+  const int lock = ::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (lock >= 0) ::flock(lock, LOCK_EX);
+  auto config = load_cluster_config(file);
+  if (config) {
+    Chain known = config->chain();
+    const std::size_t borders = known.borders().size();
+    // After a restore, the file and the caller may have different histories, with different clients.
+    const bool is_same =
+        known.follow(chain.borders(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
+    config->move_to(known);
+    const bool has_clients = is_same && merge(config->clients, clients);
+    if (has_clients || known.borders().size() > borders) {
+      if (const auto saved = save_cluster_config(file, *config); !saved) config = std::unexpected(saved.error());
+    }
+  }
+  if (lock >= 0) ::close(lock);
+  return config;
+}
+
+bool sync_directory(const std::filesystem::path& directory) {
+  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const bool synced = fd >= 0 && ::fsync(fd) == 0;
+  if (fd >= 0) ::close(fd);
+  return synced;
+}
+
+std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file) {
+  struct stat info{};
+  if (::stat(file.c_str(), &info) != 0) {
+    return std::unexpected(in_file(file, "the key is missing; restore it from a copy"));
+  }
+  if ((info.st_mode & 077) != 0) {
+    return std::unexpected(in_file(file, "the key is open to others; run: chmod 600 " + file.string()));
+  }
+  std::ifstream in(file);
+  if (!in) return std::unexpected(in_file(file, "the key cannot be read by this user; run this as its owner"));
+  std::string word1, seed_hex, word2, curve_hex, rest;
+  in >> word1 >> seed_hex >> word2 >> curve_hex;
+  const auto seed = from_hex(seed_hex);
+  const auto curve = from_hex(curve_hex);
+  const auto fixed_seed = seed ? decltype(SecretKeys::seed)::from(*seed) : std::nullopt;
+  const auto fixed_curve = curve ? CurveSecretKey::from(*curve) : std::nullopt;
+  if (!in || (in >> rest) || word1 != "ed25519" || word2 != "curve" || !fixed_seed || !fixed_curve) {
+    return std::unexpected(in_file(file, "is not a key file; it must hold 'ed25519 HEX' and 'curve HEX'"));
+  }
+  return SecretKeys{*fixed_seed, *fixed_curve};
+}
+
+std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys) {
+  const std::string text = "ed25519 " + to_hex(keys.seed.view()) + "\ncurve " + to_hex(keys.curve.view()) + "\n";
+  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  const bool written =
+      fd >= 0 && ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0;
+  if (fd >= 0) ::close(fd);
+  if (written) return {};
+  if (fd >= 0) ::unlink(file.c_str());
+  return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
+}
+
+}  // namespace breakwater

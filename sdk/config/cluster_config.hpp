@@ -1,0 +1,85 @@
+// cluster.toml: the public description of a harbor. Comments in that file explain the settings.
+#pragma once
+
+#include <expected>
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "replica/reconfig/chain.hpp"
+#include "replica/reconfig/engine_kind.hpp"
+#include "crypto/keys.hpp"
+#include "net/transport/transport.hpp"
+#include "app/node/program.hpp"
+#include "replica/application.hpp"
+
+namespace breakwater {
+
+// A user's mistake or a broken environment: one line that names the problem and the fix. The exit code is 2.
+struct ConfigError {
+  std::string message;
+};
+
+// Switches safeguards off or on to measure what each costs. Only `breakwater bench` writes this section. It is absent
+// if all settings are false.
+struct BenchSettings {
+  bool insecure_unsigned_votes = false;     // PBFT: nothing that a replica says is signed or checked
+  bool insecure_unsigned_requests = false;  // PBFT: clients do not sign, and nobody checks
+  bool signed_requests = false;             // Raft: clients sign, and the leader checks
+  bool in_memory = false;                   // stores end with their processes; nothing is synced
+
+  bool operator==(const BenchSettings&) const = default;
+  // Returns one line that says why this harbor is insecure, or an empty string if it is not.
+  std::string warning() const;
+};
+
+// Each host may choose its own.
+struct LogSettings {
+  std::string format = "text";  // or "json"
+  std::string level = "info";   // or "debug", which adds each request, or "warning"
+};
+
+// The base class is the latest configuration that the file knows.
+struct ClusterConfig : Configuration {
+  Digest cluster;                        // the group's id: random, fixed at init
+  std::string service{kBookingService};  // Program::service of the program that made the cluster
+  bool fault_injection = false;
+  LogSettings log;
+  BenchSettings bench;
+  TransportLimits limits;
+  Clients clients;
+  std::optional<Chain> history;  // set once the group has changed
+
+  const Configuration& present() const { return *this; }
+  Chain chain() const { return history ? *history : Chain(cluster, present()); }
+  // Makes the latest configuration of `later` the present one.
+  void move_to(const Chain& later);
+  Roster roster() const;  // of the present configuration
+  GroupRules group_rules() const { return {protocol.checkpoint_interval, protocol.service}; }
+  const Clients::value_type* client_named(const std::string& name) const;
+};
+
+// Returns why the messages of this configuration might not fit the limits, or an empty string.
+std::string misfit(const Configuration& configuration, const TransportLimits& limits);
+
+// Errors name the file, the key and the fix. Unknown keys are refused.
+std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string& toml_text,
+                                                               const std::string& file_name);
+std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesystem::path& file);
+std::string to_toml(const ClusterConfig& config);
+// Replaces the file atomically: a reader sees the old file or the new one, even after a power loss.
+std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config);
+
+// Adds to the file what it lacks of `chain` and `clients`, and returns its content. The file never goes back. Several
+// processes may call this at once.
+std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
+                                                                const Clients& clients = {});
+// Makes file creations and renames in `directory` durable.
+bool sync_directory(const std::filesystem::path& directory);
+
+// A secret key file: two lines, "ed25519 <hex seed>" and "curve <hex secret>"; mode 0600 or it is refused.
+std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file);
+// Creates a new file, which is durable when this returns.
+std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys);
+
+}  // namespace breakwater

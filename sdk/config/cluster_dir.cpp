@@ -1,0 +1,192 @@
+#include "sdk/config/cluster_dir.hpp"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "sdk/client/routing_policies.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater {
+
+std::set<ReplicaId> Harbor::homes() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, replica] : config.replicas) ids.insert(id);
+  std::error_code unreadable;
+  for (const auto& entry : std::filesystem::directory_iterator(dir, unreadable)) {
+    const std::string name = entry.path().filename().string();
+    ReplicaId id;
+    std::from_chars(name.data() + name.find('-') + 1, name.data() + name.size(), id.value);
+    if (replica_dir(id) == entry.path()) ids.insert(id);
+  }
+  return ids;
+}
+
+void expect_cluster_file_of(const std::filesystem::path& dir) {
+  if (std::filesystem::exists(dir / "cluster.toml") || !std::filesystem::is_directory(dir)) return;
+  for (const auto& entry : std::filesystem::directory_iterator(dir)) {
+    if (!entry.path().filename().string().starts_with("replica-")) continue;
+    throw UserError((dir / "cluster.toml").string() + " is missing, but " + entry.path().filename().string() +
+                    " is in that directory; copy the file from another host, or from a backup");
+  }
+}
+
+Harbor open_harbor(const std::filesystem::path& dir) {
+  expect_cluster_file_of(dir);
+  if (!std::filesystem::exists(dir / "cluster.toml")) {
+    throw UserError("no harbor at " + dir.string() + "; start one with: " + command_for(dir, "start --detach") +
+                    ", or name yours with --dir");
+  }
+  if (!std::filesystem::is_regular_file(dir / "cluster.toml")) {  // reading a pipe could block forever
+    throw UserError((dir / "cluster.toml").string() + " is not a file; put the harbor's cluster.toml there");
+  }
+  auto config = load_cluster_config(dir / "cluster.toml");
+  if (!config) throw UserError(config.error().message);
+  return {dir, std::move(*config)};
+}
+
+Harbor open_again(const Harbor& known) {
+  Harbor found = open_harbor(known.dir);
+  if (found.config.cluster != known.config.cluster)
+    throw UserError(known.dir.string() + " holds another group now; put the old one back, or start this program again");
+  return found;
+}
+
+FileStamp stamp_of(const std::filesystem::path& file) {
+  struct stat found{};
+  if (::stat(file.c_str(), &found) != 0) return {};
+  return {found.st_ino, found.st_ctim.tv_sec, found.st_ctim.tv_nsec};
+}
+
+std::string start_command(const Harbor& harbor) { return command_for(harbor.dir, "start --detach"); }
+
+SecretKeys keys_of_client(const Harbor& harbor, const std::string& name) {
+  const auto* const client = harbor.config.client_named(name);
+  if (client == nullptr) {
+    throw UserError("no client '" + name + "' in " + harbor.cluster_file().string() +
+                    "; it has 'operator' and desks such as 'desk-1'");
+  }
+  if (client->second.is_revoked) throw UserError("the client " + name + " was revoked; name another one");
+  KeyFiles files(harbor.client_dir(name));
+  for (const SecretKeys& spare : files.spares()) {
+    if (spare.public_keys() != client->second.keys()) continue;
+    // Only the keys that a snapshot names can restore it, so an operator keeps its earlier ones.
+    const bool may_replace = client->second.role != ClientRole::operator_role || files.keep_current_as_former();
+    if (may_replace) std::ignore = files.make_current(spare);  // if that fails, the spare is found again next time
+    return spare;
+  }
+  // A restore brings back the keys of its snapshot.
+  if (std::ranges::any_of(harbor.config.chain().borders(), &Border::is_break)) {
+    if (const std::optional<SecretKeys> found = files.find(client->second.keys())) return *found;
+  }
+  const auto keys = load_secret_keys(files.where());
+  if (!keys) throw UserError(keys.error().message);
+  if (keys->public_keys() != client->second.keys()) {
+    throw UserError(files.where() + " is not the key that cluster.toml names for " + name + "; restore the right one");
+  }
+  return *keys;
+}
+
+HarborClient::HarborClient(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io,
+                           std::uint64_t numbers)
+    : name_(name),
+      cluster_file_(harbor.cluster_file()),
+      io_(io),
+      bench_(harbor.config.bench),
+      limits_(harbor.config.limits),
+      chain_(harbor.config.chain()),
+      group_(harbor.config.roster()),
+      followed_(harbor.config.number) {
+  const SecretKeys keys = keys_of_client(harbor, name);
+  const auto& [id, entry] = *harbor.config.client_named(name);
+  signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
+                                            Signatory{SignerRole::client, id.value, entry.version});
+  auto transport =
+      ClientTransport::open({io, keys.channel(), servers_of(harbor.config), limits_, harbor.quorums().weak - 1});
+  if (!transport) throw UserError(transport.error().message);
+  transport_ = std::move(*transport);
+  const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
+  const ClientIdentity identity{id, harbor.config.cluster, nonce, entry.version};
+  client_ = std::make_unique<Client>(identity, guide_of(harbor.config, bench_), *transport_, *signer_);
+  client_->send_hints();
+  client_->on_borders = [this](const ChainAnswer& answer) {
+    std::ignore = chain_.follow(answer.borders);  // a false border changes nothing
+    has_news_ |= chain_.latest().configuration.number != followed_;
+  };
+  numbers_ = std::make_unique<RequestNumbers>(harbor.client_dir(name), numbers);
+  session_ = std::make_unique<ClientSession>(*client_, *numbers_);
+}
+
+HarborClient::~HarborClient() {
+  if (has_news_) std::ignore = update_cluster_config(cluster_file_, chain_);  // if that fails, the next run asks again
+}
+
+void HarborClient::drive(Client::Clock::time_point now, bool may_inquire) {
+  if (may_inquire) inquire(now);
+  if (chain_.latest().configuration.number != followed_) follow(now);
+  if (const auto driven = session_->drive(now); !driven) throw UserError(driven.error());
+  client_->drive(now);
+}
+
+void HarborClient::inquire(Client::Clock::time_point now) {
+  constexpr std::chrono::seconds kBetweenInquiries{5};
+  const Quorums quorums = chain_.latest().configuration.quorums();
+  // A correct member tells of a border by itself. While one is heard, links to new members get time to open.
+  const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
+  const std::chrono::milliseconds patience(hears_correct ? 800 : 0);
+  if (transport_->open_links() >= quorums.quorum) {
+    inquiry_.reset();
+    next_inquiry_ = now + Inquiry::kAfter;
+  } else if (now >= next_inquiry_ + patience) {
+    // Only the file can tell of a restore, or of a group that has left all its hosts.
+    if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
+    inquiry_.emplace(chain_, Inquiry::Asks::anybody, limits_, io_);
+    next_inquiry_ = now + kBetweenInquiries;
+  }
+  if (inquiry_) inquiry_->poll(now, {}, [this](ReplicaId, const ChainAnswer& answer) { client_->on_borders(answer); });
+}
+
+void HarborClient::learn(const Chain& checked) {
+  if (checked.eras().size() > chain_.eras().size() && checked.named(chain_.latest().name) != nullptr) chain_ = checked;
+}
+
+void HarborClient::follow(Client::Clock::time_point now) {
+  const Configuration& latest = chain_.latest().configuration;
+  if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
+    throw UserError(error->message);
+  followed_ = latest.number;
+  inquiry_.reset();
+  next_inquiry_ = now + Inquiry::kAfter;
+  if (receipt_patience_) want_receipts(*receipt_patience_);
+  client_->follow(guide_of(latest, bench_), now);
+}
+
+void HarborClient::want_receipts(Client::Clock::duration patience) {
+  receipt_patience_ = patience;
+  while (judges_.size() < chain_.eras().size()) {
+    const Era& era = chain_.eras()[judges_.size()];
+    const Judge& judge = judges_.emplace_back(era.roster(group_));
+    const std::size_t needed = era.configuration.kind().signs ? era.configuration.quorums().weak : 0;
+    client_->want_receipts(judge.roster, judge.checker, patience, Client::Signers{era.base, needed});
+  }
+}
+
+void pump(const std::vector<HarborClient*>& clients, std::chrono::milliseconds patience) {
+  std::vector<ClientTransport*> transports;
+  transports.reserve(clients.size());
+  for (HarborClient* c : clients) transports.push_back(&c->transport());
+  const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, patience);
+  const auto now = Client::Clock::now();
+  HarborClient* first = clients.empty() ? nullptr : clients.front();
+  for (HarborClient* c : clients) {
+    if (std::ranges::find(ready, &c->transport()) != ready.end()) c->client().receive(now);
+    // One client inquires, and checks a border, for all.
+    if (c->chain().group() != first->chain().group()) first = c;
+    first->learn(c->chain());
+    c->learn(first->chain());
+    c->drive(now, c == first);
+  }
+}
+
+}  // namespace breakwater

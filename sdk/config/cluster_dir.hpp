@@ -1,0 +1,112 @@
+// app/admin/ manages a group of real processes on this machine. This file: its directory, and clients made from it.
+#pragma once
+
+#include <memory>
+#include <tuple>
+
+#include "sdk/client/session.hpp"
+#include "crypto/keys.hpp"
+#include "sdk/config/user_error.hpp"
+#include "net/discovery.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "sdk/config/suggested_commands.hpp"
+
+namespace breakwater {
+
+struct Harbor {
+  std::filesystem::path dir;
+  ClusterConfig config;
+
+  std::filesystem::path cluster_file() const { return dir / "cluster.toml"; }
+  std::filesystem::path replica_dir(ReplicaId id) const { return dir / ("replica-" + std::to_string(id.value)); }
+  std::filesystem::path client_dir(const std::string& name) const { return dir / "clients" / name; }
+  bool has_store(ReplicaId id) const { return std::filesystem::exists(replica_dir(id) / "store" / "data.mdb"); }
+  Quorums quorums() const { return config.quorums(); }
+  // The members, and all others that have a directory here: newcomers, learners, and those that have left.
+  std::set<ReplicaId> homes() const;
+};
+
+// Throws UserError if a harbor lost its cluster.toml. Creating a new harbor in its place would lose the bookings.
+void expect_cluster_file_of(const std::filesystem::path& dir);
+
+// Throws UserError. If there is no harbor, the error says how to start one.
+Harbor open_harbor(const std::filesystem::path& dir);
+
+// Reads the harbor again, for a program that runs long. Also throws UserError if another group has taken its directory.
+Harbor open_again(const Harbor& known);
+
+// It changes with a file's content or rights: the inode and its time of change, which no tool can set back.
+using FileStamp = std::tuple<std::uint64_t, std::int64_t, std::int64_t>;
+FileStamp stamp_of(const std::filesystem::path& file);  // all zero if the file is missing
+
+// Returns the command that starts the harbor.
+std::string start_command(const Harbor& harbor);
+
+// Returns the keys that cluster.toml names for this client. Throws UserError.
+SecretKeys keys_of_client(const Harbor& harbor, const std::string& name);
+
+// A client of the group with its keys and connections. It follows the group from configuration to configuration, and
+// adds those to cluster.toml when it ends. Not movable: parts refer to each other.
+class HarborClient {
+ public:
+  // `numbers`: how many request numbers it takes at a time; kOne for commands that send one request. Throws UserError
+  // for an unknown client or an unreadable key.
+  static constexpr std::uint64_t kOne = 1, kMany = 64;
+  HarborClient(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
+               std::uint64_t numbers = kMany);
+  ~HarborClient();
+  HarborClient(const HarborClient&) = delete;
+  HarborClient& operator=(const HarborClient&) = delete;
+
+  Client& client() { return *client_; }
+  ClientTransport& transport() { return *transport_; }
+  const std::string& name() const { return name_; }
+  // Like ClientSession::submit(), with the timeout starting now. pump() sends the request.
+  void submit(std::vector<Bytes> commands, Client::Clock::duration timeout, Client::Done done) {
+    session_->submit(std::move(commands), Client::Clock::now(), timeout, std::move(done));
+  }
+  std::size_t outstanding() const { return session_->outstanding(); }
+  void forget_spent() { session_->forget_spent(); }
+  // Sends the requests that are due. Throws UserError if it cannot take a request number.
+  // With `may_inquire`, a client that reaches no quorum asks whether it has missed a border.
+  void drive(Client::Clock::time_point now, bool may_inquire = true);
+
+  const Chain& chain() const { return chain_; }
+  // Takes borders that the caller has checked.
+  void learn(const Chain& checked);
+  // See Client::want_receipts().
+  void want_receipts(Client::Clock::duration patience);
+
+ private:
+  struct Judge {
+    explicit Judge(Roster members) : roster(std::move(members)) {}
+    Roster roster;
+    Ed25519Checker checker{roster};
+  };
+  void inquire(Client::Clock::time_point now);
+  void follow(Client::Clock::time_point now);
+
+  std::string name_;
+  std::filesystem::path cluster_file_;
+  std::shared_ptr<ClientIo> io_;
+  BenchSettings bench_;
+  TransportLimits limits_;
+  Chain chain_;
+  Roster group_;
+  std::uint32_t followed_;  // the configuration that the connections lead to
+  bool has_news_ = false;   // for cluster.toml
+  std::optional<Inquiry> inquiry_;
+  Client::Clock::time_point next_inquiry_ = Client::Clock::now() + Inquiry::kAfter;
+  std::optional<Client::Clock::duration> receipt_patience_;
+  std::deque<Judge> judges_;  // one for each era
+  std::unique_ptr<Ed25519Signer> signer_;
+  std::unique_ptr<ClientTransport> transport_;
+  std::unique_ptr<Client> client_;
+  std::unique_ptr<RequestNumbers> numbers_;
+  std::unique_ptr<ClientSession> session_;
+};
+
+// Waits for input of any of the clients, at most `patience`; then receives and drives all of them.
+void pump(const std::vector<HarborClient*>& clients, std::chrono::milliseconds patience = std::chrono::milliseconds(5));
+
+}  // namespace breakwater

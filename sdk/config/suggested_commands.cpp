@@ -1,0 +1,35 @@
+#include "sdk/config/suggested_commands.hpp"
+
+#include <string_view>
+
+#include "sdk/config/cluster_config.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater {
+
+std::string shell_word(const std::string& text) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+.,:/@%=";
+  if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) return text;
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
+std::string command_for(const std::filesystem::path& dir, const std::string& command) {
+  return "breakwater " + command + " --dir " + shell_word(dir.string());
+}
+
+std::string lost_store_request(ReplicaId id) {
+  const std::string number = std::to_string(id.value);
+  return "group request replica-" + number + ".request --id " + number + " --lost";
+}
+
+// The store is in the replica's directory, which is in the harbor.
+std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
+  const std::filesystem::path dir = store_directory.parent_path().parent_path();
+  const auto config = load_cluster_config(dir / "cluster.toml");
+  const bool must_ask = config && !client_here(dir, config->clients, ClientRole::operator_role);
+  return command_for(dir, must_ask ? lost_store_request(id) : "rejoin --id " + std::to_string(id.value));
+}
+
+}  // namespace breakwater

@@ -1,0 +1,102 @@
+// Reads the tables of cluster.toml. Internal to app/node/.
+#pragma once
+
+#include <toml++/toml.h>
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/bytes.hpp"
+
+namespace breakwater {
+
+// Reads one TOML table strictly: every key is known, of its type and in its range. The first fault wins.
+class Section {
+ public:
+  Section(const toml::table& table, std::string where, std::string& fault)
+      : table_(table), where_(std::move(where)), fault_(fault) {}
+  ~Section() {
+    for (const auto& [key, value] : table_) {
+      if (!seen_.contains(std::string(key.str()))) complain(std::string(key.str()), "is not a known key; remove it");
+    }
+  }
+  Section(const Section&) = delete;
+  Section& operator=(const Section&) = delete;
+
+  std::uint64_t number(const std::string& key, std::uint64_t low, std::uint64_t high,
+                       std::optional<std::uint64_t> otherwise = std::nullopt) {
+    const toml::node* node = find(key, !otherwise);
+    if (node == nullptr) return otherwise.value_or(low);
+    const std::optional<std::int64_t> value = node->is_integer() ? node->value<std::int64_t>() : std::nullopt;
+    if (!value || *value < 0 || static_cast<std::uint64_t>(*value) < low || static_cast<std::uint64_t>(*value) > high) {
+      complain(key, "must be a whole number from " + std::to_string(low) + " to " + std::to_string(high));
+      return low;
+    }
+    return static_cast<std::uint64_t>(*value);
+  }
+  std::string text(const std::string& key) {
+    const toml::node* node = find(key, true);
+    if (node == nullptr) return {};
+    const std::optional<std::string> value = node->is_string() ? node->value<std::string>() : std::nullopt;
+    if (!value || value->empty()) complain(key, "must be a string in quotes");
+    return value.value_or("");
+  }
+  // The first of `words` is the default.
+  std::string one_of(const std::string& key, std::initializer_list<std::string_view> words) {
+    const toml::node* node = find(key, false);
+    std::string value = node == nullptr ? std::string(*words.begin()) : node->value_or(std::string());
+    std::string listed;
+    for (const std::string_view word : words) {
+      if (word == value) return value;
+      listed += (listed.empty() ? "\"" : " or \"") + std::string(word) + '"';
+    }
+    complain(key, "must be " + listed);
+    return std::string(*words.begin());
+  }
+  bool flag(const std::string& key, bool otherwise) {
+    const toml::node* node = find(key, false);
+    if (node == nullptr) return otherwise;
+    if (!node->is_boolean()) complain(key, "must be true or false");
+    return node->value<bool>().value_or(otherwise);
+  }
+  template <class Fixed>
+  Fixed hex(const std::string& key) {
+    const std::string value = text(key);
+    const std::optional<Bytes> bytes = from_hex(value);
+    const std::optional<Fixed> fixed = bytes ? Fixed::from(*bytes) : std::nullopt;
+    if (!value.empty() && !fixed) complain(key, "must be " + std::to_string(2 * Fixed::kSize) + " hexadecimal digits");
+    return fixed.value_or(Fixed{});
+  }
+  // An optional list of hexadecimal texts.
+  std::vector<Bytes> blobs(const std::string& key) {
+    const toml::node* node = find(key, false);
+    std::vector<Bytes> all;
+    if (node == nullptr) return all;
+    const toml::array* items = node->as_array();
+    for (std::size_t i = 0; items != nullptr && i < items->size(); ++i) {
+      std::string digits = (*items)[i].value_or(std::string("?"));
+      std::erase(digits, '\n');
+      if (auto bytes = from_hex(digits)) all.push_back(std::move(*bytes));
+    }
+    if (items == nullptr || all.size() != items->size()) complain(key, "must be a list of hexadecimal texts");
+    return all;
+  }
+  void complain(const std::string& key, const std::string& mend) {
+    if (fault_.empty()) fault_ = where_ + "." + key + " " + mend;
+  }
+
+ private:
+  const toml::node* find(const std::string& key, bool required) {
+    seen_.insert(key);
+    const toml::node* node = table_.get(key);
+    if (node == nullptr && required) complain(key, "is missing");
+    return node;
+  }
+  const toml::table& table_;
+  std::string where_;
+  std::string& fault_;
+  std::set<std::string> seen_;
+};
+
+}  // namespace breakwater

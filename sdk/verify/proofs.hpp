@@ -1,0 +1,27 @@
+// Checks a receipt or a piece of evidence by the configuration in which it was made, using only a chain.
+#pragma once
+
+#include "replica/reconfig/proof_envelope.hpp"
+#include "crypto/receipt.hpp"
+#include "pbft/evidence/evidence.hpp"
+
+namespace breakwater::audit {
+
+inline constexpr std::size_t kMaxEvidenceBytes = pbft::kMaxProofBodyBytes + 4096;
+
+template <class Proof>
+struct Opened {
+  Proof proof;
+  const Era& era;  // the one that the file's borders lead to; it belongs to the reader's chain
+};
+
+// These check the file's form and its borders, and add the new borders to `trusted`. Each error is a few words.
+std::expected<Opened<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted);
+std::expected<Opened<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted);
+
+// These check the signatures. `trusted` must be the chain that opened the file.
+std::expected<void, std::string> judge(const Opened<Receipt>& receipt, const Chain& trusted);
+std::expected<pbft::Conviction, std::string> judge(const Opened<pbft::Evidence>& evidence, const Chain& trusted,
+                                                   const Clients& clients);
+
+}  // namespace breakwater::audit

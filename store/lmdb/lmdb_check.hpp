@@ -1,0 +1,37 @@
+// Checks a store's file page by page. It reads only raw bytes, and no input can crash it.
+#pragma once
+
+#include "store/content_check.hpp"
+#include "store/lmdb/lmdb_pages.hpp"
+
+namespace breakwater {
+
+struct FileCheck {
+  std::uint64_t pages = 0, free_pages = 0;  // up to LMDB's last page
+  std::uint64_t transaction = 0;            // LMDB's transaction number
+  std::optional<std::string> fault;         // a fault in the pages; if set, the content was only partly read
+  ContentCheck content;
+  std::uint64_t bytes_read = 0;
+
+  bool sound() const { return !fault && content.sound(); }
+  std::vector<std::string> problems() const;
+};
+
+// Walks every tree of the newest transaction, and checks that
+// - each page is intact, has the right header, and has its keys in order and within its parent's range;
+// - each tree has the recorded depth and the recorded number of pages and entries;
+// - each page of the file is in exactly one place: one tree, or the free list;
+// - the content matches the store's head (store/content_check.hpp);
+// - the other meta page belongs to the previous transaction, according to both its number and the head in its tree.
+//   Otherwise a damaged number could bring back a state from before the last promise.
+// The check skips bytes that are never read: in free pages, after the last page, and between the nodes of a page.
+//
+// `last_good` is the last transaction before a write that is known to have failed (store/lmdb/salvage.hpp). If the write of
+// a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the newest
+// transaction is still that one, only the number of the other meta page is checked.
+FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt);
+
+void encode(Writer& out, const FileCheck& check);
+FileCheck decode_file_check(Reader& in);
+
+}  // namespace breakwater

@@ -1,0 +1,598 @@
+#include "store/lmdb/lmdb_disk.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+#include "core/mutant.hpp"
+#include "store/lmdb/preallocator.hpp"
+#include "store/lmdb/sparse_file.hpp"
+#include "store/layout.hpp"
+#include "store/lmdb/lmdb_handles.hpp"
+#include "store/lmdb/mapped_pages.hpp"
+
+namespace breakwater {
+
+namespace {
+
+bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
+
+// The file keeps at least this much space after LMDB's last page. A commit that overwrites costs the file system half
+// as much as one that extends the file.
+constexpr std::size_t kRoomAhead = std::size_t{4} << 20;
+
+// How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
+constexpr std::size_t kMostMappedBytes = std::size_t{64} << 20;
+constexpr std::size_t kCommitsBetweenLooks = 64;
+// An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
+constexpr std::size_t kReadBetweenLooks = std::size_t{8} << 20, kLeastRead = std::size_t{64} << 10;
+
+// A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
+
+// A reader writes only to a lock file that is small, regular, and has no other name.
+bool may_write_lock_file(const std::filesystem::path& directory) {
+  struct stat file{};
+  if (::lstat((directory / "lock.mdb").c_str(), &file) != 0) return errno == ENOENT;  // LMDB makes one
+  return S_ISREG(file.st_mode) && file.st_nlink == 1 && file.st_size <= (1 << 20);
+}
+
+// Creates an empty store atomically: after a power failure, the file is either complete or absent.
+int make_file(const std::filesystem::path& directory) {
+  const std::filesystem::path fresh = directory / "data.mdb.fresh";
+  MDB_env* env = nullptr;
+  int status = mdb_env_create(&env);
+  if (status == 0) status = mdb_env_open(env, fresh.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, 0600);
+  if (status == 0) status = mdb_env_sync(env, 1);
+  mdb_env_close(env);
+  if (status != 0) return status;
+  if (::rename(fresh.c_str(), (directory / "data.mdb").c_str()) != 0) return errno;
+  for (const std::filesystem::path& names : {directory, std::filesystem::absolute(directory).parent_path()}) {
+    const int entry = ::open(names.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (entry < 0 || ::fsync(entry) != 0) status = errno;
+    if (entry >= 0) ::close(entry);
+  }
+  return status;
+}
+
+std::uint64_t last_transaction(MDB_env* env) {
+  MDB_envinfo info;
+  mdb_env_info(env, &info);
+  return info.me_last_txnid;
+}
+
+// A writer uses a lock file only if it agrees with the data file on the last transaction.
+bool has_stale_lock_file(MDB_env* env) {
+  const Transaction next(env, 0);
+  return next.status() == 0 && mdb_txn_id(next.get()) != last_transaction(env) + 1;
+}
+
+}  // namespace
+
+struct LmdbDisk::Environment {
+  std::filesystem::path directory;
+  MDB_env* env = nullptr;
+  int lock_fd = -1;         // held by a writer
+  int reader_lock_fd = -1;  // held by a reader that may not write LMDB's lock file
+  std::array<MDB_dbi, kTableCount> tables{};
+  std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
+  std::size_t map_bytes = 0;
+  std::size_t commits = 0;
+  mutable std::size_t read_since_look = 0;
+  std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
+  StoreSize size;
+  FileRoom room;           // for data.mdb: LMDB's pages and the space reserved after them
+  bool tight = false;      // the disk is full: the map ends where the file does
+  std::size_t wanted = 0;  // the most bytes that the last commit could need
+  bool starved = false;    // the last commit found no room, and none was freed since
+  bool failed = false;     // a commit failed: nothing more may be written
+  std::optional<Salvaged> salvaged;
+  bool is_marked = false;    // nothing could be written since it was salvaged
+  std::set<Frozen*> frozen;  // the live snapshots
+
+  ~Environment() {
+    if (env != nullptr) mdb_env_close(env);
+    for (const int fd : {lock_fd, reader_lock_fd}) {
+      if (fd >= 0) ::close(fd);
+    }
+  }
+  std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from,
+                                       const std::function<bool(ByteView key, ByteView value)>& visit) const;
+  bool lock_directory(int& fd, int kind) const;
+  // Opens LMDB's files, and the tables in them.
+  int open_environment(bool writes, unsigned flags);
+  std::expected<void, StoreError> open_files(bool writes);
+  std::expected<void, StoreError> open_tables(bool writes);
+
+  // --- call these only between transactions; they return LMDB status codes
+  std::size_t used_bytes() const;
+  std::size_t page_bytes() const;
+  std::size_t bytes_there() const { return room.bytes() / page_bytes() * page_bytes(); }
+  std::size_t most_bytes_of(std::span<const Record> records) const;
+  int set_map(std::size_t bytes);
+  int make_room(std::size_t bytes);
+  int grow();
+  int write(std::span<const Record> records);
+  int write_nothing();
+  int reap_readers() const;
+  void look_around() const;
+  void note_read(std::size_t bytes) const;
+
+  StoreError error(const std::string& doing, int status) const {
+    std::string mend = "check the disk and its permissions";
+    if (status == ENOSPC || status == EDQUOT || status == MDB_MAP_FULL) mend = "free space on this disk";
+    if (status == EACCES) mend = "run as the owner of the files";
+    if (status == MDB_INVALID || status == MDB_VERSION_MISMATCH || status == MDB_CORRUPTED) {
+      mend = "it is not a store of this program, or it is damaged";
+    }
+    return {(directory / "data.mdb").string() + ": " + doing + ": " + mdb_strerror(status) + "; " + mend};
+  }
+  StoreError no_room() const {
+    if (tight) return {directory.string() + ": the disk is full; free space on it", true};
+    return {directory.string() + ": the store has reached its greatest size of " +
+                std::to_string(size.max_map_bytes >> 20) + " MiB",
+            true};
+  }
+};
+
+// A read transaction that stays open. Resizing the map ends the transaction, because the map may move. A new
+// transaction then shows the same data, provided that the table has not changed.
+class LmdbDisk::Frozen final : public FrozenTable {
+ public:
+  Frozen(Environment& environment, Table table)
+      : environment_(environment), table_(table), changes_(changes()), txn_(begin_reading(environment.env)) {
+    environment_.frozen.insert(this);
+  }
+  ~Frozen() override {
+    environment_.frozen.erase(this);
+    environment_.starved = false;  // the pages that it pinned can be reused
+  }
+  int status() const { return txn_->status(); }
+  void let_go() { txn_.reset(); }
+  void take_up() {
+    if (changes_ != changes()) return;
+    txn_ = begin_reading(environment_.env);
+    if (txn_->status() != 0) txn_.reset();
+  }
+  std::expected<bool, StoreError> scan(ByteView from,
+                                       const std::function<bool(ByteView key, ByteView value)>& visit) const override {
+    if (txn_ == nullptr) return false;
+    if (auto done = environment_.scan(txn_->get(), table_, from, visit); !done) return std::unexpected(done.error());
+    return true;
+  }
+
+ private:
+  std::uint64_t changes() const { return environment_.changes[static_cast<std::size_t>(table_)]; }
+
+  Environment& environment_;
+  const Table table_;
+  const std::uint64_t changes_;  // the table's change count when it was frozen
+  std::unique_ptr<Transaction> txn_;
+};
+
+std::size_t LmdbDisk::Environment::page_bytes() const {
+  MDB_stat stat{};
+  mdb_env_stat(env, &stat);
+  return stat.ms_psize;
+}
+
+std::size_t LmdbDisk::Environment::used_bytes() const {
+  MDB_envinfo info{};
+  mdb_env_info(env, &info);
+  return (info.me_last_pgno + 1) * page_bytes();
+}
+
+// Estimates how much a transaction can add to the file if no freed page is reused. It counts
+// - the tree pages on the path to each key, once each;
+// - the pages that splits add (a split leaves each page at least a quarter full);
+// - the overflow pages of values that are too large for one page;
+// - a new copy of the list of free pages.
+// If the estimate is ever too low, LMDB extends the file itself.
+std::size_t LmdbDisk::Environment::most_bytes_of(std::span<const Record> records) const {
+  struct Tree {
+    std::size_t touches = 0, puts = 0, bytes = 0;
+  };
+  const std::size_t page = page_bytes();
+  std::array<Tree, kTableCount> trees{};
+  std::size_t pages = 64 + used_bytes() / page / (page / sizeof(std::size_t));
+  for (const Record& record : records) {
+    Tree& tree = trees[static_cast<std::size_t>(record.table)];
+    tree.touches += record.value ? 1 : 2;  // erasing a key may merge its page with a neighbor
+    if (!record.value) continue;
+    ++tree.puts;
+    const std::size_t value = record.value->size();
+    const bool apart = value + record.key.size() > page / 4;
+    if (apart) pages += (value + 2 * page) / page;
+    tree.bytes += record.key.size() + 32 + (apart ? 0 : value);
+  }
+  Transaction txn(env, MDB_RDONLY);
+  for (std::size_t t = 0; t < kTableCount; ++t) {
+    MDB_stat stat{};
+    if (txn.status() != 0 || mdb_stat(txn.get(), tables[t], &stat) != 0) continue;
+    const Tree& tree = trees[t];
+    const std::size_t touched =
+        std::min(tree.touches * (stat.ms_depth + 1), std::size_t{stat.ms_branch_pages} + stat.ms_leaf_pages + 1);
+    pages += touched + std::min(2 * tree.puts, 2 * touched + 6 * tree.bytes / page + 2);
+  }
+  return pages * page;
+}
+
+int LmdbDisk::Environment::set_map(std::size_t bytes) {
+  for (Frozen* reader : frozen) reader->let_go();
+  const int status = mdb_env_set_mapsize(env, bytes);
+  if (status == 0) map_bytes = bytes;
+  for (Frozen* reader : frozen) reader->take_up();
+  return status;
+}
+
+// Reserves `bytes` after the used space, or as much as is available. Returns an LMDB or system error code.
+int LmdbDisk::Environment::make_room(std::size_t bytes) {
+  const std::expected<bool, int> there = room.reach(std::min(used_bytes() + bytes, size.max_map_bytes));
+  if (!there) return there.error();
+  tight = !*there;
+  return tight && map_bytes > bytes_there() ? set_map(bytes_there()) : 0;
+}
+
+// Returns 0 if the map has grown, or MDB_MAP_FULL if it cannot grow. Call it only after MDB_MAP_FULL, because growing
+// is costly for readers.
+int LmdbDisk::Environment::grow() {
+  const std::size_t most = tight ? bytes_there() : size.max_map_bytes;
+  return map_bytes >= most ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, most));
+}
+
+int LmdbDisk::Environment::write(std::span<const Record> records) {
+  Transaction txn(env, 0);
+  int status = txn.status();
+  TableCursor cursor(txn.get(), tables);
+  for (std::size_t i = 0; i < records.size() && status == 0; ++i) {
+    const Record& record = records[i];
+    MDB_val key = view_of(record.key);
+    if (record.value) {
+      MDB_val value = view_of(*record.value);
+      status = cursor.open_in(record.table);
+      if (status == 0) status = cursor->put(key, value);
+    } else {
+      cursor.close();  // its record may be deleted
+      status = mdb_del(txn.get(), tables[static_cast<std::size_t>(record.table)], &key, nullptr);
+      if (status == MDB_NOTFOUND) status = 0;
+    }
+  }
+  cursor.close();  // before its transaction ends
+  if (status == 0) status = txn.commit();
+  if (status != 0) return status;
+  for (const Record& record : records) ++changes[static_cast<std::size_t>(record.table)];
+  return 0;
+}
+
+// Commits a transaction that changes no record. This makes LMDB overwrite its older meta page.
+int LmdbDisk::Environment::write_nothing() {
+  Transaction txn(env, 0);
+  const MDB_dbi table = tables[static_cast<std::size_t>(Table::staging)];
+  std::uint8_t none = 0;
+  MDB_val key{1, &none}, value{1, &none};
+  int status = txn.status();
+  if (status == 0) status = mdb_put(txn.get(), table, &key, &value, 0);
+  if (status == 0) status = mdb_del(txn.get(), table, &key, nullptr);
+  return status == 0 ? txn.commit() : status;
+}
+
+// Clears and counts the readers that died in a transaction. Until then, LMDB keeps the pages that they were reading.
+int LmdbDisk::Environment::reap_readers() const {
+  int dead = 0;
+  if (reaps_dead_readers()) mdb_reader_check(env, &dead);
+  return dead;
+}
+
+void LmdbDisk::Environment::look_around() const {
+  reap_readers();
+  note_read(kReadBetweenLooks);
+}
+
+void LmdbDisk::Environment::note_read(std::size_t bytes) const {
+  read_since_look += bytes;
+  if (read_since_look < kReadBetweenLooks) return;
+  read_since_look = 0;
+  mdb_filehandle_t file;
+  if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMostMappedBytes);
+}
+
+LmdbDisk::LmdbDisk(std::unique_ptr<Environment> environment) : environment_(std::move(environment)) {}
+LmdbDisk::~LmdbDisk() = default;
+
+std::uint64_t LmdbDisk::bytes_in(Table table) const {
+  const Environment& e = *environment_;
+  Transaction txn(e.env, MDB_RDONLY);
+  MDB_stat stat{};
+  const MDB_dbi dbi = e.tables[static_cast<std::size_t>(table)];
+  if (txn.status() != 0 || mdb_stat(txn.get(), dbi, &stat) != 0) return 0;
+  return (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) * std::uint64_t{stat.ms_psize};
+}
+
+// True when less than 1/32 of the file system is free.
+bool LmdbDisk::is_short() const {
+  struct statvfs disk{};
+  return ::statvfs(environment_->directory.c_str(), &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
+}
+
+std::string LmdbDisk::where() const { return environment_->directory.string(); }
+
+const std::optional<Salvaged>& LmdbDisk::salvaged() const { return environment_->salvaged; }
+
+std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::filesystem::path& directory,
+                                                                    OpenMode mode, StoreSize size, const Judge& judge) {
+  auto e = std::make_unique<Environment>();
+  e->directory = directory;
+  e->size = size;
+  const bool writes = mode == OpenMode::read_write;
+  std::error_code failure;
+  const bool has_file = std::filesystem::exists(directory / "data.mdb", failure);
+  // A new store must not inherit the mark, which would excuse the loss of one of its transactions.
+  if (writes && !has_file && !failure && std::filesystem::exists(doubt_mark(directory), failure)) {
+    return std::unexpected(StoreError{doubt_mark(directory).string() + " marks a store that is not there; mount " +
+                                      "its disk, or remove this mark if that store is gone for good"});
+  }
+  if (writes && !std::filesystem::exists(directory, failure)) {
+    std::filesystem::create_directories(directory, failure);
+    if (!failure) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, failure);
+    if (failure) return std::unexpected(StoreError{directory.string() + ": cannot create: " + failure.message()});
+  }
+  if (!writes && !has_file) {
+    return std::unexpected(StoreError{directory.string() + " holds no store yet; start its replica first"});
+  }
+  if (!writes) {
+    if (auto error = hollow(directory / "data.mdb")) return std::unexpected(std::move(*error));
+  }
+  if (writes) {
+    if (!e->lock_directory(e->lock_fd, LOCK_EX)) {
+      return std::unexpected(StoreError{directory.string() + " is in use by another process; stop that replica first"});
+    }
+    auto salvaged = salvage_if_doubtful(directory);
+    if (!salvaged) return std::unexpected(std::move(salvaged.error()));
+    e->salvaged = *salvaged;
+  }
+  if (judge) {
+    if (auto sound = judge(); !sound) return std::unexpected(std::move(sound.error()));
+  }
+  if (auto opened = e->open_files(writes); !opened) return std::unexpected(std::move(opened.error()));
+  if (auto opened = e->open_tables(writes); !opened) return std::unexpected(std::move(opened.error()));
+  if (e->salvaged) {
+    const std::uint64_t last_good = last_transaction(e->env);
+    const int status = e->write_nothing();
+    e->is_marked = status != 0;
+    if (e->is_marked) (void)mark_doubtful(directory, last_good);
+    else end_doubt(directory);
+    if (status != 0 && status != MDB_MAP_FULL) return std::unexpected(e->error("cannot write", status));
+  }
+  return std::unique_ptr<LmdbDisk>(new LmdbDisk(std::move(e)));
+}
+
+// We lock the directory itself, so that it contains only LMDB's two files.
+bool LmdbDisk::Environment::lock_directory(int& fd, int kind) const {
+  fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  return fd >= 0 && ::flock(fd, kind | LOCK_NB) == 0;
+}
+
+int LmdbDisk::Environment::open_environment(bool writes, unsigned flags) {
+  if (env != nullptr) mdb_env_close(std::exchange(env, nullptr));  // left from a failed attempt
+  int status = mdb_env_create(&env);
+  if (status == 0) status = mdb_env_set_maxdbs(env, 16);
+  const std::size_t bytes = writes ? std::min(size.initial_map_bytes, size.max_map_bytes) : reader_map_bytes(directory);
+  if (status == 0) status = mdb_env_set_mapsize(env, bytes);
+  return status == 0 ? mdb_env_open(env, directory.c_str(), flags, 0600) : status;
+}
+
+std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
+  int status = writes && !std::filesystem::exists(directory / "data.mdb") ? make_file(directory) : 0;
+  // Default durability. NOTLS: read transactions belong to their object, not to the thread.
+  const unsigned flags = MDB_NOTLS | (writes ? 0u : MDB_RDONLY);
+  if (!writes && !may_write_lock_file(directory)) status = EACCES;
+  if (status == 0) status = take_room_for_lock_file(directory / "lock.mdb");
+  if (status == 0) status = open_environment(writes, flags);
+  if (status == 0 && writes && has_stale_lock_file(env)) {
+    status = ::unlink((directory / "lock.mdb").c_str()) == 0 ? take_room_for_lock_file(directory / "lock.mdb") : errno;
+    if (status == 0) status = open_environment(writes, flags);
+  }
+  // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
+  // writers out instead.
+  if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
+    status = open_environment(writes, flags | MDB_NOLOCK);
+  }
+  if (status != 0) return std::unexpected(error("cannot open", status));
+  reap_readers();
+  MDB_envinfo info;
+  mdb_env_info(env, &info);
+  map_bytes = info.me_mapsize;
+  if (!writes && map_bytes > reader_map_bytes(directory)) return std::unexpected(error("cannot open", MDB_INVALID));
+  if (!writes) return {};
+  mdb_filehandle_t file;
+  mdb_env_get_fd(env, &file);
+  room = FileRoom(file);
+  status = room.cut_at_hole(used_bytes());
+  if (status == 0) status = make_room(kRoomAhead);
+  if (status != 0) return std::unexpected(error("cannot take space", status));
+  return {};
+}
+
+std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) {
+  Transaction txn(env, writes ? 0u : MDB_RDONLY);
+  if (txn.status() != 0) return std::unexpected(error("cannot read", txn.status()));
+  for (std::size_t t = 0; t < kTableCount; ++t) {
+    const std::string name(name_of(static_cast<Table>(t)));
+    const int status = mdb_dbi_open(txn.get(), name.c_str(), writes ? MDB_CREATE : 0u, &tables[t]);
+    present[t] = status == 0;
+    if (status != 0 && !(status == MDB_NOTFOUND && !writes)) {
+      return std::unexpected(error("cannot open table " + name, status));
+    }
+  }
+  const std::uint64_t last_good = last_transaction(env);
+  const int status = txn.commit();
+  if (status == 0) return {};
+  if (writes && status != MDB_MAP_FULL) (void)mark_doubtful(directory, last_good);
+  return std::unexpected(error("cannot open its tables", status));
+}
+
+std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records) {
+  Environment& e = *environment_;
+  if (e.failed) return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
+  if (!may_have_room()) return std::unexpected(e.no_room());
+  const auto begun = std::chrono::steady_clock::now();
+  const std::uint64_t last_good = last_transaction(e.env);
+  e.wanted = std::max(kRoomAhead, e.most_bytes_of(records));
+  int status = e.make_room(e.wanted);
+  if (status == 0) status = e.write(records);
+  while (status == MDB_MAP_FULL) {
+    // Nothing has been written yet, and no transaction is open.
+    status = e.grow();
+    if (status != 0) break;
+    status = e.write(records);
+  }
+  if (status == MDB_MAP_FULL && !e.frozen.empty()) {
+    status = e.set_map(e.map_bytes);  // this releases the old pages that the snapshots pin
+    if (status == 0) status = e.write(records);
+  }
+  e.starved = status == MDB_MAP_FULL;
+  if (status == 0) {
+    // The mark excuses the loss of this transaction, so it must be gone before anybody relies on this one.
+    if (std::exchange(e.is_marked, false)) end_doubt(e.directory);
+    if (++e.commits % kCommitsBetweenLooks == 0) e.look_around();
+    if (on_commit) on_commit(std::chrono::steady_clock::now() - begun);
+    return {};
+  }
+  if (e.starved) return std::unexpected(e.no_room());
+  e.failed = true;
+  StoreError failure = e.error("a transaction failed", status);
+  if (e.lock_fd >= 0 && !mark_doubtful(e.directory, last_good)) {  // a reader's commit was refused, and wrote nothing
+    failure.message +=
+        "; " + doubt_mark(e.directory).string() +
+        " cannot be written: restart this machine before this replica, or it may trust what is not on disk";
+  }
+  return std::unexpected(std::move(failure));
+}
+
+// A transaction that did not fit is retried only after the file has grown or a reader has left. Errors are not reported
+// here, because the commit will hit them again.
+bool LmdbDisk::may_have_room() {
+  Environment& e = *environment_;
+  if (!e.starved) return true;
+  const std::size_t had = e.room.bytes();
+  const int status = e.make_room(e.wanted);
+  e.starved = status == 0 && e.tight && e.room.bytes() == had && e.reap_readers() == 0;
+  return !e.starved;
+}
+
+std::expected<std::optional<Bytes>, StoreError> LmdbDisk::get(Table table, ByteView key) const {
+  std::optional<Bytes> found;
+  const auto scanned = scan_at_once(table, key, [&](ByteView at, ByteView value) {
+    if (std::ranges::equal(at, key)) found.emplace(value.begin(), value.end());
+    return false;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  return found;
+}
+
+std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from,
+                                               const std::function<bool(ByteView key, ByteView value)>& visit) const {
+  if (environment_->lock_fd >= 0) return scan_at_once(table, from, visit);
+  std::vector<std::pair<Bytes, Bytes>> piece;
+  std::optional<Bytes> last;  // the last key of the previous piece
+  do {
+    bool goes_on = !last;
+    std::size_t bytes = 0;
+    piece.clear();
+    auto read = scan_at_once(table, last ? ByteView(*last) : from, [&](ByteView key, ByteView value) {
+      if (!goes_on) return goes_on = std::ranges::equal(key, *last);
+      piece.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
+      return (bytes += key.size() + value.size()) < kPieceBytes;
+    });
+    if (!read) return read;
+    if (!goes_on) {
+      return std::unexpected(StoreError{where() + ": its replica has dropped " + std::string(name_of(table)) + "/" +
+                                            to_hex(*last) + " before the next records could be read; try again",
+                                        false, true});
+    }
+    for (const auto& [key, value] : piece) {
+      if (!visit(key, value)) return {};
+    }
+    if (!piece.empty()) last = std::move(piece.back().first);
+  } while (!piece.empty());
+  return {};
+}
+
+std::expected<void, StoreError> LmdbDisk::scan_at_once(
+    Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const {
+  const Environment& e = *environment_;
+  const std::size_t t = static_cast<std::size_t>(table);
+  if (!e.present[t]) return {};
+  const auto txn = begin_reading(e.env);
+  if (txn->status() != 0) return std::unexpected(e.error("cannot read", txn->status()));
+  return e.scan(txn->get(), table, from, visit);
+}
+
+std::expected<void, StoreError> LmdbDisk::Environment::scan(
+    MDB_txn* txn, Table table, ByteView from, const std::function<bool(ByteView key, ByteView value)>& visit) const {
+  Cursor cursor(txn, tables[static_cast<std::size_t>(table)]);
+  if (cursor.status() != 0) return std::unexpected(error("cannot read", cursor.status()));
+  MDB_val key = view_of(from);
+  MDB_val value{};
+  int status = cursor.move(key, value, from.empty() ? MDB_FIRST : MDB_SET_RANGE);
+  note_read(kLeastRead);
+  while (status == 0) {
+    note_read(value.mv_size);
+    if (!visit(bytes_of(key), bytes_of(value))) break;
+    const ByteView previous = bytes_of(key);
+    status = cursor.move(key, value, MDB_NEXT);
+    if (status == 0 && !std::ranges::lexicographical_compare(previous, bytes_of(key))) {  // keys must rise
+      return std::unexpected(StoreError{directory.string() + " is damaged: the keys of " + std::string(name_of(table)) +
+                                        " are out of order"});
+    }
+  }
+  if (status != 0 && status != MDB_NOTFOUND) return std::unexpected(error("cannot read", status));
+  return {};
+}
+
+std::expected<void, StoreError> LmdbDisk::find_replaced(
+    std::span<const Record> records, const std::function<void(const Record& record, ByteView before)>& visit) const {
+  const Environment& e = *environment_;
+  const auto txn = begin_reading(e.env);
+  int status = txn->status();
+  TableCursor cursor(txn->get(), e.tables);
+  for (const Record& record : records) {
+    MDB_val key = view_of(record.key), before{};
+    if (status == 0) status = cursor.open_in(record.table);
+    if (status == 0) status = cursor->move(key, before, MDB_SET);
+    if (status == 0) visit(record, bytes_of(before));
+    if (status == MDB_NOTFOUND) status = 0;
+  }
+  if (status != 0) return std::unexpected(e.error("cannot read", status));
+  return {};
+}
+
+std::expected<std::unique_ptr<FrozenTable>, StoreError> LmdbDisk::freeze(Table table) {
+  auto frozen = std::make_unique<Frozen>(*environment_, table);
+  if (frozen->status() != 0) return std::unexpected(environment_->error("cannot read", frozen->status()));
+  return frozen;
+}
+
+std::expected<std::optional<Bytes>, StoreError> LmdbDisk::last_key(Table table) const {
+  const Environment& e = *environment_;
+  const std::size_t t = static_cast<std::size_t>(table);
+  if (!e.present[t]) return std::optional<Bytes>{};
+  const auto txn = begin_reading(e.env);
+  if (txn->status() != 0) return std::unexpected(e.error("cannot read", txn->status()));
+  Cursor cursor(txn->get(), e.tables[t]);
+  MDB_val key{}, value{};
+  const int status = cursor.status() == 0 ? cursor.move(key, value, MDB_LAST) : cursor.status();
+  if (status == MDB_NOTFOUND) return std::optional<Bytes>{};
+  if (status != 0) return std::unexpected(e.error("cannot read", status));
+  const ByteView found = bytes_of(key);
+  return std::optional<Bytes>(Bytes(found.begin(), found.end()));
+}
+
+}  // namespace breakwater

@@ -1,0 +1,74 @@
+// LMDB behind the Disk interface.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+#include <memory>
+
+#include "store/disk.hpp"
+#include "store/lmdb/salvage.hpp"
+
+namespace breakwater {
+
+enum class OpenMode { read_write, read_only };
+
+// The initial and the maximum size of a store.
+struct StoreSize {
+  std::size_t initial_map_bytes = std::size_t{1} << 30;
+  std::size_t max_map_bytes = std::size_t{1} << 40;
+};
+
+// Use one environment per process and directory, and never across fork. Durability is LMDB's default (synced): no
+// NOSYNC, MAPASYNC, WRITEMAP or NOMETASYNC. A writer holds an advisory lock on the directory for its lifetime, so a
+// second writer is refused.
+//
+// The map is only address space. It starts at its initial size. When it is full, it grows between transactions, up to
+// its maximum. Pages that were read are released periodically, so that a process does not grow with its store.
+//
+// Before each transaction, we reserve as much disk space as it can need. On a full disk, the map shrinks to the size of
+// the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports no
+// room. Any other failure of a commit marks the store as doubtful (store/lmdb/salvage.hpp).
+//
+// LMDB cannot reuse pages that a reader in another process holds. So a read-only disk reads piece by piece, and ends
+// each transaction before the caller sees the data. A writer also looks for readers that have died.
+class LmdbDisk final : public Disk {
+ public:
+  // Checks the file before LMDB opens it. It runs under the store's lock, and after the salvage that follows a failed
+  // write. An error keeps the store closed.
+  using Judge = std::function<std::expected<void, StoreError>()>;
+  static std::expected<std::unique_ptr<LmdbDisk>, StoreError> open(const std::filesystem::path& directory,
+                                                                   OpenMode mode, StoreSize size = {},
+                                                                   const Judge& judge = {});
+  ~LmdbDisk() override;
+
+  std::expected<void, StoreError> commit(std::span<const Record> records) override;
+  bool may_have_room() override;
+  std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
+  // A read-only disk also returns an error if the record at which the scan would resume is gone. In that case the
+  // writer has overtaken the caller.
+  std::expected<void, StoreError> scan(Table table, ByteView from,
+                                       const std::function<bool(ByteView key, ByteView value)>& visit) const override;
+  std::expected<void, StoreError> find_replaced(
+      std::span<const Record> records,
+      const std::function<void(const Record& record, ByteView before)>& visit) const override;
+  std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override;
+  std::uint64_t bytes_in(Table table) const override;
+  bool is_short() const override;
+  std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
+  std::string where() const override;
+  // Describes the copy that was made at opening, if a sync had failed.
+  const std::optional<Salvaged>& salvaged() const;
+  // Gets the duration of each commit that succeeded.
+  std::function<void(std::chrono::nanoseconds)> on_commit;
+
+ private:
+  struct Environment;
+  class Frozen;
+  explicit LmdbDisk(std::unique_ptr<Environment> environment);
+  std::expected<void, StoreError> scan_at_once(Table table, ByteView from,
+                                               const std::function<bool(ByteView key, ByteView value)>& visit) const;
+  std::unique_ptr<Environment> environment_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,99 @@
+// Scoped wrappers for LMDB's transactions and cursors, used by store/lmdb/lmdb_disk.cpp. One thread each.
+#pragma once
+
+#include <lmdb.h>
+
+#include <array>
+#include <filesystem>
+#include <memory>
+#include <optional>
+
+#include "core/engine.hpp"
+
+namespace breakwater {
+
+inline MDB_val view_of(ByteView bytes) { return {bytes.size(), const_cast<std::uint8_t*>(bytes.data())}; }
+inline ByteView bytes_of(const MDB_val& value) {
+  return {static_cast<const std::uint8_t*>(value.mv_data), value.mv_size};
+}
+
+// A transaction that aborts unless it was committed.
+class Transaction {
+ public:
+  Transaction(MDB_env* env, unsigned flags) : status_(mdb_txn_begin(env, nullptr, flags, &txn_)) {}
+  ~Transaction() {
+    if (txn_ != nullptr) mdb_txn_abort(txn_);
+  }
+  Transaction(const Transaction&) = delete;
+  Transaction& operator=(const Transaction&) = delete;
+  int status() const { return status_; }
+  MDB_txn* get() const { return txn_; }
+  int commit() {
+    MDB_txn* txn = txn_;
+    txn_ = nullptr;  // LMDB frees it, whatever the outcome
+    return mdb_txn_commit(txn);
+  }
+
+ private:
+  MDB_txn* txn_ = nullptr;
+  int status_;
+};
+
+// The map size for a reader: the file, plus room for the writer to extend it. The reader alone chooses it.
+inline std::size_t reader_map_bytes(const std::filesystem::path& directory) {
+  std::error_code failure;
+  const std::uintmax_t length = std::filesystem::file_size(directory / "data.mdb", failure);
+  return (failure ? 0 : length) + (std::size_t{1} << 30);
+}
+
+inline std::unique_ptr<Transaction> begin_reading(MDB_env* env) {
+  auto txn = std::make_unique<Transaction>(env, MDB_RDONLY);
+  if (txn->status() == MDB_MAP_RESIZED) {
+    // The writer's process has grown the file: adopt its size.
+    const char* directory = nullptr;
+    mdb_env_get_path(env, &directory);
+    if (mdb_env_set_mapsize(env, reader_map_bytes(directory)) != 0) return txn;
+    txn = std::make_unique<Transaction>(env, MDB_RDONLY);
+  }
+  return txn;
+}
+
+class Cursor {
+ public:
+  Cursor(MDB_txn* txn, MDB_dbi table) : status_(mdb_cursor_open(txn, table, &cursor_)) {}
+  ~Cursor() {
+    if (cursor_ != nullptr) mdb_cursor_close(cursor_);
+  }
+  Cursor(const Cursor&) = delete;
+  Cursor& operator=(const Cursor&) = delete;
+  int status() const { return status_; }
+  int move(MDB_val& key, MDB_val& value, MDB_cursor_op op) { return mdb_cursor_get(cursor_, &key, &value, op); }
+  int put(MDB_val& key, MDB_val& value) { return mdb_cursor_put(cursor_, &key, &value, 0); }
+
+ private:
+  MDB_cursor* cursor_ = nullptr;
+  int status_;
+};
+
+// A cursor in one table at a time. For sorted keys, LMDB searches from the current position, and usually finds the next
+// key in the same page.
+class TableCursor {
+ public:
+  TableCursor(MDB_txn* txn, const std::array<MDB_dbi, kTableCount>& tables) : txn_(txn), tables_(tables) {}
+  int open_in(Table table) {
+    if (cursor_ && table_ == table) return 0;
+    table_ = table;
+    cursor_.emplace(txn_, tables_[static_cast<std::size_t>(table)]);
+    return cursor_->status();
+  }
+  void close() { cursor_.reset(); }
+  Cursor* operator->() { return &*cursor_; }
+
+ private:
+  MDB_txn* txn_;
+  const std::array<MDB_dbi, kTableCount>& tables_;
+  Table table_{};
+  std::optional<Cursor> cursor_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,91 @@
+// Reads LMDB's file as raw bytes, and checks every bound. Use it on a file that may be damaged. It supports LMDB 0.9 on
+// 64-bit little-endian machines, as this program uses it: no duplicate keys, no sub-pages, and MDB_INTEGERKEY only in
+// the free list.
+//
+// Page: number u64, pad u16, flags u16; then lower u16 and upper u16 (branch, leaf), or the page count u32 (overflow);
+// 16 bytes in total. A branch or leaf continues with the offsets (u16) of its nodes, up to `lower`. The nodes fill
+// [upper, page size) without a gap, and each has an even size.
+// Node: lo u16, hi u16, flags u16, key size u16, key, data. In a leaf, lo and hi give the size of the data. The flags
+// say whether the value is a table's root, or is in overflow pages (then the data is the first page number). In a
+// branch, lo, hi and flags give the child's page number, and the first key is unused.
+// Pages 0 and 1 are the meta pages: transaction n writes page n modulo 2. A free-list record holds the transaction that
+// freed the pages, their count, and their numbers (u64, descending).
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/bytes.hpp"
+
+namespace breakwater::lmdb {
+
+inline constexpr std::uint64_t kNoPage = ~std::uint64_t{0};
+inline constexpr std::size_t kMaxDepth = 32;
+
+// A B-tree, as a meta page or a leaf of the main tree describes it.
+struct Tree {
+  std::uint32_t pad = 0;
+  std::uint16_t flags = 0, depth = 0;
+  std::uint64_t branch_pages = 0, leaf_pages = 0, overflow_pages = 0, entries = 0;
+  std::uint64_t root = kNoPage;
+  static constexpr std::size_t kSize = 48;
+};
+
+struct Meta {
+  std::uint32_t page_bytes = 0;
+  Tree free, main;
+  std::uint64_t last_page = 0;
+  std::uint64_t transaction = 0;
+};
+
+struct Node {
+  std::uint16_t flags;  // only in a leaf
+  ByteView key;
+  ByteView data;             // only in a leaf; points into the page
+  std::uint32_t data_bytes;  // the size of the value, wherever it is stored
+  std::uint64_t child;       // only in a branch
+
+  static constexpr std::uint16_t kInOverflow = 1, kIsTree = 2;
+};
+
+// A branch or leaf page whose nodes neither overlap nor leave gaps.
+struct Page {
+  std::uint64_t number;
+  bool is_leaf;
+  std::vector<Node> nodes;
+};
+
+// What is wrong, in one line.
+using Fault = std::string;
+
+// The bytes must outlive this object and everything that it returns.
+class PageFile {
+ public:
+  // Reads both meta pages. A fault in either page makes the whole file faulty.
+  static std::expected<PageFile, Fault> open(ByteView file);
+
+  // The meta page with the higher transaction number, as LMDB chooses it.
+  const Meta& newest() const { return metas_[newest_]; }
+  const Meta& older() const { return metas_[1 - newest_]; }
+
+  std::expected<Page, Fault> page(const Meta& meta, std::uint64_t number) const;
+  // Returns the value of a leaf node. `pages` receives the number of its overflow pages, which may be 0.
+  std::expected<ByteView, Fault> value(const Meta& meta, const Node& node, std::uint64_t* pages = nullptr) const;
+  // Looks up a key in a tree that is ordered by bytes. Returns nothing if it is absent. Other keys are not checked.
+  std::expected<std::optional<Node>, Fault> find(const Meta& meta, const Tree& tree, ByteView key) const;
+
+ private:
+  explicit PageFile(ByteView file) : file_(file) {}
+  std::expected<ByteView, Fault> bytes_of(const Meta& meta, std::uint64_t number, std::uint64_t pages) const;
+
+  ByteView file_;
+  Meta metas_[2];
+  int newest_ = 0;
+};
+
+Tree read_tree(Reader& in);
+Fault fault_at(std::uint64_t page, const std::string& what);
+
+}  // namespace breakwater::lmdb

@@ -1,0 +1,285 @@
+#include "store/lmdb/store_guard.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "app/node/os/process_table.hpp"
+#include "store/lmdb/sparse_file.hpp"
+#include "store/repair.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr int kPollMs = 50;
+constexpr std::uint8_t kVerdict = 1, kError = 2;
+
+class Descriptor {
+ public:
+  explicit Descriptor(int fd) : fd_(fd) {}
+  ~Descriptor() { close(); }
+  Descriptor(const Descriptor&) = delete;
+  Descriptor& operator=(const Descriptor&) = delete;
+  int get() const { return fd_; }
+  void close() {
+    if (fd_ >= 0) ::close(fd_);
+    fd_ = -1;
+  }
+
+ private:
+  int fd_;
+};
+
+// Maps a file, so that its bytes are read on demand.
+class Mapped {
+ public:
+  Mapped(int fd, std::size_t size) : size_(size) {
+    if (size == 0) return;
+    void* const at = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, fd, 0);
+    if (at != MAP_FAILED) at_ = static_cast<const std::uint8_t*>(at);
+  }
+  ~Mapped() {
+    if (at_ != nullptr) ::munmap(const_cast<std::uint8_t*>(at_), size_);
+  }
+  Mapped(const Mapped&) = delete;
+  Mapped& operator=(const Mapped&) = delete;
+  bool good() const { return at_ != nullptr || size_ == 0; }
+  ByteView view() const { return {at_, at_ == nullptr ? 0 : size_}; }
+
+ private:
+  const std::uint8_t* at_ = nullptr;
+  std::size_t size_;
+};
+
+using Check = std::expected<GuardVerdict, StoreError> (*)(const std::filesystem::path& directory);
+
+// The caller has the store's lock.
+std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path& directory) {
+  const std::filesystem::path path = directory / "data.mdb";
+  GuardVerdict verdict;
+  struct stat status{};
+  const bool seen = ::stat(path.c_str(), &status) == 0;
+  // A process that dies while creating its store leaves an empty file. LMDB treats that as a new store.
+  if (seen ? status.st_size == 0 : errno == ENOENT) return verdict;
+  verdict.exists = true;
+  const auto cannot = [&](const char* what) {
+    return std::unexpected(StoreError{path.string() + ": cannot " + what + ": " + std::strerror(errno) +
+                                      "; check the disk and its permissions"});
+  };
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) return cannot("open");
+  if (::fstat(file.get(), &status) != 0) return cannot("read");
+  const Mapped bytes(file.get(), static_cast<std::size_t>(status.st_size));
+  if (!bytes.good()) return cannot("read");
+  verdict.check = check_file(bytes.view(), last_good_transaction(directory));
+  return verdict;
+}
+
+Bytes answer_of(const std::expected<GuardVerdict, StoreError>& result) {
+  Writer out;
+  if (!result) return out.u8(kError).text(result.error().message).take();
+  out.u8(kVerdict).u8(result->exists);
+  encode(out, result->check);
+  return out.take();
+}
+
+std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView bytes) {
+  Reader in(bytes);
+  const std::uint8_t kind = in.u8();
+  if (kind == kError) {
+    std::string message = in.text(bytes.size());
+    if (in.finished()) return std::unexpected(StoreError{std::move(message)});
+    return std::nullopt;
+  }
+  GuardVerdict verdict;
+  verdict.exists = in.u8() != 0;
+  verdict.check = decode_file_check(in);
+  if (kind != kVerdict || !in.finished()) return std::nullopt;
+  return verdict;
+}
+
+// Runs in the child. An exception must not unwind into the parent's code.
+[[noreturn]] void check_and_tell(Check check, const std::filesystem::path& directory, int to, pid_t parent) noexcept {
+  ::prctl(PR_SET_NAME, kStoreCheckName);
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent) ::_exit(1);
+  // The inherited signal handlers are meant for the parent.
+  for (const int fatal : {SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL}) ::signal(fatal, SIG_DFL);
+  const rlimit no_core{0, 0};
+  ::setrlimit(RLIMIT_CORE, &no_core);
+  Bytes answer;
+  try {
+    answer = answer_of(check(directory));
+  } catch (const std::exception& error) {
+    answer = answer_of(std::unexpected(StoreError{directory.string() + " cannot be checked: " + error.what()}));
+  }
+  for (std::size_t at = 0; at < answer.size();) {
+    const ssize_t n = ::write(to, answer.data() + at, answer.size() - at);
+    if (n <= 0) ::_exit(1);
+    at += static_cast<std::size_t>(n);
+  }
+  ::_exit(0);
+}
+
+// Reads the child's output until the child exits. Returns false if the caller gave up.
+bool listen(int from, const std::function<bool()>& give_up, Bytes& said) {
+  std::array<std::uint8_t, 4096> chunk;
+  for (;;) {
+    pollfd item{from, POLLIN, 0};
+    if (::poll(&item, 1, kPollMs) > 0) {
+      const ssize_t n = ::read(from, chunk.data(), chunk.size());
+      if (n == 0 || (n < 0 && errno != EINTR)) return true;
+      if (n > 0) said.insert(said.end(), chunk.begin(), chunk.begin() + n);
+    }
+    if (give_up()) return false;
+  }
+}
+
+std::expected<GuardVerdict, StoreError> run_apart(Check check, const std::filesystem::path& directory,
+                                                  const std::function<bool()>& give_up) {
+  const pid_t self = ::getpid();
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) {
+    return std::unexpected(StoreError{"cannot make a pipe; raise this user's limit of open files (ulimit -n)"});
+  }
+  const Descriptor from(ends[0]);
+  Descriptor to(ends[1]);
+  const pid_t child = ::fork();
+  if (child < 0) {
+    return std::unexpected(StoreError{"cannot start another process; raise this user's process limit (ulimit -u)"});
+  }
+  if (child == 0) check_and_tell(check, directory, to.get(), self);
+  to.close();
+  Bytes said;
+  const bool patient = listen(from.get(), give_up, said);
+  if (!patient) ::kill(child, SIGKILL);
+  int ended = 0;
+  while (::waitpid(child, &ended, 0) < 0 && errno == EINTR) {
+  }
+  if (!patient) return std::unexpected(StoreError{directory.string() + ": the check of the store was called off"});
+  if (WIFEXITED(ended) && WEXITSTATUS(ended) == 0) {
+    if (auto answer = read_answer(said)) return *answer;
+  }
+  if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // which says nothing about the store
+    return std::unexpected(
+        StoreError{directory.string() + ": the process that checked it was killed; free memory and try again"});
+  }
+  GuardVerdict verdict;
+  verdict.exists = true;
+  verdict.check.fault = WIFSIGNALED(ended)
+                            ? "the process that read it died of signal " + std::to_string(WTERMSIG(ended))
+                            : "the process that read it failed";
+  return verdict;
+}
+
+// Tests only whether the store can be read. The caller finds any other problems.
+std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::path& directory) {
+  if (const auto disk = LmdbDisk::open(directory, OpenMode::read_only)) {
+    for (std::size_t t = 0; t < kTableCount; ++t) {
+      static_cast<void>((*disk)->scan(static_cast<Table>(t), {}, [](ByteView, ByteView) { return true; }));
+    }
+  }
+  return GuardVerdict{{}, true};
+}
+
+constexpr const char* kMayNotVote =
+    "; this replica must not vote on it: 'breakwater store check' lists the damage. 'breakwater rejoin' brings it "
+    "back, "
+    "or 'breakwater group request --lost' on a host without an operator's key; see docs/operations.md, A lost disk";
+
+std::string damage_report(const std::filesystem::path& directory, const FileCheck& check) {
+  const std::vector<std::string> problems = check.problems();
+  std::string line = directory.string() + " is damaged: " + problems.front();
+  if (problems.size() > 1) line += " (and " + std::to_string(problems.size() - 1) + " more)";
+  return line;
+}
+
+// Drops only data that the replica need not remember. Returns a log line that says what was dropped.
+std::expected<std::string, StoreError> mend(Store& store, const FileCheck& check) {
+  const std::string damage = damage_report(store.where(), check);
+  const auto checkpoint = checkpoint_of(store);
+  if (!checkpoint) return std::unexpected(checkpoint.error());
+  const auto last = droppable_archive(check.content, *checkpoint);
+  if (!last) return std::unexpected(StoreError{damage + kMayNotVote});
+  if (auto dropped = drop_archive(store, *last); !dropped) return std::unexpected(dropped.error());
+  return damage + "; slots 1 to " + std::to_string(last->value) + " were dropped from its archive: the checkpoint at " +
+         std::to_string(checkpoint->value) +
+         " holds their outcome, and the other replicas have them. Replace this disk";
+}
+
+}  // namespace
+
+std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& directory) {
+  const Descriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (lock.get() >= 0 && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) {
+    return std::unexpected(StoreError{directory.string() + " is in use by another process; stop that replica first"});
+  }
+  if (const auto error = hollow(directory / "data.mdb")) {
+    GuardVerdict verdict{{}, true};
+    verdict.check.fault = error->message;
+    return verdict;
+  }
+  return check_locked(directory);
+}
+
+std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path& directory,
+                                                    const std::function<bool()>& give_up) {
+  return run_apart(check_here, directory, give_up);
+}
+
+std::expected<void, StoreError> try_reading(const std::filesystem::path& directory) {
+  const auto read = run_apart(read_as_a_reader, directory, [] { return false; });
+  if (!read) return std::unexpected(read.error());
+  if (!read->check.fault) return {};
+  return std::unexpected(StoreError{directory.string() + " is damaged: " + *read->check.fault +
+                                    "; stop its replica, then 'breakwater store check' lists the damage"});
+}
+
+std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
+                                                    const std::function<bool()>& give_up) {
+  FileCheck found;
+  auto disk = LmdbDisk::open(directory, OpenMode::read_write, {}, [&]() -> std::expected<void, StoreError> {
+    auto checked = run_apart(check_locked, directory, give_up);
+    if (!checked) return std::unexpected(std::move(checked.error()));
+    found = std::move(checked->check);
+    if (found.fault) return std::unexpected(StoreError{damage_report(directory, found) + advice});
+    return {};
+  });
+  if (!disk) return std::unexpected(std::move(disk.error()));
+  return CheckedDisk{std::move(*disk), std::move(found)};
+}
+
+std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
+                                                     const StoreIdentity& identity,
+                                                     const std::function<bool()>& give_up) {
+  auto opened = open_checked(directory, kMayNotVote, give_up);
+  if (!opened) return std::unexpected(std::move(opened.error()));
+  auto& [disk, found] = *opened;
+  auto store = Store::open(*disk, identity);
+  if (!store) return std::unexpected(std::move(store.error()));
+  TrustedStore trusted{std::move(disk), *store, {}};
+  if (const auto& salvaged = trusted.disk->salvaged()) {
+    trusted.mended.push_back(
+        "an earlier write or sync of the store failed: copied what the disk holds to a fresh file (" +
+        std::to_string(salvaged->bytes >> 20) + " MiB)");
+  }
+  if (found.sound()) return trusted;
+  auto mended = mend(trusted.store, found);
+  if (!mended) return std::unexpected(std::move(mended.error()));
+  trusted.mended.push_back(std::move(*mended));
+  return trusted;
+}
+
+}  // namespace breakwater

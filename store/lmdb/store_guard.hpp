@@ -1,0 +1,56 @@
+// Opens a replica's store. Nothing in it is trusted until a child process has checked every byte that matters.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+
+#include "store/lmdb/lmdb_check.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
+#include "store/store.hpp"
+
+namespace breakwater {
+
+struct GuardVerdict {
+  FileCheck check;
+  bool exists = false;  // the store's file exists
+};
+
+// Checks the store's file in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an unreadable
+// sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks others out while
+// it reads. Polls `give_up` and kills the child if it returns true. This process must have no LMDB environment open,
+// and only one thread, because the function forks.
+std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path& directory,
+                                                    const std::function<bool()>& give_up);
+
+// Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
+// file at its start, but the disk may have damaged it since. A crash of the child counts as damage.
+std::expected<void, StoreError> try_reading(const std::filesystem::path& directory);
+
+// Like check_apart(), but without a child, for a process that is already isolated.
+std::expected<GuardVerdict, StoreError> check_here(const std::filesystem::path& directory);
+
+struct CheckedDisk {
+  std::unique_ptr<LmdbDisk> disk;
+  FileCheck check;  // it may still name damaged records
+};
+// Opens the file for writing, but only after a check like check_apart(): the first write could erase the sign of a lost
+// transaction. The error for a damaged file ends with `advice`.
+std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice,
+                                                    const std::function<bool()>& give_up);
+
+// A store that its replica may start from. Do not copy it: `store` refers to `disk`.
+struct TrustedStore {
+  std::unique_ptr<LmdbDisk> disk;
+  Store store;
+  std::vector<std::string> mended;  // one log line per repair
+};
+
+// Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
+// the file like check_apart() and opens it as the store of `identity`. Last, it drops
+// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error.
+std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
+                                                     const StoreIdentity& identity,
+                                                     const std::function<bool()>& give_up);
+
+}  // namespace breakwater

@@ -1,0 +1,76 @@
+"""A harbor with gateways, and the books that a site would keep from the feed."""
+import http.client
+import json
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / "tests/observability"), str(ROOT / "tests/oracle"), str(ROOT / "sdk/python")]
+from observability_rig import PROGRAM, WatchTest, free_port, wait_until  # noqa: E402,F401
+
+
+class Books:
+    """Who has which suite. It fails on any event that cannot follow from the earlier ones."""
+
+    def __init__(self, events=()):
+        self.suites, self.states = {}, {}
+        for event in events:
+            self.take(event)
+
+    def take(self, event):
+        kind, booking, suite = event["type"], event.get("booking"), (event.get("voyage"), event.get("suite"))
+        if kind == "changed":
+            assert self.suites.pop((event["from_voyage"], event["from_suite"])) == booking, event
+        if kind in ("reserved", "held", "changed", "confirmed"):
+            assert self.suites.setdefault(suite, booking) == booking, event
+            self.states[booking] = self.states[booking] if kind == "changed" else kind
+        elif kind in ("cancelled", "hold_expired") and event["suite"]:
+            assert self.suites.pop(suite) == booking, event
+        elif kind == "closed":
+            self.suites = {key: number for key, number in self.suites.items() if key[0] != event["voyage"]}
+
+    def occupied(self):
+        return {suite: (booking, self.states[booking]) for suite, booking in self.suites.items()}
+
+
+class DoorsTest(WatchTest):
+    def open(self, voyage, suite_class, suites):
+        self.run_words("book", "--as", "operator", "open", "--voyage", voyage, "--class", suite_class, "--suites", suites)
+
+    def connection(self, url=None):
+        connection = http.client.HTTPConnection((url or self.url).removeprefix("http://"), timeout=120)
+        self.addCleanup(connection.close)
+        return connection
+
+    def exchange(self, method, path, body=None, url=None, **headers):
+        connection = self.connection(url)
+        connection.request(method, path, body if body is None or isinstance(body, str) else json.dumps(body), headers)
+        self.response = connection.getresponse()
+        self.slot = int(self.response.getheader("Breakwater-Slot"))
+        data = self.response.read()
+        connection.close()
+        return self.response.status, data
+
+    def call(self, status, method, path, body=None, **more):
+        """An error is returned as its reason."""
+        got, data = self.exchange(method, path, body, **more)
+        self.assertEqual(got, status, data)
+        self.assertEqual(self.response.getheader("Content-Type"), "application/json" if status < 400 else "application/problem+json")
+        return json.loads(data) if status < 400 else json.loads(data)["reason"]
+
+    def put(self, status, number, url=None, **members):
+        body = {"voyage": "V", **({} if "suite" in members else {"class": members.pop("of", "C")}), **members}
+        return self.call(status, "PUT", f"/v1/bookings/{number}", body, url=url)
+
+    def read(self, status, path):
+        return self.call(status, "GET", f"{path}?after={self.slot}")
+
+    def events(self, path="/v1/changes?follow=false", **headers):
+        status, data = self.exchange("GET", path, **headers)
+        self.assertEqual(status, 200, data)
+        *events, last = map(json.loads, data.splitlines())
+        self.assertEqual(last["type"], "heartbeat")
+        return events
+
+    def changes(self, *words, **more):
+        return [json.loads(line) for line in self.run_words("changes", "--json", *words, **more)[0].splitlines()]

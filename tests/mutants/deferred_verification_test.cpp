@@ -1,0 +1,262 @@
+// Directed scenarios for notices, and for proposals that leave before their transaction.
+#include <boost/test/unit_test.hpp>
+
+#include "crypto/batch.hpp"
+#include "pbft/deferred_verification.hpp"
+#include "tests/mutants/fixture.hpp"
+
+namespace breakwater::testing::hearsay_test {
+
+BOOST_AUTO_TEST_SUITE(directed)
+
+namespace {
+
+constexpr std::uint32_t kLyingDesk = Cluster::kDesks + 1;
+
+// Replica 0 orders slot 1. After that, the test speaks for it.
+ClusterOptions with_played_primary() {
+  ClusterOptions options;
+  options.byzantine = {{0, "silent:from=2"}};
+  return options;
+}
+
+RequestPtr reservation(Stage& stage, booking::BookingNumber booking) {
+  return stage.cluster.make_signed_request(kLyingDesk, 1, booking::Reserve{{"V", std::nullopt, "A"}, booking});
+}
+
+RequestPtr badly_signed(Stage& stage) {
+  Request request = *reservation(stage, 7);
+  request.signature.bytes[0] ^= 1;
+  return std::make_shared<const Request>(std::move(request));
+}
+
+void open(Stage& stage) {
+  stage.open_voyage();
+  BOOST_REQUIRE(stage.settles());
+}
+
+void tell(Stage& stage, const Request& request, const std::vector<std::uint32_t>& backups) {
+  stage.vouched.push_back(request);
+  for (const std::uint32_t id : backups) stage.cluster.send_notice(request, ReplicaId(id));
+  stage.cluster.run_for(10);
+}
+
+MessagePtr propose(Stage& stage, const RequestPtr& request, const std::vector<std::uint32_t>& backups) {
+  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * stage.cluster.now_ms()), {request});
+  const SignedStatement header = stage.sign(StatementKind::pre_prepare, 0, 0, 2, batch->digest);
+  const auto proposal = std::make_shared<PrePrepare>(header, batch);
+  stage.say(0, backups, proposal);
+  return proposal;
+}
+
+bool has_voted_on_slot_2(const Stage& stage, std::uint32_t id) {
+  const auto vote = stage.said<Prepare>(id, 0);
+  return vote != nullptr && vote->sequence() == SequenceNumber(2);
+}
+
+bool all_suspect_the_primary(Stage& stage) {
+  const auto suspects = [&](std::uint32_t id) { return stage.cluster.replica(id).status().suspects; };
+  const std::vector<ReplicaId> primary{ReplicaId(0)};
+  return stage.cluster.run_until(
+      [&] { return suspects(1) == primary && suspects(2) == primary && suspects(3) == primary; }, 5000);
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(notice_of_any_body) {
+  for (const bool changes_body : {true, false}) {
+    Stage stage(with_played_primary());
+    open(stage);
+    const RequestPtr said = reservation(stage, 7);
+    Request other = changes_body ? *reservation(stage, 8) : *badly_signed(stage);
+    if (changes_body) other.signature = said->signature;
+    tell(stage, *said, {1, 2, 3});
+    propose(stage, std::make_shared<const Request>(std::move(other)), {1, 2, 3});
+    stage.cluster.run_for(100);
+    if (has_voted_on_slot_2(stage, 1))
+      BOOST_ERROR("violated: a backup prepared what the client neither said nor signed");
+  }
+}
+
+// A thief with the client's old key must not vouch for requests under the next one.
+BOOST_AUTO_TEST_CASE(notice_of_any_key) {
+  const Request request =
+      make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("book")}, 1, KeyVersion(1)), {});
+  Notices notices;
+  notices.add(request.client, KeyVersion(0), notice_of(request));
+  if (notices.name(request)) BOOST_ERROR("violated: the channel of an old key vouches for a new one");
+  notices.add(request.client, KeyVersion(1), notice_of(request));
+  BOOST_TEST(notices.name(request));
+}
+
+BOOST_AUTO_TEST_CASE(never_checked_later) {
+  Stage stage(with_played_primary());
+  open(stage);
+  const RequestPtr request = badly_signed(stage);
+  tell(stage, *request, {1, 2, 3});
+  propose(stage, request, {1, 2, 3});
+  if (!all_suspect_the_primary(stage)) BOOST_ERROR("violated: a primary proposed a bad signature, and nobody says so");
+  BOOST_TEST(has_voted_on_slot_2(stage, 1));
+  stage.reserve(1, 101);
+  stage.judge();
+}
+
+// Row 11. Replicas 1 and 2 prepare on hearsay. Replica 3 has no notice, and the next view needs its vote.
+BOOST_AUTO_TEST_CASE(repeated_body_judged) {
+  ClusterOptions options = with_played_primary();
+  options.min_delay_ms = options.max_delay_ms = 1;  // they are prepared before their next tick
+  Stage stage(options);
+  open(stage);
+  const RequestPtr request = badly_signed(stage);
+  tell(stage, *request, {1, 2});
+  stage.cluster.run_until([&] { return stage.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  stage.carry(
+      [](ReplicaId, ReplicaId to, const Message& m) { return to != ReplicaId(3) || m.name() != "pre-prepare"; });
+  propose(stage, request, {1, 2});
+  stage.reserve(1, 101);
+  if (!stage.settles()) BOOST_ERROR("violated: a batch that was prepared on hearsay stops the group");
+  const auto view_change = stage.said<ViewChange>(1, 1);
+  BOOST_REQUIRE(view_change != nullptr);
+  BOOST_TEST(view_change->body.prepared.size() == 2u);
+  stage.judge();
+}
+
+// Row 10.
+BOOST_AUTO_TEST_CASE(a_bad_signature_that_all_have_heard_of_replaces_no_primary) {
+  Stage stage({});
+  open(stage);
+  const RequestPtr request = badly_signed(stage);
+  tell(stage, *request, {0, 1, 2, 3});
+  for (std::uint32_t id = 0; id < 4; ++id) stage.cluster.send_request(request, ReplicaId(id));
+  stage.cluster.run_for(30'000);
+  for (std::uint32_t id = 0; id < 4; ++id) {
+    const EngineStatus status = stage.cluster.replica(id).status();
+    BOOST_TEST((status.view == ViewNumber(0) && status.executed == SequenceNumber(1)));
+  }
+}
+
+// The backup without a notice leaves the view at once. The others must not go on without it.
+BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
+  Stage stage(with_played_primary());
+  open(stage);
+  const RequestPtr request = badly_signed(stage);
+  tell(stage, *request, {1, 2});
+  propose(stage, request, {1, 2, 3});
+  BOOST_TEST(all_suspect_the_primary(stage));
+  stage.cluster.run_for(100);
+  for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(stage.cluster.replica(id).status().view.value == 1u);
+}
+
+// Replica 3 skips the first request, and finds proof in the second. The others must read on after the first.
+BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
+  ClusterOptions options = with_played_primary();
+  options.may_change = true;
+  Stage stage(options);
+  Cluster& world = stage.cluster;
+  open(stage);
+  RotateClient rotation;
+  rotation.name = world.replica(1).group().client(ClientId(17))->name;
+  rotation.keys.key.bytes[0] = rotation.keys.curve_key.bytes[0] = 77;
+  world.submit_to_group(0, Approve{rotation});
+  world.run_for(500);
+  world.use_key(17, KeyVersion(1));
+  std::vector<RequestPtr> requests;
+  for (const std::uint32_t client : {17u, 18u}) {
+    Request request = *world.make_signed_request(client, 1, booking::Cancel{1});
+    request.signature.bytes[0] ^= 1;
+    requests.push_back(std::make_shared<const Request>(request));
+  }
+  tell(stage, *requests[0], {3});
+  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * world.now_ms()), requests);
+  const pbft::Config& config = world.config(0);
+  const Statement statement{StatementKind::pre_prepare,      config.cluster,
+                            config.signatory(ReplicaId(0)),  ViewNumber(0),
+                            world.status(1).executed.next(), batch->digest};
+  stage.say(0, {3},
+            std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
+  BOOST_TEST(all_suspect_the_primary(stage));
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resignation) {
+  Cluster world({});
+  world.submit(0, booking::Open{"V", "A", 2, {}});
+  world.run_for(1500);
+  MessagePtr resignation;
+  world.filter([&](ReplicaId from, ReplicaId to, const Message& message) {
+    const auto* const asks = dynamic_cast<const pbft::ViewChange*>(&message);
+    if (asks != nullptr && from.value == 0 && !resignation) resignation = std::make_shared<pbft::ViewChange>(*asks);
+    return from.value != 2 && to.value != 2;
+  });
+  world.crash(0);
+  world.restart(0);
+  world.run_for(12'000);
+  world.inject(ReplicaId(0), ReplicaId(2), resignation);
+  world.run_for(50);
+  BOOST_TEST(world.status(2).view.value == 1u);
+}
+
+// The same as a_backup_that_finds_a_bad_signature_is_not_left_alone, when the others have forgotten what they let pass.
+BOOST_AUTO_TEST_CASE(a_proposal_gets_a_second_look_after_a_restart) {
+  ClusterOptions options = with_played_primary();
+  options.min_delay_ms = options.max_delay_ms = 1;
+  Stage stage(options);
+  open(stage);
+  const RequestPtr request = badly_signed(stage);
+  tell(stage, *request, {1});
+  stage.cluster.run_until([&] { return stage.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  const MessagePtr proposal = propose(stage, request, {1});
+  stage.cluster.run_for(2);
+  BOOST_REQUIRE(has_voted_on_slot_2(stage, 1) && stage.cluster.replica(1).status().suspects.empty());
+  stage.cluster.crash(1);
+  stage.cluster.restart(1);
+  stage.say(0, {3}, proposal);
+  BOOST_TEST(all_suspect_the_primary(stage));
+}
+
+namespace {
+
+// The primary dies with a proposal on its way that its store does not hold. Only replica 1 gets that proposal.
+void lose_a_proposal(Stage& stage) {
+  stage.carry([](ReplicaId from, ReplicaId to, const Message&) { return from == ReplicaId(0) && to == ReplicaId(1); });
+  stage.reserve(1, 101);
+  stage.cluster.run_for(20);
+  if (stage.cluster.is_up(0)) stage.cluster.crash(0);
+  stage.cluster.restart(0);
+  stage.reserve(2, 102);
+  stage.cluster.run_for(20);
+  stage.carry_all();
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(leads_again) {
+  Stage stage({});
+  open(stage);
+  lose_a_proposal(stage);
+  const std::uint64_t healed = stage.cluster.now_ms();
+  stage.judge();
+  BOOST_TEST(stage.cluster.now_ms() - healed < 1500u);  // no backup waits for its timeout
+}
+
+BOOST_AUTO_TEST_CASE(lead_unsaved) {
+  Stage stage({});
+  stage.cluster.run_for(100);
+  stage.cluster.apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
+  lose_a_proposal(stage);
+  stage.judge();
+}
+
+BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
+  Stage stage(with_played_primary());
+  open(stage);
+  stage.say(0, {2}, stage.view_change(0, 1000, 0, {}));
+  stage.cluster.run_for(100);
+  for (const std::uint32_t id : {1u, 2u, 3u}) {
+    const EngineStatus status = stage.cluster.replica(id).status();
+    BOOST_TEST((status.view == ViewNumber(1) && status.role != "view-changing"));
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::testing::hearsay_test

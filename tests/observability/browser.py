@@ -1,0 +1,92 @@
+"""Drives Debian's chromium through its driver, with the few calls of WebDriver that the tests need."""
+import base64
+import json
+import os
+import signal
+import subprocess
+import urllib.error
+import urllib.request
+
+from observability_rig import NO_PROXY, free_port, wait_until
+
+TAB, ENTER = "\ue004", "\ue007"
+
+
+class Browser:
+    def __init__(self, driver, home):
+        self.url = f"http://127.0.0.1:{free_port()}"
+        self.driver = subprocess.Popen([driver, "--port=" + self.url.rsplit(":", 1)[1]], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                                       start_new_session=True, env={**os.environ, "HOME": str(home), "TMPDIR": str(home)})
+
+    def begin(self):
+        wait_until(self.is_listening, "the driver listens")
+        words = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars",
+                 "--proxy-server=127.0.0.1:9"]  # loopback needs no proxy, and nothing else can be reached
+        wishes = {"goog:chromeOptions": {"args": words}, "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"}}
+        self.url += "/session/" + self.call("/session", {"capabilities": {"alwaysMatch": wishes}})["sessionId"]
+        self.look(1280, 1000)
+
+    def end(self):
+        try:
+            if "/session/" in self.url:
+                self.call("", method="DELETE")
+        finally:
+            os.killpg(self.driver.pid, signal.SIGKILL)
+            self.driver.wait()
+
+    def is_listening(self):
+        try:
+            return self.call("/status")["ready"]
+        except urllib.error.URLError:
+            return False
+
+    def call(self, path, body=None, method=None):
+        request = urllib.request.Request(self.url + path, None if body is None else json.dumps(body).encode(), method=method)
+        try:
+            with NO_PROXY.open(request, timeout=300) as response:
+                return json.load(response)["value"]
+        except urllib.error.HTTPError as refusal:
+            with refusal:
+                raise AssertionError(f"{path}: {json.load(refusal)['value']['message']}") from None
+
+    def devtools(self, command, **parameters):
+        return self.call("/goog/cdp/execute", {"cmd": command, "params": parameters})
+
+    def look(self, width, height, scheme="light"):
+        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
+        self.devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme},
+                                                              {"name": "prefers-reduced-motion", "value": "reduce"}])
+
+    def open(self, url):
+        self.call("/url", {"url": "about:blank"})
+        self.call("/url", {"url": url})
+
+    def run(self, script, *arguments):
+        return self.call("/execute/sync", {"script": script, "args": arguments})
+
+    def texts(self, selector):
+        return self.run("return [...document.querySelectorAll(arguments[0])].map((e) => e.textContent.replace(/\\s+/g, ' ').trim())", selector)
+
+    def text(self, selector):
+        return " ".join(self.texts(selector))
+
+    def click(self, selector):
+        element, = self.call("/element", {"using": "css selector", "value": selector}).values()
+        self.call(f"/element/{element}/click", {})
+
+    def choose(self, select, value):
+        self.click(f"{select} option[value='{value}']")
+
+    def press(self, key):
+        keys = [{"type": "keyDown", "value": key}, {"type": "keyUp", "value": key}]
+        self.call("/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": keys}]})
+
+    def complaints(self):
+        return [entry["message"] for entry in self.call("/se/log", {"type": "browser"})]
+
+    def addresses_called(self):
+        messages = [json.loads(entry["message"])["message"] for entry in self.call("/se/log", {"type": "performance"})]
+        return {m["params"]["request"]["url"] for m in messages if m["method"] == "Network.requestWillBeSent"}
+
+    def screenshot(self, file):
+        file.write_bytes(base64.b64decode(self.call("/screenshot")))

@@ -1,0 +1,191 @@
+"""Stages each cause on real processes. The doctor must name it, and Prometheus must raise its alert."""
+import json
+import os
+import pathlib
+import re
+import resource
+import shutil
+import signal
+
+from observability_rig import MONITORING, WatchTest, free_port, get, wait_until
+
+EXIT_CODES = {"healthy": 0, "degraded": 1, "stuck": 3, "cannot_tell": 3}
+
+
+class Doctor(WatchTest):
+    def expect(self, verdict, *causes, harbor=None, where=lambda said: True):
+        """A cause is (word, replica). Nothing else may be found, but for a disk that this machine makes slow."""
+        said = {}
+
+        def agrees():
+            doctor = self.begin("doctor", "--json", "--timeout", 2, harbor=harbor)
+            said.update(json.loads(doctor.communicate()[0]))
+            self.assertEqual(doctor.returncode, EXIT_CODES[said["verdict"]])
+            found = {(finding["cause"], finding["replica"]) for finding in said["findings"]}
+            others = {cause for cause, _ in found - set(causes)}
+            return said["verdict"] == verdict and found >= set(causes) and others <= {"slow_disk"} and where(said)
+
+        try:
+            wait_until(agrees, f"{verdict} {causes}")
+        except AssertionError as failure:
+            self.fail(f"{failure}; it says {said}")
+        return said
+
+    def with_own_file(self, number, old, new):
+        """Restarts the replica from a harbor whose cluster.toml differs."""
+        self.kill(number)
+        harbor = self.home / "own"
+        harbor.mkdir()
+        shutil.copy(self.dir / "cluster.toml", harbor)
+        (self.dir / f"replica-{number}").rename(harbor / f"replica-{number}")
+        self.edit_cluster_file(old, new, harbor)
+        self.run_replica(number, harbor=harbor)
+
+    def test_replicas_stop_until_no_quorum_is_left(self):
+        self.start()
+        self.start_prometheus()
+        self.assertEqual(self.expect("healthy")["faults_left"], 1)
+        self.expect_no_alert()
+        self.kill(3)
+        said = self.expect("degraded", ("down", 3))
+        self.assertEqual(said["faults_left"], 0)
+        self.assertIn("breakwater start", said["findings"][-1]["mend"])
+        self.expect_alert("ReplicaDown", replica=3)
+        self.expect_alert("NoSpare")
+        self.assertEqual(get(self.url + "/readyz")[0], 200)
+        wait_until(lambda: self.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed")
+        os.kill(self.pid(2), signal.SIGSTOP)
+        self.expect("stuck", ("down", 3), ("suspended", 2))
+        self.assertEqual((get(self.url + "/readyz")[0], get(self.url + "/healthz")[0]), (503, 200))
+        self.expect_alert("GroupStuck")
+        os.kill(self.pid(2), signal.SIGCONT)
+        self.run_words("start", "--detach")
+        self.expect("healthy")
+        self.stop_gateway()
+        self.expect_alert("GatewayDown")
+
+    def test_it_names_the_open_slot_and_who_has_not_voted(self):
+        self.start("--fault-injection")
+        self.run_words("status", "--wait")
+        self.run_words("links", "--loss", 1, "--between", "0,1:2,3")
+        self.run_words("links", "--loss", 1, "--between", "2:3")
+        said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), ("link", None), where=lambda said: said["open_slot"])
+        self.assertEqual(said["open_slot"], {"slot": 2, "phase": "prepare", "missing": [2, 3]})
+
+    def test_a_slow_link_is_no_spare(self):
+        self.start("--fault-injection")
+        self.start_prometheus()
+        self.run_words("links", "--delay-ms", 2500, "--between", "3:0,1,2")
+        self.assertEqual(self.expect("degraded", ("slow_link", 3), ("slow_link", None))["faults_left"], 0)
+        self.start_load()
+        self.expect_alert("VotesLate", peer=3)
+
+    def test_a_raft_group_without_links_is_stuck_for_a_reason(self):
+        self.start("--fault-injection", "--engine", "raft")
+        self.run_words("links", "--loss", 1)
+        self.assertIn("links", self.expect("stuck", ("no_agreement", None), ("link", None))["findings"][-1]["mend"])
+
+    def test_a_link_that_works_one_way(self):
+        self.start()
+        self.start_prometheus()
+        self.with_own_file(1, r'(id = 2\nhost = .*\nreplica_port = )\d+', rf"\g<1>{free_port()}")
+        said = self.expect("degraded", ("one_way_link", 2))
+        self.assertIn("replica 2 says that it hears nothing from replica 1", said["findings"][-1]["what"])
+        self.expect_alert("LinkSilent", replica=2, peer=1)
+
+    def test_under_raft_a_follower_that_the_leader_does_not_hear_is_no_spare(self):
+        self.start("--engine", "raft")
+        roles = {replica["role"]: replica["id"] for replica in self.ask("status", "--wait")["replicas"]}
+        self.with_own_file(roles["follower"], rf'(id = {roles["leader"]}\nhost = .*\nreplica_port = )\d+', rf"\g<1>{free_port()}")
+        self.expect("degraded", ("silent", roles["follower"]), where=lambda said: said["faults_left"] == 0)
+
+    def test_under_raft_readiness_needs_the_disks(self):
+        self.start("--engine", "raft")
+        self.start_gateway("--timeout", 60)
+        before = self.ask("status", "--wait")["replicas"][0]["executed"]
+        self.assertEqual(get(self.url + "/readyz")[0], 200)
+        self.assertGreater(self.ask("status", "--wait")["replicas"][0]["executed"], before)
+
+    def test_bad_hosts(self):
+        self.start("--replicas", 7)
+        self.start_prometheus()
+        self.restart_on_bad_host(4, BW_SYNC_MS="150")
+        self.restart_on_bad_host(5, BW_CLOCK_AHEAD_S="3600")
+        self.expect("degraded", ("slow_disk", 4), ("clock", 5))
+        self.expect_alert("ClockAstray", replica=5)
+        self.expect_alert("ReplicaNotVoting", replica=5)
+        self.start_load()
+        self.expect_alert("DiskSlow", replica=4)
+
+    def test_a_change_refuses_a_time_limit_that_the_quorum_cannot_keep(self):
+        self.start()
+        self.restart_on_bad_host(2, BW_CLOCK_AHEAD_S="3")
+        self.kill(3)
+        self.wait_for_votes(0, 1, 2)
+        self.assertIn("clocks differ", self.change("--absent", 3, "--set", "max_clock_skew_ms=1000", expect=1)["reason"])
+
+    def test_a_full_disk(self):
+        self.start()
+        self.start_prometheus()
+        size = (self.dir / "replica-3/store/data.mdb").stat().st_size
+        resource.prlimit(self.pid(3), resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+        wait_until(lambda: self.fill() and self.replicas()[3]["role"] == "paused", "the disk is full")
+        self.expect("degraded", ("full_disk", 3))
+        self.expect_alert("DiskFull", replica=3)
+        self.assertIn("room on the disk", self.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
+
+    def fill(self, commands=5000):
+        self.voyages = getattr(self, "voyages", 0) + 1
+        lines = [f"2030-01-01,reserve,W{self.voyages},A,{self.voyages * 100_000 + i}" for i in range(commands)]
+        (self.home / "trace.csv").write_text("\n".join(["date,action,voyage,class,booking", *lines]) + "\n")
+        return self.ask("replay", self.home / "trace.csv", "--desks", 4, "--bundle", 64, "--capacity", f"A={commands}")
+
+    def test_a_silent_primary(self):
+        self.start("--fault-injection", start=("--byzantine", "0=silent:from=2"))
+        self.expect("degraded", ("silent", 0))
+
+    def test_a_liar(self):
+        self.start("--fault-injection", start=("--byzantine", "0=equivocate:from=2"))
+        self.start_prometheus()
+        self.expect("degraded", ("liar", 0))
+        self.expect_alert("Liar", replica=0)
+        self.assertEqual([name for name, value in self.metrics().items() if name.startswith("convicted") and value],
+                         ['convicted{replica="0"}'])
+
+    def test_a_replica_that_fetches_state(self):
+        """It has missed a border, and no donor runs. So it goes on trying for as long as the test needs."""
+        self.start()
+        self.run_words("status", "--wait")
+        self.kill(3)
+        self.change("--absent", 3, "--set", "pipeline=4")
+        self.run_words("stop")
+        self.run_replica(3)
+        self.expect("stuck", ("fetches_state", 3), *(("down", number) for number in range(3)))
+
+    def test_an_old_cluster_file(self):
+        self.start("--engine", "raft")
+        old = self.home / "old"
+        shutil.copytree(self.dir, old, ignore=shutil.ignore_patterns("replica-*"))
+        self.change("--rotate", 1)
+        said = self.expect("healthy", harbor=old)
+        self.assertEqual(said["configuration"], 2)
+        shutil.copytree(self.dir / "clients/desk-1", self.home / "desk/clients/desk-1")
+        shutil.copy(self.dir / "cluster.toml", self.home / "desk")
+        self.ask("client", "revoke", "desk-1")
+        self.expect("cannot_tell", ("old_cluster_file", None), *(("no_answer", n) for n in range(3)), harbor=self.home / "desk")
+
+    def test_a_report_has_the_logs_and_no_secret(self):
+        self.start()
+        (self.dir / "replica-1/log").unlink()
+        (self.dir / "replica-1/log").symlink_to(self.dir / "clients/operator/key")
+        self.run_words("doctor", "--report", self.home / "report", expect=None)
+        text = (self.home / "report").read_text()
+        self.assertIn("taking part", "".join(json.loads(text)["replicas_here"]["0"]["log"]))
+        secrets = [word for key in self.dir.glob("**/key") for word in re.findall(r"[0-9a-f]{64}", key.read_text())]
+        self.assertEqual((len(secrets), [secret for secret in secrets if secret in text]), (18, []))
+        self.run_words("doctor", "--report", self.home / "report", expect=2)
+
+    def test_each_alert_is_staged_here_and_has_a_runbook_entry(self):
+        alerts = set(re.findall(r"alert: Breakwater(\w+)", (MONITORING / "alerts.yml").read_text()))
+        self.assertEqual(alerts, set(re.findall(r'expect_alert\("(\w+)"', pathlib.Path(__file__).read_text())))
+        self.assertEqual(alerts, set(re.findall(r"^### Breakwater(\w+)", (MONITORING / "monitoring.md").read_text(), re.MULTILINE)))

@@ -1,0 +1,40 @@
+// Stands for the next release: this program with one rule more. Under rules 4, nobody may book under the number 13.
+#include "booking/booking_machine.hpp"
+#include "app/cli/app.hpp"
+
+namespace {
+
+using namespace breakwater;
+
+class WithOneRuleMore final : public StateMachine {
+ public:
+  explicit WithOneRuleMore(std::uint64_t seed) : machine_(seed) {}
+
+  Applied apply(ByteView command, const CommandContext& context) override {
+    const std::optional<booking::Command> decoded = booking::decode_command(command);
+    const auto* const reserve = decoded ? std::get_if<booking::Reserve>(&*decoded) : nullptr;
+    const bool is_refused = context.rules_version >= 4 && reserve != nullptr && reserve->booking == 13;
+    return machine_.apply(is_refused ? ByteView() : command, context);
+  }
+  std::uint64_t extra_work(ByteView command, const CommandContext& context) const override {
+    return machine_.extra_work(command, context);
+  }
+  bool only_reads(ByteView command) const override { return machine_.only_reads(command); }
+  Applied read(ByteView command, const CommandContext& context) const override {
+    return machine_.read(command, context);
+  }
+  std::vector<Bytes> take_changed() override { return machine_.take_changed(); }
+  std::optional<Bytes> leaf(ByteView key) const override { return machine_.leaf(key); }
+  std::size_t changes() const override { return machine_.changes(); }
+  bool load_leaf(ByteView key, ByteView value) override { return machine_.load_leaf(key, value); }
+  void clear() override { machine_.clear(); }
+
+ private:
+  booking::BookingMachine machine_;
+};
+
+std::unique_ptr<StateMachine> make_service(std::uint64_t seed) { return std::make_unique<WithOneRuleMore>(seed); }
+
+}  // namespace
+
+int main(int argc, char** argv) { return cli::run(argc, argv, {kBookingService, 4, make_service}); }

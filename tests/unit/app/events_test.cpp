@@ -1,0 +1,116 @@
+// Events, from the replica that tells them to the gateway that must not trust them; and faulty links.
+#include <boost/test/unit_test.hpp>
+
+#include "app/events/tracer.hpp"
+#include "app/gateway/dashboard/event_buffer.hpp"
+#include "app/gateway/dashboard/report_reader.hpp"
+#include "app/node/link_faults.hpp"
+#include "raft/messages.hpp"
+
+namespace breakwater::events_test {
+namespace {
+
+using namespace events;
+using namespace std::chrono_literals;
+
+constexpr ReplicaId kOne{1}, kTwo{2};
+
+Event decided(std::uint64_t slot, ReplicaId by = kOne) { return {"decided", 5000, by, {{"slot", slot}}}; }
+
+BOOST_AUTO_TEST_SUITE(events_and_links)
+
+BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
+  const Event note{"note", 7, std::nullopt, {{"text", "a \"line\"\n→"}}};
+  BOOST_TEST((read_event(line_of(note, 3)).value().event.fields == note.fields));
+  for (const std::string& line : std::vector<std::string>{
+           "", "[]", R"({"n":1,"t":1,"type":"other"})", R"({"n":1,"t":-1,"type":"note","text":""})",
+           R"({"n":1,"t":1,"type":"note","text":1})", R"({"n":1,"t":1,"type":"decided","slot":1})",
+           R"({"n":1,"t":1,"type":"note","text":[]})"}) {
+    BOOST_TEST(!read_event(line), line);
+  }
+  std::string longest = line_of(note, 3);
+  longest.resize(Event::kMostBytes, ' ');
+  BOOST_TEST(read_event(longest).has_value());
+  BOOST_TEST(!read_event(longest + " "));
+}
+
+BOOST_AUTO_TEST_CASE(a_live_replica_tells_one_slot_a_second_however_many_there_are) {
+  std::uint64_t now_ms = 1000;
+  std::vector<std::uint64_t> told;
+  Narrator narrator(
+      kOne, Narrator::Slots::one_a_second, [&] { return now_ms; },
+      [&](const Event& event) { told.push_back(event.number("slot")); });
+  const auto request =
+      std::make_shared<Request>(make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes{0}}), {}));
+  for (std::uint64_t slot = 1; slot <= 3000; ++slot, ++now_ms) {
+    const raft::Entry entry{ViewNumber(1), make_batch(AgreedTime(now_ms * 1000), {request})};
+    const raft::AppendEntries append(kOne, entry.term, SequenceNumber(slot - 1), entry.term, {}, 0, {}, {entry});
+    for (int follower = 0; follower < 2; ++follower) narrator.sent(append);
+  }
+  BOOST_TEST((told == std::vector<std::uint64_t>{1, 1001, 2001}));
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_dropped_is_counted) {
+  Ring ring({.usual = 2, .notable = 2, .bytes = 1000});
+  gateway::Testimony testimony(kOne);
+  const auto ask = [&](const std::string& more) {
+    std::vector<const Ring::Line*> lines;
+    ring.collect(testimony.question(false).after, SIZE_MAX, lines);
+    StatusReport report;
+    report.counters = {{"clock_ms", 6000}};
+    report.events = joined(lines) + more;
+    std::vector<Event> out;
+    testimony.take(report, 90'000, out);
+    return out;
+  };
+  ring.add(decided(1), 1);
+  BOOST_TEST(ask("").front().ms == 89'000u);
+  for (std::uint64_t n = 2; n <= 6; ++n) ring.add(decided(n), n);
+  const std::vector<Event> out = ask(line_of(decided(9, kTwo), 7) + "\n" + line_of({"down", 1, kOne}, 8) + "\n" +
+                                     line_of({"audited", 1, kOne}, 9));
+  BOOST_REQUIRE(out.size() == 3u);
+  BOOST_TEST(out.front().number("slot") == 5u);
+  BOOST_TEST(out.back().number("missed") == 3u + 3u);
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
+  gateway::Testimony testimony(kOne);
+  std::vector<Event> out;
+  for (std::uint64_t n = 1; n <= 1000;) {
+    StatusReport report;
+    for (int i = 0; i < 10; ++i)
+      report.events += line_of({"view_left", 1, kOne, {{"why", std::string(20'000, 'x')}}}, n++) + "\n";
+    testimony.take(report, 1, out);
+  }
+  BOOST_TEST(out.back().number("missed") > 800u);
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
+  gateway::Chronicle chronicle;
+  chronicle.add(decided(424242, kTwo));
+  for (std::uint64_t slot = 0; slot < 10'000; ++slot) chronicle.add(decided(slot));
+  BOOST_TEST(chronicle.after(0).contains(R"("slot":424242)"));
+  BOOST_TEST(std::ranges::count(chronicle.all(), '\n') < 5000);
+}
+
+BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
+  Links links(1);
+  links.set({{{kOne, {.delay_ms = 50, .jitter_ms = 20, .loss_ppm = 250'000}}, {kTwo, kCut}}});
+  const Links::Clock::time_point start;
+  for (std::uint32_t i = 0; i < 1000; ++i) {
+    for (const ReplicaId to : {kOne, kTwo}) links.hold(to, Writer().u32(i).bytes(), start);
+  }
+  std::vector<std::uint32_t> arrived;
+  const Links::Send arrive = [&](ReplicaId, ByteView frame) { arrived.push_back(Reader(frame).u32()); };
+  links.release(start + 49ms, arrive);
+  BOOST_TEST((arrived.empty() && links.due() >= start + 50ms));
+  links.release(start + 70ms, arrive);
+  BOOST_TEST((arrived.size() > 700 && arrived.size() < 800 && std::ranges::is_sorted(arrived)));
+  links.set({{{kOne, {}}}});
+  BOOST_TEST((!links.is_faulty(kOne) && links.is_cut(kTwo)));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::events_test

@@ -1,0 +1,38 @@
+// A store that was found to be an old copy stays refused.
+#include "app/node/startup/first_start.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "store/memory_disk.hpp"
+#include "tests/support/scratch.hpp"
+
+namespace breakwater::first_start_test {
+namespace {
+
+using testing::Scratch;
+
+BOOST_AUTO_TEST_SUITE(first_start)
+
+BOOST_AUTO_TEST_CASE(a_store_that_was_refused_stays_refused) {
+  const Scratch scratch;
+  MemoryDisk disk;
+  const Store store = Store::open(disk, {Digest{{1}}, ReplicaId(2)}).value();
+  BOOST_TEST(refuse_old_copy(scratch.path(), store).has_value());
+  refuse_for_good(scratch.path());
+  const auto begun = refuse_old_copy(scratch.path(), store);
+  BOOST_REQUIRE(!begun.has_value());
+  BOOST_TEST(begun.error().contains("run: breakwater rejoin --id 2 --dir /"), begun.error());
+}
+
+BOOST_AUTO_TEST_CASE(what_was_said_of_a_store_goes_with_it) {
+  const Scratch scratch;
+  refuse_for_good(scratch.path());
+  BOOST_REQUIRE(!std::filesystem::is_empty(scratch.path()));
+  forget_store(scratch.path());
+  BOOST_TEST(std::filesystem::is_empty(scratch.path()));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::first_start_test

@@ -1,0 +1,120 @@
+// Which replicas of a group vote, as far as the replicas can tell.
+#include "app/admin/health/group_status.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+namespace breakwater::group_status_test {
+namespace {
+
+BOOST_AUTO_TEST_SUITE(group_status)
+
+// The others refuse that replica's proposals, and it refuses theirs.
+BOOST_AUTO_TEST_CASE(whose_clock_is_too_far_off_does_not_vote) {
+  using std::chrono::milliseconds;
+  GroupStatus group;
+  const int clocks[] = {60'000, 1'000, -2'000, 0};
+  for (std::uint32_t id = 0; id < 4; ++id) {
+    group.reports[ReplicaId(id)].role = "backup";
+    group.clocks_ahead[ReplicaId(id)] = milliseconds(clocks[id]);
+  }
+  group.quorum_healthy = true;
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
+  group.find_astray(Quorums::byzantine(4), milliseconds(5'000));
+  BOOST_TEST((group.voting() == std::set{ReplicaId(1), ReplicaId(2), ReplicaId(3)}));
+  BOOST_TEST((group.astray.at(ReplicaId(0)) == milliseconds(59'000)));
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
+  // In Raft the replica still follows. But it cannot lead, so the group has no replica to spare.
+  group.follows_any_clock = true;
+  BOOST_TEST(group.voting().size() == 4u);
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
+}
+
+// Two clocks each agree with the clock in the middle, but not with each other.
+BOOST_AUTO_TEST_CASE(one_in_the_middle_vouches_for_no_two_others) {
+  GroupStatus group;
+  const int clocks[] = {0, 0, 4'000, 8'000};
+  for (std::uint32_t id = 0; id < 4; ++id) group.clocks_ahead[ReplicaId(id)] = std::chrono::milliseconds(clocks[id]);
+  group.find_astray(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
+  BOOST_TEST((group.astray.size() == 1 && group.astray.contains(ReplicaId(3))));
+}
+
+BOOST_AUTO_TEST_CASE(no_liar_makes_a_correct_clock_astray) {
+  GroupStatus group;
+  const int clocks[] = {-4'900, 0, 0, 200};
+  for (std::uint32_t id = 0; id < 4; ++id) group.clocks_ahead[ReplicaId(id)] = std::chrono::milliseconds(clocks[id]);
+  group.find_astray(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
+  BOOST_TEST(group.astray.empty());
+}
+
+// A group of replicas that answered. Each reports the peers that it has not heard.
+GroupStatus group_with(const std::vector<std::set<ReplicaId>>& unheard) {
+  GroupStatus group;
+  group.quorum_healthy = true;
+  for (std::uint32_t id = 0; id < unheard.size(); ++id) {
+    StatusReport& report = group.reports[ReplicaId(id)];
+    report.role = "backup";
+    report.unheard = unheard[id];
+  }
+  group.find_apart(Quorums::byzantine(static_cast<std::uint32_t>(unheard.size())));
+  return group;
+}
+
+BOOST_AUTO_TEST_CASE(no_liar_can_say_that_a_correct_replica_is_not_heard) {
+  for (const ReplicaId blamed : {ReplicaId(0), ReplicaId(1), ReplicaId(2)}) {
+    const GroupStatus group = group_with({{}, {}, {}, {blamed}});
+    BOOST_TEST(group.voting().size() == 4u);
+    BOOST_TEST(group.out_of_touch.empty());
+    BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
+  }
+}
+
+// It has moved, and the others still send to its old address. If it lies about this, it discounts only itself.
+BOOST_AUTO_TEST_CASE(a_replica_that_hears_nobody_does_not_vote) {
+  const GroupStatus group = group_with({{}, {}, {}, {ReplicaId(0), ReplicaId(1), ReplicaId(2)}});
+  BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
+  BOOST_TEST(group.out_of_touch.empty());
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(two_that_do_not_hear_each_other_still_vote_and_cost_the_spare) {
+  const GroupStatus group = group_with({{ReplicaId(3)}, {}, {}, {ReplicaId(0)}});
+  BOOST_TEST(group.voting().size() == 4u);
+  BOOST_TEST((group.out_of_touch.at(ReplicaId(0)) == std::set{ReplicaId(3)}));
+  BOOST_TEST((group.out_of_touch.at(ReplicaId(3)) == std::set{ReplicaId(0)}));
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(whom_most_do_not_hear_does_not_vote) {
+  const std::set<ReplicaId> mute = {ReplicaId(3)};  // replica 3 itself reports no problem
+  const GroupStatus group = group_with({mute, mute, {}, {}});
+  BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
+  BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
+}
+
+// 1 and 2 lie, and are silent to two correct ones each.
+BOOST_AUTO_TEST_CASE(liars_hide_no_quorum_that_is_in_touch) {
+  const GroupStatus group = group_with({{ReplicaId(1)},
+                                        {ReplicaId(0), ReplicaId(6)},
+                                        {ReplicaId(3), ReplicaId(6)},
+                                        {ReplicaId(2)},
+                                        {},
+                                        {},
+                                        {ReplicaId(1), ReplicaId(2)}});
+  const Quorums seven = Quorums::byzantine(7);
+  BOOST_TEST((group.in_touch(group.voting(), seven) ==
+              std::set{ReplicaId(0), ReplicaId(3), ReplicaId(4), ReplicaId(5), ReplicaId(6)}));
+  BOOST_TEST(group.spare(seven).value() == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(no_liar_names_a_slot_that_nobody_has_reached) {
+  GroupStatus group = group_with({{}, {}, {}, {}});
+  const std::uint64_t chosen[] = {1'000'000, 7, 8, 9};
+  for (std::uint32_t id = 0; id < 4; ++id) group.reports[ReplicaId(id)].chosen = SequenceNumber(chosen[id]);
+  BOOST_TEST(group.reached(Quorums::byzantine(4), &StatusReport::chosen).value == 9u);
+  BOOST_TEST(group.reached(Quorums::byzantine(4), &StatusReport::chosen, ReplicaId(3)).value == 8u);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::group_status_test

@@ -1,0 +1,22 @@
+// The clients' keys among the rules that a store keeps.
+#include <boost/test/unit_test.hpp>
+
+#include "app/node/engines/engine_config.hpp"
+#include "store/memory_disk.hpp"
+
+namespace breakwater::store_rules_test {
+
+BOOST_AUTO_TEST_CASE(every_digit_of_a_clients_key_is_a_rule) {
+  ClusterConfig config;
+  config.replicas[ReplicaId(0)] = {};
+  config.clients[ClientId(1)] = {};
+  const StoreIdentity right = store_identity(config, ReplicaId(0));
+  MemoryDisk disk;
+  Store store = Store::open(disk, right).value();
+  BOOST_REQUIRE((store.claim() && store.keep_rules(right.rules)));
+  BOOST_TEST(Store::open(disk, right).has_value());
+  config.clients[ClientId(1)].key.bytes[31] ^= 1;
+  BOOST_TEST(!Store::open(disk, store_identity(config, ReplicaId(0))).has_value());
+}
+
+}  // namespace breakwater::store_rules_test

@@ -1,0 +1,52 @@
+// When a replica sends echoes, and what it learns from them.
+#include "app/node/timing_estimator.hpp"
+
+#include <boost/test/data/test_case.hpp>
+#include <boost/test/unit_test.hpp>
+
+using namespace breakwater;
+
+namespace {
+
+// Replica 0 of four. Its peers return each echo after `round_trip`.
+struct EchoingPeers {
+  using Ms = std::chrono::milliseconds;
+
+  // Returns how many echoes the replica sent.
+  int run_a_second(Ms round_trip) {
+    int sent = 0;
+    for (const auto end = now + Ms(1000); now < end; now += Ms(10)) {
+      if (const auto echo = meter.tick(now)) {
+        under_way.emplace(now + round_trip, *echo);
+        ++sent;
+      }
+      for (auto it = under_way.begin(); it != under_way.end() && it->first <= now; it = under_way.erase(it))
+        meter.take(it->second.first, {it->second.second.sent, true}, now);
+    }
+    return sent;
+  }
+
+  PaceMeter meter{Quorums::byzantine(4), {ReplicaId(1), ReplicaId(2), ReplicaId(3)}};
+  PaceMeter::Clock::time_point now{Ms(5000)};
+  std::multimap<PaceMeter::Clock::time_point, std::pair<ReplicaId, Echo>> under_way;
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(pace_meter)
+
+BOOST_DATA_TEST_CASE(it_follows_a_link_within_a_second, boost::unit_test::data::make({40u, 100u, 200u}), far_ms) {
+  EchoingPeers peers;
+  for (const std::uint64_t ms : {0u, far_ms, 0u, far_ms}) {
+    peers.run_a_second(EchoingPeers::Ms(ms));
+    BOOST_TEST(peers.meter.pace(peers.now).round_trip == ms * 1000);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_near_group_sends_fewer_echoes) {
+  EchoingPeers peers;
+  BOOST_TEST(peers.run_a_second(EchoingPeers::Ms(0)) == 10);
+  BOOST_TEST(peers.run_a_second(EchoingPeers::Ms(40)) > 20);
+}
+
+BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,136 @@
+// The commands of a booking site, against the audit's own models, across checkpoints.
+#include <boost/test/unit_test.hpp>
+
+#include "replica/audit/models/occupancy.hpp"
+#include "replica/audit/models/rights.hpp"
+#include "booking/booking_machine.hpp"
+#include "faults/sim/plan/plan_commands.hpp"
+
+namespace breakwater::booking::site_rules_test {
+namespace {
+
+struct Site {
+  Result tell(const Command& command, std::uint32_t client = 1) {
+    const ClientRole role = client == 0 ? ClientRole::operator_role : ClientRole::desk;
+    const CommandContext context{ClientId(client), role, now, kMaxExtraWork, {}, rules};
+    const Result result = decode_result(machine.apply(encode(command), context).result).value();
+    occupancy.at_time(now);
+    rights.at_time(now);
+    BOOST_REQUIRE(!occupancy.note(command, result));
+    BOOST_REQUIRE(!rights.note({context.client, role}, command, result));
+    return result;
+  }
+  std::string suite_of(BookingNumber number) {
+    const Result shown = tell(Show{{}, {}, number});
+    return std::holds_alternative<BookingView>(shown.view) ? std::get<BookingView>(shown.view).suite : "";
+  }
+  // Goes on from its own leaves, as after a restart.
+  void reload(bool backwards) {
+    for (const Bytes& key : machine.take_changed()) {
+      if (const auto value = machine.leaf(key)) leaves[key] = *value;
+      else leaves.erase(key);
+    }
+    machine.clear();
+    std::vector<std::pair<Bytes, Bytes>> all(leaves.begin(), leaves.end());
+    if (backwards) std::ranges::reverse(all);
+    for (const auto& [key, value] : all) BOOST_REQUIRE(machine.load_leaf(key, value));
+    for (const auto& [key, value] : all) BOOST_REQUIRE((machine.leaf(key) == value));
+  }
+
+  BookingMachine machine;
+  audit::Occupancy occupancy;
+  audit::Rights rights;
+  std::map<Bytes, Bytes> leaves;
+  AgreedTime now{1};
+  std::uint32_t rules = kOldestRules;
+};
+
+BOOST_AUTO_TEST_SUITE(site_rules)
+
+BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
+  tell(Open{"V", "C", 1, {}}, 0);
+  rules = Wait::kKind.since_rules - 1;
+  BOOST_TEST((tell(Wait{"V", "C", 1}) == refused(Reason::malformed)));
+  ++rules;
+  BOOST_TEST((tell(Wait{"V", "C", 1}) != refused(Reason::malformed)));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_refused_change_or_party_changes_nothing, Site) {
+  tell(Open{"V", "C", 3, {}}, 0);
+  tell(Party{"V", {1, 2}, "C", {}, {}});
+  machine.take_changed();
+  BOOST_TEST((tell(ChangeSuite{1, {}, "C-2", {}}).reason == Reason::suite_taken));
+  BOOST_TEST((tell(ChangeSuite{1, {}, "C-3", {}}, 2).reason == Reason::not_permitted));
+  BOOST_TEST((tell(Party{"V", {3, 4}, "C", {}, {}}).reason == Reason::sold_out));
+  BOOST_TEST((tell(Party{"V", {3, 4}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken));
+  BOOST_TEST((tell(Party{"V", {3, 2}, "C", {}, {}}).reason == Reason::booking_exists));
+  BOOST_TEST(machine.take_changed().empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(every_way_to_free_a_suite_serves_the_waitlist_in_order, Site) {
+  tell(Open{"V", "C", 4, {}}, 0);
+  tell(Open{"V", "D", 1, {}}, 0);
+  tell(CloseSuite{"V", "C-4"}, 0);
+  tell(Party{"V", {1, 2}, "C", {}, {}});
+  tell(Hold{{"V", {}, "C"}, 3, 1});
+  for (const BookingNumber number : {90u, 80u, 70u, 60u, 50u, 40u}) tell(Wait{"V", "C", number}, 2);
+  reload(true);
+  tell(Cancel{1});
+  BOOST_TEST((tell(Reserve{{"V", "C-1", {}}, 1}).reason == Reason::suite_taken));
+  tell(ChangeSuite{2, {}, {}, "D"});
+  BOOST_TEST(!machine.is_overdue(now));
+  now = AgreedTime(2'000'000);
+  BOOST_TEST(machine.is_overdue(now));
+  tell(ReopenSuite{"V", "C-4"}, 0);
+  tell(Extend{"V", "C", 5, {}}, 0);
+  for (BookingNumber i = 1; i <= 5; ++i) BOOST_TEST(suite_of(100 - 10 * i) == "C-" + std::to_string(i));
+  BOOST_TEST(std::get<WaitView>(tell(Show{{}, {}, 40}).view).place == 1u);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_closed_voyage_leaves_only_its_name, Site) {
+  tell(Open{"V", "C", 2, {}}, 0);
+  tell(Hold{{"V", {}, "C"}, 1, 1});
+  now = AgreedTime(2'000'000);
+  tell(Party{"V", {2, 3}, "C", {}, 60});
+  tell(CloseSuite{"V", "C-1"}, 0);
+  tell(Wait{"V", "C", 4});
+  reload(false);
+  BOOST_TEST((tell(CloseVoyage{"V"}).reason == Reason::not_permitted));
+  BOOST_TEST(std::get<ClosedView>(tell(CloseVoyage{"V"}, 0).view).bookings == 2u);
+  reload(false);
+  BOOST_TEST(leaves.size() == 1u);
+  BOOST_TEST((tell(Open{"V", "C", 2, {}}, 0).reason == Reason::voyage_closed));
+}
+
+BOOST_AUTO_TEST_CASE(the_model_objects_when_a_waiter_is_served_out_of_turn) {
+  audit::Occupancy model;
+  model.note(Open{"V", "C", 1, {}}, accepted(OpenView{"V", "C", 1}));
+  const Result first = accepted(BookingView{1, "V", "C-1", {}, {}});
+  model.note(Reserve{{"V", {}, "C"}, 1}, first);
+  for (const BookingNumber number : {2u, 3u})
+    model.note(Wait{"V", "C", number}, accepted(WaitView{number, "V", "C", 1}));
+  model.note(Cancel{1}, first);
+  BOOST_TEST(model.note(Show{{}, {}, 3}, accepted(BookingView{3, "V", "C-1", {}, {}})).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    BOOST_TEST_INFO_SCOPE("seed " << seed);
+    sim::Plan plan = sim::make_plan(seed, {.commands = 300, .profile = sim::Profile::calm, .byzantine = {}});
+    sim::plan_site(plan);
+    Site site;
+    for (const sim::PlannedCommand& planned : plan.commands) {
+      site.now = AgreedTime(1000 * planned.at_ms);
+      site.tell(planned.command, planned.client);
+      if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
+      std::map<audit::SuiteId, BookingNumber> occupied;
+      for (const auto& one : site.machine.occupied()) occupied[{one.voyage, one.suite}] = one.booking;
+      BOOST_REQUIRE((occupied == site.occupancy.occupied()));
+    }
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::booking::site_rules_test

@@ -1,0 +1,271 @@
+// How fast clients are read: the buckets, and the connections that wait for them.
+#include "net/transport/read_rate_limiter.hpp"
+
+#include <boost/test/unit_test.hpp>
+#include <cstring>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "net/transport/channel.hpp"
+#include "net/transport/listener.hpp"
+#include "tests/support/transport_rig.hpp"
+
+namespace breakwater::read_pace_test {
+
+using namespace testing;
+
+BOOST_AUTO_TEST_SUITE(read_pace)
+
+namespace {
+
+constexpr std::uint32_t kGreedy = 1, kModest = 100;
+
+// What clients send in each tenth of a second; a client that has to wait sends nothing.
+struct World {
+  ReadPace pace;
+  ReadPace::Clock::time_point now{1h};
+  std::map<std::uint32_t, std::uint64_t> read;
+
+  World() { pace.arrived({}, now); }
+  void pass(const std::map<std::uint32_t, std::uint64_t>& sent) {
+    std::map<std::uint32_t, std::uint64_t> arrived;
+    for (const auto& [client, bytes] : sent) {
+      if (!pace.has_to_wait(client)) arrived[client] = bytes;
+    }
+    for (const auto& [client, bytes] : arrived) read[client] += bytes;
+    now += 100ms;
+    pace.arrived(arrived, now);
+  }
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_client_alone_may_send_a_window_of_large_requests_at_once) {
+  World world;
+  world.pass({{kGreedy, kReadAhead / 2}});
+  BOOST_TEST(!world.pace.has_to_wait(kGreedy));
+  world.pass({{kGreedy, kReadAhead / 2}});
+  BOOST_TEST(world.pace.has_to_wait(kGreedy));
+  for (int i = 0; i < 100 && world.pace.has_to_wait(kGreedy); ++i) world.pass({});
+  BOOST_TEST(!world.pace.has_to_wait(kGreedy));
+}
+
+BOOST_AUTO_TEST_CASE(one_that_floods_is_read_at_its_pace) {
+  World world;
+  constexpr int kSeconds = 60;
+  for (int i = 0; i < 10 * kSeconds; ++i) world.pass({{kGreedy, kReadAhead / 4}});
+  BOOST_TEST(world.read[kGreedy] <= kSeconds * kReadOfClientPerS + kReadAhead);
+  BOOST_TEST(world.read[kGreedy] >= kSeconds * kReadOfClientPerS / 2);
+}
+
+BOOST_AUTO_TEST_CASE(many_that_flood_share_one_pace_and_leave_the_modest_alone) {
+  World world;
+  std::map<std::uint32_t, std::uint64_t> sent{{kModest, 50'000}};
+  for (std::uint32_t i = 0; i < 60; ++i) sent[kGreedy + i] = kReadAhead / 16;
+  constexpr int kSeconds = 120;
+  for (int i = 0; i < 10 * kSeconds; ++i) {
+    world.pass(sent);
+    BOOST_REQUIRE(!world.pace.has_to_wait(kModest));
+  }
+  std::uint64_t all = 0;
+  for (const auto& [client, bytes] : world.read) all += bytes;
+  BOOST_TEST(all <= kSeconds * kReadOfClientsPerS + 5 * kReadAhead);  // each may send a bit before it is told
+}
+
+// When refused frames were charged to the shared budget, five hundred desks could make busy desks wait for a minute.
+BOOST_AUTO_TEST_CASE(whose_frames_are_refused_keeps_nobody_else_waiting) {
+  World world;
+  for (std::uint32_t i = 0; i < 500; ++i) {
+    for (std::uint64_t k = 0; k <= 2 * kWastedAhead; ++k) world.pace.wasted(kGreedy + 1000 + i);
+  }
+  int waited = 0;
+  for (; waited == 0 || world.pace.has_to_wait(kGreedy + 1000); ++waited) {
+    for (int k = 0; k < 100; ++k) world.pace.wasted(kModest);
+    world.pass({{kModest, 50'000}});
+    BOOST_REQUIRE(!world.pace.has_to_wait(kModest));
+    BOOST_REQUIRE(waited < 100);
+  }
+  BOOST_TEST(waited > 10);
+}
+
+// With real sockets, frames that have to wait arrive late, and none is lost. A busy machine may not carry enough bytes
+// to cause a wait, so the test also counts the frames as wasted.
+BOOST_AUTO_TEST_CASE(who_sends_too_fast_waits_and_loses_nothing) {
+  Group group;
+  Node& zero = group.nodes[0];
+  const auto greedy = group.client(group.client_keys[0], zero.client_port);
+  const auto modest = group.client(group.client_keys[1], zero.client_port);
+  Bytes frame(60'000, 1);
+  std::uint32_t sent = 0;
+  std::set<std::uint32_t> arrived;
+  bool was_modest_heard = false;
+  const auto take = [&] {
+    was_modest_heard |= zero.heard_client("meanwhile");
+    for (const Received& item : std::exchange(zero.from_clients, {})) {
+      if (item.frame.size() != frame.size()) continue;
+      std::uint32_t number = 0;
+      std::memcpy(&number, item.frame.data(), sizeof number);
+      arrived.insert(number);
+    }
+  };
+  const auto send_more = [&] {
+    take();
+    for (std::uint64_t i = 0; i < kWastedAhead && !arrived.empty(); ++i) zero.transport->wasted(ClientId(10));
+    for (; sent < arrived.size() + 200; ++sent) {  // the client can queue this many
+      std::memcpy(frame.data(), &sent, sizeof sent);
+      greedy->send(ReplicaId(0), frame);
+      let_go(*greedy);
+    }
+  };
+  BOOST_REQUIRE(group.until([&] { return zero.transport->counters().slowed_clients > 0; }, send_more));
+  modest->send(ReplicaId(0), as_bytes("meanwhile"));
+  let_go(*modest);
+  BOOST_TEST(group.until([&] { return was_modest_heard; }, take));
+  BOOST_TEST(group.until([&] { return arrived.size() == sent; }, take), arrived.size() << " of " << sent);
+  BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(whose_frames_are_refused_has_to_wait) {
+  Group group;
+  Node& zero = group.nodes[0];
+  const auto greedy = group.client(group.client_keys[0], zero.client_port);
+  const auto modest = group.client(group.client_keys[1], zero.client_port);
+  const auto flood = [&] {
+    greedy->send(ReplicaId(0), as_bytes("again"));
+    let_go(*greedy);
+    for (const Received& item : std::exchange(zero.from_clients, {})) {
+      for (std::uint64_t i = 0; i < kWastedAhead; ++i) zero.transport->wasted(ClientId(item.from));
+    }
+  };
+  BOOST_REQUIRE(group.until([&] { return zero.transport->counters().slowed_clients > 0; }, flood));
+  modest->send(ReplicaId(0), as_bytes("meanwhile"));
+  let_go(*modest);
+  BOOST_TEST(group.until([&] { return zero.heard_client("meanwhile"); }));
+}
+
+namespace {
+
+// Replica 1, played by hand on a connection to replica 0.
+struct LyingPeer {
+  explicit LyingPeer(Group& group)
+      : channel(Channel::of_client(group.nodes[1].config.keys, group.nodes[0].config.keys.public_key, 0)) {
+    socket.connect(group.nodes[0].replica_port);
+    socket.send(channel.opening());
+    const auto shake_hands = [&] {
+      std::uint8_t bytes[512];
+      const ssize_t size = ::recv(socket.descriptor(), bytes, sizeof bytes, MSG_DONTWAIT);
+      if (size > 0) channel.arrived({bytes, static_cast<std::size_t>(size)});
+      while (channel.has_step()) socket.send(channel.step());
+    };
+    BOOST_REQUIRE(group.until([&] { return channel.is_open(); }, shake_hands));
+  }
+  // Replica 0 reads meanwhile. Stops early if it has closed the connection, or makes its peer wait.
+  void send(Node& zero, ByteView bytes) {
+    while (!bytes.empty() && zero.transport->counters().slowed_peers == 0 && !socket.has_ended()) {
+      const ssize_t sent = ::send(socket.descriptor(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+      if (sent > 0) bytes = bytes.subspan(static_cast<std::size_t>(sent));
+      zero.poll(0ms);
+    }
+  }
+
+  TcpSocket socket;
+  Channel channel;
+};
+
+}  // namespace
+
+// None of these bytes reaches the replica as a frame, so only the transport can count them.
+BOOST_AUTO_TEST_CASE(a_peer_whose_bytes_give_no_frame_has_to_wait) {
+  for (const std::string_view lie : {"other rules", "forged", "unfinished"}) {
+    Group group;
+    Node& zero = group.nodes[0];
+    group.nodes[1].transport.reset();
+    FramePack pack(1 << 20, zero.config.rules + (lie == "other rules" ? 1 : 0));
+    pack.add(Bytes(15'000'000, 1));
+    LyingPeer peer(group);
+    Bytes sealed = peer.channel.seal(pack.bytes());
+    if (lie == "forged") sealed.back() ^= 1;
+    if (lie == "unfinished") sealed.pop_back();
+    peer.send(zero, sealed);
+    ::shutdown(peer.socket.descriptor(), SHUT_WR);
+    BOOST_TEST(group.until([&] { return zero.transport->counters().slowed_peers > 0; }), lie);
+    BOOST_TEST(zero.from_replicas.empty());
+  }
+}
+
+// The replica looks at what arrived over a connection that has just ended.
+BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
+  Group group;
+  Node& zero = group.nodes[0];
+  for (int i = 0; i < 10; ++i) {
+    const std::string text = "number " + std::to_string(i);
+    auto client = group.client(group.client_keys[0], zero.client_port);
+    client->send(ReplicaId(0), as_bytes(text));
+    let_go(*client);
+    BOOST_REQUIRE(group.until([&] { return zero.heard_client(text); }));
+    const auto weighed = Clock::now() + 150ms;
+    group.until([&] { return Clock::now() > weighed; });
+    client.reset();
+    group.nodes[1].poll(150ms);  // replica 0 is not polled, so it weighs the client before it sees the disconnect
+    zero.poll(0ms);
+  }
+  BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
+}
+
+// Each connection ends before the door looks. The door's clock stands still, so the machine's speed does not matter.
+BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
+  zmq::context_t context;
+  const CurveKeyPair keys = new_curve_key_pair(), desk = new_curve_key_pair();
+  const std::string message(1 << 20, 'x');
+  TransportCounters counters;
+  Door door(context, keys, {}, {{{desk.public_key, kGreedy}}, kRoomForClients, message.size(), true, {128, 0}},
+            counters);
+  const int port = free_ports(1).front();
+  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  const Clock::time_point now = Clock::now();
+  for (std::uint64_t sent = 0; sent < kReadAhead * 5 / 8; sent += message.size()) {
+    RawDealer greedy;
+    greedy.use_curve(desk, keys.public_key);
+    greedy.connect(port);
+    greedy.send({message});
+    const Clock::time_point deadline = Clock::now() + kPatience;
+    for (std::size_t pieces = SIZE_MAX; !door.receive(pieces); door.socket().wake()) {
+      if (Clock::now() > deadline) BOOST_FAIL("a message did not come");
+      door.tend(now);
+      std::this_thread::yield();
+    }
+  }
+  door.tend(now + kBetweenLooks);
+  BOOST_TEST(counters.slowed_clients == 1u);
+}
+
+BOOST_AUTO_TEST_CASE(unfinished_messages_are_bounded_in_total) {
+  zmq::context_t context;
+  const CurveKeyPair keys = new_curve_key_pair(), peer = new_curve_key_pair();
+  const std::string message(kMaxUnfinished + (8 << 20), 'x');
+  TransportCounters counters;
+  Door door(context, keys, {}, {{{peer.public_key, kGreedy}}, kRoomForReplicas, message.size(), false, {128, 0}},
+            counters);
+  const int port = free_ports(1).front();
+  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  RawDealer greedy;
+  greedy.use_curve(peer, keys.public_key);
+  greedy.connect(port);
+  greedy.send({message});
+  const Clock::time_point deadline = Clock::now() + kPatience;
+  Clock::duration skipped{};  // makes the door look after every few pieces
+  for (std::size_t pieces = 8; counters.displaced_connections == 0; door.socket().wake()) {
+    if (Clock::now() > deadline || door.receive(pieces)) BOOST_FAIL("the connection was not closed in time");
+    if (pieces == 0) {
+      skipped += kBetweenLooks;
+      pieces = 8;
+    }
+    door.tend(Clock::now() + skipped);
+  }
+  BOOST_TEST(counters.malformed_frames == 0u);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::read_pace_test

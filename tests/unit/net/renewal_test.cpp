@@ -1,0 +1,448 @@
+// The transport at the border between two configurations: new keys, peers, addresses and clients; guests and learners.
+#include <boost/test/unit_test.hpp>
+#include <deque>
+#include <thread>
+
+#include "net/transport/channel.hpp"
+#include "net/transport/connection_table.hpp"
+#include "tests/support/transport_rig.hpp"
+
+namespace breakwater::renewal_test {
+
+using namespace testing;
+
+namespace {
+
+constexpr ReplicaId kZero{0}, kOne{1};
+
+// A client of replica 0 that keeps what it hears.
+struct Caller {
+  std::unique_ptr<ClientTransport> transport;
+  std::vector<std::string> heard;
+
+  void say(std::string_view text) { transport->send(kZero, as_bytes(text)); }
+  bool has_heard(std::string_view text) const { return std::ranges::count(heard, text) > 0; }
+};
+
+// Two connected replicas that admit guests.
+struct Border : Group {
+  Border() {
+    for (std::size_t id = 0; id < 2; ++id) {
+      nodes[id].transport.reset();
+      nodes[id].config.guest = guest;
+      nodes[id].config.rules = 7;
+      BOOST_REQUIRE(until([&] { return start(id); }));
+    }
+    BOOST_REQUIRE(until([&] { return zero.transport->open_links() == 1 && one.transport->open_links() == 1; }));
+  }
+
+  Caller& call(const CurveKeyPair& keys, const CurvePublicKey& server) {
+    ClientTransportConfig config;
+    config.io = io;
+    config.keys = keys;
+    config.servers = {{kZero, {zero.config.bind_clients, server}}};
+    return callers.emplace_back(ClientTransport::open(config).value());
+  }
+  Caller& connected(const CurveKeyPair& keys, const CurvePublicKey& server) {
+    Caller& caller = call(keys, server);
+    BOOST_REQUIRE(soon([&] { return caller.transport->open_links() == 1; }));
+    return caller;
+  }
+  Caller& desk(std::size_t which) { return connected(client_keys[which], key_of(zero)); }
+  static CurvePublicKey key_of(const Node& node) { return node.config.keys.public_key; }
+
+  template <class Done>
+  bool soon(const Done& done) {
+    return until(done, [&] {
+      for (Caller& caller : callers) {
+        ClientTransport::wait_any({caller.transport.get()}, 0ms);
+        caller.transport->poll(0ms, [&](ReplicaId, ByteView frame) { caller.heard.emplace_back(as_text(frame)); });
+      }
+    });
+  }
+  void pass(Clock::duration time) {
+    const Clock::time_point end = Clock::now() + time;
+    soon([&] { return Clock::now() >= end; });
+  }
+  bool refuses_more(const Node& node) {
+    const std::uint64_t before = node.transport->counters().refused_handshakes;
+    return soon([&] { return node.transport->counters().refused_handshakes > before; });
+  }
+
+  // Gives both replicas new keys on paper. Each takes them with renew().
+  void plan_new_keys() {
+    for (Node& node : nodes) node.config.keys = new_curve_key_pair();
+    zero.config.peers.at(kOne).key = key_of(one);
+    one.config.peers.at(kZero).key = key_of(zero);
+  }
+  static void renew(Node& node, std::string_view farewell = "") {
+    const std::optional<TransportError> error = node.transport->renew(node.config, as_bytes(farewell));
+    BOOST_REQUIRE_MESSAGE(!error, error.value_or(TransportError{}).message);
+  }
+  void follow(Caller& caller, const std::string& address) {
+    BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, key_of(zero)}}}, 0));
+  }
+
+  Node &zero = nodes[0], &one = nodes[1];
+  const CurveKeyPair guest = new_curve_key_pair();
+  std::shared_ptr<ClientIo> io = make_client_io();
+  std::deque<Caller> callers;
+};
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(renewal)
+
+BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Border) {
+  Caller& late = desk(0);
+  plan_new_keys();
+  renew(zero);
+  zero.transport->send(kOne, as_bytes("new"));
+  one.transport->send(kZero, as_bytes("old"));
+  late.say("old");
+  BOOST_TEST(refuses_more(one));
+  BOOST_TEST(soon([&] { return one.transport->open_links() == 0 && late.transport->open_links() == 0; }));
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST(zero.transport->open_links() == 0u);
+  BOOST_TEST((zero.from_replicas.empty() && zero.from_clients.empty() && one.from_replicas.empty()));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Border) {
+  zero.config.peers.at(kOne).key = new_curve_key_pair().public_key;
+  renew(zero);
+  one.transport->send(kZero, as_bytes("old"));
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST(zero.from_replicas.empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_handshake_with_the_old_key_cannot_complete, Border) {
+  Channel channel = Channel::of_client(client_keys[0], key_of(zero), 100);
+  TcpSocket socket;
+  socket.connect(zero.client_port);
+  socket.send(channel.opening());
+  BOOST_REQUIRE(soon([&] {
+    std::uint8_t bytes[512];
+    const ssize_t size = ::recv(socket.descriptor(), bytes, sizeof bytes, MSG_DONTWAIT);
+    if (size > 0) channel.arrived({bytes, static_cast<std::size_t>(size)});
+    return channel.has_step();
+  }));
+  plan_new_keys();
+  renew(zero);
+  BOOST_TEST(zero.transport->counters().refused_handshakes == 1u);
+  socket.send(channel.step());
+  BOOST_TEST(soon([&] { return socket.has_ended(); }));
+}
+
+BOOST_FIXTURE_TEST_CASE(last_words_and_the_farewell_arrive, Border) {
+  Caller& caller = desk(0);
+  caller.say("question");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("question"); }));
+  const std::string answer(3 << 20, 'a');  // more than the kernel takes at once
+  zero.transport->reply(zero.from_clients.front().route, as_bytes(answer));
+  zero.transport->send(kOne, as_bytes("last vote"));
+  plan_new_keys();
+  renew(zero, "farewell");
+  zero.poll(100ms);
+  BOOST_TEST(soon([&] { return caller.has_heard("farewell") && one.heard_replica("farewell"); }));
+  BOOST_TEST((caller.heard == std::vector<std::string>{answer, "farewell"}));
+  BOOST_TEST(as_text(one.from_replicas.front().frame) == "last vote");
+}
+
+BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Border) {
+  Caller& caller = desk(0);
+  plan_new_keys();
+  renew(one);
+  caller.say("stale");
+  follow(caller, zero.config.bind_clients);
+  one.transport->send(kZero, as_bytes("first"));
+  caller.say("request");
+  pass(100ms);
+  one.transport->send(kZero, as_bytes("second"));
+  renew(zero);
+  zero.transport->send(kOne, as_bytes("back"));
+  BOOST_REQUIRE(
+      soon([&] { return zero.heard_replica("second") && one.heard_replica("back") && zero.heard_client("request"); }));
+  BOOST_TEST(as_text(zero.from_replicas.front().frame) == "first");
+  BOOST_TEST(!zero.heard_client("stale"));
+}
+
+// On a busy machine, the client may lose patience and connect anew. So it gets many borders for two successes.
+BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Border) {
+  Caller& caller = desk(0);
+  int kept = 0;
+  for (int border = 0; border < 20 && kept < 2; ++border) {
+    const std::string round = "border " + std::to_string(border);
+    caller.say("before the " + round);
+    BOOST_REQUIRE(soon([&] { return zero.heard_client("before the " + round); }));
+    const ClientRoute route = zero.from_clients.back().route;
+    zero.transport->reply(route, as_bytes("old answer"));
+    plan_new_keys();
+    renew(zero, "farewell");
+    caller.say(std::string(20'000, 'x'));
+    for (int i = 0; i < 40; ++i) {
+      caller.say("old question");
+      let_go(*caller.transport);
+    }
+    follow(caller, zero.config.bind_clients);
+    caller.say("after the " + round);
+    BOOST_REQUIRE(soon([&] { return zero.heard_client("after the " + round); }));
+    kept += zero.from_clients.back().route.routing_id == route.routing_id;
+    zero.transport->reply(zero.from_clients.back().route, as_bytes(round));
+    BOOST_TEST(soon([&] { return caller.has_heard(round); }));
+  }
+  BOOST_TEST(kept == 2);
+  BOOST_TEST(!zero.heard_client("old question"));
+  BOOST_TEST(!caller.has_heard("old answer"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_back, Border) {
+  Caller& caller = desk(0);
+  plan_new_keys();
+  renew(zero);
+  zero.transport->admit_clients({});
+  follow(caller, zero.config.bind_clients);
+  caller.say("request");
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST((zero.from_clients.empty() && caller.transport->open_links() == 0));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Border) {
+  Caller& caller = desk(0);
+  caller.say("before");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
+  plan_new_keys();
+  follow(caller, zero.config.bind_clients);
+  zero.transport->reply(zero.from_clients.front().route, as_bytes("trust me"));
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST(caller.heard.empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_dropped, Border) {
+  plan_new_keys();
+  renew(zero);
+  for (int i = 0; i < 10; ++i) zero.transport->send(kOne, Bytes(1'000'000, 1));
+  BOOST_TEST(zero.transport->counters().dropped_sends == 6u);
+  BOOST_TEST(soon([&] { return zero.transport->counters().dropped_sends == 10; }));
+  BOOST_TEST(one.transport->counters().refused_handshakes > 20u);  // with back-off it would be 7
+}
+
+BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Border) {
+  Caller& caller = desk(0);
+  caller.say("before");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
+  renew(zero);
+  follow(caller, zero.config.bind_clients);
+  BOOST_TEST((zero.transport->open_links() == 1 && caller.transport->open_links() == 1));
+  one.transport->send(kZero, as_bytes("vote"));
+  zero.transport->reply(zero.from_clients.front().route, as_bytes("after"));
+  BOOST_TEST(soon([&] { return zero.heard_replica("vote") && caller.has_heard("after"); }));
+}
+
+// The handler revokes the client in the middle of a pack.
+BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, Border) {
+  Caller &revoked = desk(0), &other = desk(1);
+  revoked.say("revoke me");
+  revoked.say("in the same pack");
+  let_go(*revoked.transport);
+  const auto revoke = [&](const FromClient& from, ByteView) {
+    zero.transport->reply(from.route, as_bytes("done"));
+    zero.transport->admit_clients({{ClientId(11), client_keys[1].public_key}});
+  };
+  BOOST_TEST(zero.transport->poll(kPatience, 64, [](FromReplica, ByteView) {}, revoke) == 1u);
+  revoked.say("later");
+  other.say("still here");
+  BOOST_TEST(soon([&] { return revoked.transport->open_links() == 0; }));
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST(revoked.has_heard("done"));
+  BOOST_TEST((zero.from_clients.size() == 1 && zero.heard_client("still here")));
+  zero.transport->admit_clients({{ClientId(12), client_keys[0].public_key}});
+  BOOST_TEST(soon([&] { return revoked.transport->open_links() == 1 && other.transport->open_links() == 0; }));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Border) {
+  Caller &informed = connected(guest, key_of(zero)), &lost = connected(guest, guest.public_key);
+  informed.say("informed");
+  lost.say("lost");
+  BOOST_REQUIRE(soon([&] { return zero.from_clients.size() == 2; }));
+  for (const Received& received : zero.from_clients) BOOST_TEST(received.from == kGuest.value);
+  plan_new_keys();
+  renew(zero);
+  zero.transport->admit_clients({});
+  auto next = std::chrono::steady_clock::now();
+  BOOST_REQUIRE(soon([&] {
+    if (std::chrono::steady_clock::now() >= next) {  // as a guest does; a question that comes too soon is dropped
+      lost.say("chain?");
+      next += 250ms;
+    }
+    return zero.heard_client("chain?");
+  }));
+  zero.transport->reply(zero.from_clients.back().route, as_bytes("chain"));
+  BOOST_TEST(soon([&] { return lost.has_heard("chain"); }));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_guests, Border) {
+  Caller deaf = std::move(connected(guest, guest.public_key));
+  callers.clear();  // so it is never polled again
+  deaf.say("deaf");
+  let_go(*deaf.transport);
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("deaf"); }));
+  const ClientRoute jammed = zero.from_clients.back().route;
+  const Bytes answer(kMaxUnreadByGuest / 4);
+  std::size_t sent = 0;
+  for (int round = 0; round < 6000; ++round, zero.transport->flush()) {
+    if (!zero.transport->takes(jammed, answer.size())) continue;
+    zero.transport->reply(jammed, answer);
+    sent += answer.size();
+  }
+  BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the guest's own ZeroMQ hold
+  Caller& late = connected(guest, guest.public_key);
+  late.say("chain?");
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
+  BOOST_TEST(zero.transport->takes(zero.from_clients.back().route, kMaxUnreadByGuest - 1024));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_connection, Border) {
+  Caller &flooder = connected(guest, guest.public_key), &quiet = connected(guest, guest.public_key);
+  BOOST_TEST(soon([&] {
+    for (int i = 0; i < 2 * kMostEarlyGuestMessages; ++i) {
+      flooder.say("again");
+      let_go(*flooder.transport);
+    }
+    zero.transport->wasted(kGuest);
+    return zero.transport->counters().displaced_connections > 0;
+  }));
+  BOOST_TEST(zero.transport->counters().early_guest_messages > 0u);
+  connected(guest, guest.public_key).say(std::string(kMostGuestMessageBytes + 1, 'x'));
+  BOOST_TEST(soon([&] { return zero.transport->counters().malformed_frames > 0; }));
+  quiet.say("chain?");
+  BOOST_TEST(soon([&] { return zero.heard_client("chain?"); }));
+  BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_door) {
+  Connections connections(kRoomForClients);
+  Connections::Id id = 0;
+  while (!connections.belongs_to(++id, Connections::kFirstLearner + 3)) {
+  }
+  BOOST_TEST(id == kRoomForClients.of_learner + 1);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_guest_key_opens_nothing_else, Border) {
+  const auto is_refused = [&](const CurveKeyPair& keys, const CurvePublicKey& server, const std::string& address) {
+    callers.clear();
+    pass(50ms);
+    Caller& caller = call(keys, server);
+    BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, server}}}, 0));
+    caller.say("let me in");
+    return refuses_more(zero) && caller.transport->open_links() == 0;
+  };
+  BOOST_TEST(is_refused(client_keys[0], guest.public_key, zero.config.bind_clients));
+  BOOST_TEST(is_refused(guest, guest.public_key, zero.config.bind_replicas));
+  BOOST_TEST(is_refused(guest, key_of(zero), zero.config.bind_replicas));
+  BOOST_TEST(is_refused(one.config.keys, guest.public_key, zero.config.bind_replicas));
+  BOOST_TEST((zero.from_clients.empty() && zero.from_replicas.empty()));
+}
+
+BOOST_AUTO_TEST_CASE(guests_lose_their_connections_before_any_client) {
+  Connections connections({.all = 6, .strangers = 3, .of_one = 4, .of_guests = 2});
+  for (Connections::Id id = 1; id <= 6; ++id) {
+    BOOST_TEST(!connections.came(id, "here"));
+    BOOST_TEST(!connections.belongs_to(id, id <= 4 ? 10 : kGuest.value));
+  }
+  BOOST_TEST((connections.came(7, "here") == 5u));
+  BOOST_TEST(!connections.belongs_to(7, kGuest.value));
+  connections.left(1);
+  BOOST_TEST(!connections.came(8, "here"));
+  BOOST_TEST((connections.belongs_to(8, kGuest.value) == 6u));
+}
+
+// Replica 1 becomes a learner that listens nowhere, and then a member again.
+BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_door_and_hears_the_answers, Border) {
+  const ReplicaTransportConfig as_member = one.config;
+  one.config.keys = client_keys[0];
+  one.config.bind_replicas = one.config.bind_clients = "";
+  one.config.peers = {{kZero, {zero.config.bind_clients, key_of(zero), true}}};
+  renew(one);
+  one.transport->send(kZero, Bytes(static_cast<std::size_t>(one.config.limits.client_message_bytes) + 1));
+  BOOST_TEST(one.transport->counters().dropped_sends == 1u);
+  one.transport->send(kZero, as_bytes("slots?"));
+  BOOST_REQUIRE(soon([&] { return zero.heard_client("slots?"); }));
+  BOOST_TEST(zero.from_clients.front().from == 10u);
+  BOOST_TEST(!TcpSocket().try_to_connect(one.replica_port));
+
+  const std::string large(5 << 20, 's');
+  std::jthread answering([&] {
+    zero.transport->reply(zero.from_clients.front().route, as_bytes(large));
+    zero.transport->flush();
+  });
+  BOOST_TEST(one.poll(kPatience) == 1u);
+  answering.join();
+  BOOST_TEST((one.heard_replica(large) && one.from_replicas.front().from == 0));
+
+  for (int i = 0; i < 3; ++i) {
+    zero.transport->reply(zero.from_clients.front().route, as_bytes("slot"));
+    zero.transport->flush();
+  }
+  BOOST_TEST(one.poll(kPatience, 1) == 1u);
+  one.config = as_member;
+  const auto become_member = [&](FromReplica, ByteView) { renew(one); };
+  BOOST_TEST(one.transport->poll(kPatience, 64, become_member, [](const FromClient&, ByteView) {}) == 1u);
+  one.transport->send(kZero, as_bytes("vote"));
+  BOOST_TEST(until([&] { return zero.heard_replica("vote") && one.heard_replica("welcome"); },
+                   [&] { zero.transport->send(kOne, as_bytes("welcome")); }));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_peer_that_answers_is_not_admitted_as_a_replica, Border) {
+  zero.config.peers.at(kOne) = {one.config.bind_clients, key_of(one), true};
+  renew(zero);
+  one.transport->send(kZero, as_bytes("vote"));
+  BOOST_TEST(refuses_more(zero));
+  BOOST_TEST(zero.from_replicas.empty());
+}
+
+// The replicas' door gets another port. The clients' door keeps its port, and opens to every interface.
+BOOST_FIXTURE_TEST_CASE(doors_move, Border) {
+  Caller& caller = desk(0);
+  plan_new_keys();
+  zero.config.bind_replicas = one.config.peers.at(kZero).endpoint = endpoint(free_ports(1).front());
+  zero.config.bind_clients = "tcp://0.0.0.0:" + std::to_string(zero.client_port);
+  renew(one);
+  one.transport->send(kZero, as_bytes("vote"));
+  pass(50ms);
+  renew(zero, "farewell");
+  zero.poll(100ms);
+  BOOST_TEST(soon([&] { return caller.has_heard("farewell") && zero.heard_replica("vote"); }));
+  BOOST_TEST(!TcpSocket().try_to_connect(zero.replica_port));
+  BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
+  follow(caller, "tcp://127.0.0.2:" + std::to_string(zero.client_port));
+  caller.say("found you");
+  BOOST_TEST(soon([&] { return zero.heard_client("found you"); }));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_reported_and_can_be_tried_again, Border) {
+  std::optional<TcpSocket> holder(std::in_place);
+  zero.config.bind_clients = endpoint(holder->bind_free_port());
+  holder->listen();
+  BOOST_TEST(zero.transport->renew(zero.config, {}).value().message.starts_with("cannot listen on"));
+  holder.reset();
+  renew(zero);
+  desk(0);
+}
+
+BOOST_FIXTURE_TEST_CASE(many_desks_and_guests_follow_at_once, Border) {
+  for (int i = 0; i < 64; ++i) call(client_keys[0], key_of(zero));
+  BOOST_REQUIRE(
+      soon([&] { return std::ranges::all_of(callers, [](Caller& c) { return c.transport->open_links() == 1; }); }));
+  plan_new_keys();
+  for (Caller& caller : callers) follow(caller, zero.config.bind_clients);
+  pass(50ms);
+  renew(zero);
+  for (int i = 0; i < 64; ++i) call(guest, guest.public_key);
+  for (Caller& caller : callers) caller.say("here");
+  BOOST_TEST(soon([&] { return zero.from_clients.size() == callers.size(); }));
+  BOOST_TEST(zero.transport->counters().displaced_connections == 0u);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::renewal_test

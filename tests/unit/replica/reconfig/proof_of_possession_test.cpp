@@ -1,0 +1,51 @@
+// A liar knows the public keys of correct members, and may see their proofs. It must not pass as their holder.
+#include "replica/reconfig/proof_of_possession.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "replica/reconfig/messages.hpp"
+
+namespace breakwater::testing::possession_test {
+
+struct Members {
+  const CurveKeyPair challenge = new_curve_key_pair();
+  const ReplicaId correct{0}, liar{3};
+  const SecretKeys of_correct = SecretKeys::random(), of_liar = SecretKeys::random();
+  const Signature true_proof = prove_possession(correct, of_correct, challenge.public_key).value();
+  const Signature liars_proof = prove_possession(liar, of_liar, challenge.public_key).value();
+};
+
+BOOST_FIXTURE_TEST_SUITE(possession, Members)
+
+BOOST_AUTO_TEST_CASE(a_proof_holds_for_its_member_and_its_challenge_only) {
+  BOOST_TEST(proves_possession(true_proof, correct, of_correct.public_keys(), challenge));
+  BOOST_TEST(!proves_possession(true_proof, liar, of_correct.public_keys(), challenge));
+  BOOST_TEST(!proves_possession(true_proof, correct, of_correct.public_keys(), new_curve_key_pair()));
+}
+
+BOOST_AUTO_TEST_CASE(a_proof_needs_both_keys) {
+  const PublicKeys own = of_liar.public_keys(), others = of_correct.public_keys();
+  BOOST_TEST(proves_possession(liars_proof, liar, own, challenge));
+  BOOST_TEST(!proves_possession(liars_proof, liar, {own.key, others.curve_key}, challenge));
+  BOOST_TEST(!proves_possession(liars_proof, liar, {others.key, own.curve_key}, challenge));
+}
+
+BOOST_AUTO_TEST_CASE(a_weak_key_proves_nothing) {
+  BOOST_TEST(!prove_possession(correct, of_correct, CurvePublicKey{}));
+  BOOST_TEST(!proves_possession(liars_proof, liar, {of_liar.public_keys().key, {}}, challenge));
+}
+
+BOOST_AUTO_TEST_CASE(challenge_and_proof_travel_whole_or_not_at_all) {
+  Bytes question = encode(ChainMessage::Body(GroupQuestion{false, true, challenge.public_key}));
+  BOOST_TEST((std::get<GroupQuestion>(decode_chain_body(question).value()).challenge == challenge.public_key));
+  question.pop_back();
+  BOOST_TEST(!decode_chain_body(question));
+  GroupReport report;
+  report.possession = true_proof;
+  BOOST_TEST(
+      (std::get<GroupReport>(decode_chain_body(encode(ChainMessage::Body(report))).value()).possession == true_proof));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::testing::possession_test

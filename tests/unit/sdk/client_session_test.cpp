@@ -1,0 +1,152 @@
+// A session numbers its requests. Numbers are above those that the group has seen, never repeat, and stay in the
+// window.
+#include "sdk/client/session.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "core/sessions.hpp"
+#include "tests/support/client_rig.hpp"
+#include "tests/support/scratch.hpp"
+
+namespace breakwater::client_session_test {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::Desk;
+using testing::kCommands;
+
+struct SessionDesk : Desk {
+  void ask(Client::Clock::duration timeout = 30s) {
+    session.submit(kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
+    drive();
+  }
+  void drive() {
+    BOOST_REQUIRE(session.drive(now).has_value());
+    client.drive(now);
+  }
+  // Each replica tells the highest number of this client that it has executed.
+  void report(const std::vector<std::uint64_t>& last_requests) {
+    for (std::uint32_t id = 0; id < last_requests.size(); ++id) {
+      StatusReport report;
+      report.replica = ReplicaId(id);
+      report.last_request = RequestNumber(last_requests[id]);
+      Desk::hear(id, encode_frame(report));
+    }
+    drive();
+  }
+  void answer(std::uint64_t number, ReplyStatus status = ReplyStatus::executed) {
+    for (const std::uint32_t id : {1u, 2u}) {
+      Reply reply = Desk::reply(id, number);
+      reply.status = status;
+      if (status != ReplyStatus::executed) reply.results.clear();
+      hear(reply);
+    }
+    drive();
+  }
+  // The numbers of the requests that were sent since the last call, each once.
+  std::vector<std::uint64_t> sent() {
+    std::vector<std::uint64_t> found;
+    for (const auto& [to, frame] : std::exchange(transport.sent, {})) {
+      const auto decoded = decode_client_frame(frame);
+      const auto* request = decoded ? std::get_if<RequestPtr>(&*decoded) : nullptr;
+      if (request != nullptr) found.push_back((*request)->number.value);
+    }
+    return found;
+  }
+
+  testing::Scratch scratch;
+  RequestNumbers numbers{scratch.path(), 1};
+  ClientSession session{client, numbers};
+};
+
+using Numbers = std::vector<std::uint64_t>;
+
+BOOST_AUTO_TEST_SUITE(client_session)
+
+// A single liar can neither push the counter up nor keep it down.
+BOOST_AUTO_TEST_CASE(the_first_number_is_above_what_a_weak_quorum_has_executed) {
+  SessionDesk desk;
+  desk.ask();
+  BOOST_TEST(desk.transport.receivers() == "0 1 2 3 ");
+  desk.report({12, 10});
+  BOOST_TEST(desk.sent() == Numbers{});
+  desk.report({12, 10, 1'000'000'000});
+  BOOST_TEST(desk.sent() == Numbers{13});
+  desk.ask();
+  BOOST_TEST(desk.sent() == Numbers{14});  // asked once
+}
+
+BOOST_AUTO_TEST_CASE(a_question_that_was_lost_is_asked_again) {
+  SessionDesk desk;
+  desk.ask();
+  desk.transport.sent.clear();
+  desk.now += 249ms;
+  desk.drive();
+  BOOST_TEST(desk.transport.receivers() == "");
+  desk.now += 1ms;
+  desk.drive();
+  BOOST_TEST(desk.transport.receivers() == "0 1 2 3 ");
+}
+
+// Another request had used that number, so this request has not run.
+BOOST_AUTO_TEST_CASE(a_request_whose_number_was_used_gets_the_next_one) {
+  SessionDesk desk;
+  desk.ask();
+  desk.report({0, 0, 0, 0});
+  BOOST_TEST(desk.sent() == Numbers{1});
+  desk.answer(1, ReplyStatus::number_reused);
+  BOOST_TEST(!desk.concluded());
+  BOOST_TEST(desk.sent() == Numbers{});
+  desk.report({7, 7, 7, 7});
+  BOOST_TEST(desk.sent() == Numbers{8});
+  desk.answer(8);
+  BOOST_REQUIRE(desk.concluded());
+  BOOST_TEST((desk.outcomes[0].status == ReplyStatus::executed));
+  BOOST_TEST(desk.outcomes.size() == 1u);
+  BOOST_TEST(desk.session.outstanding() == 0u);
+}
+
+// The request may have run. Only its caller can find out.
+BOOST_AUTO_TEST_CASE(an_expired_request_is_not_sent_again) {
+  SessionDesk desk;
+  desk.ask();
+  desk.report({0, 0, 0, 0});
+  desk.answer(1, ReplyStatus::expired);
+  BOOST_REQUIRE(desk.concluded());
+  BOOST_TEST((desk.outcomes[0].status == ReplyStatus::expired));
+  desk.sent();
+  desk.ask();
+  BOOST_TEST(desk.sent() == Numbers{});
+  desk.report({4000, 4000, 4000, 4000});
+  BOOST_TEST(desk.sent() == Numbers{4001});
+}
+
+// A primary answers everything but the first request: the client waits, and the group's timers run for that one.
+BOOST_AUTO_TEST_CASE(the_oldest_request_stays_in_the_window) {
+  SessionDesk desk;
+  for (std::uint64_t i = 0; i < 2 * kSessionWindow; ++i) desk.ask(60s);
+  desk.report({0, 0, 0, 0});
+  BOOST_TEST(desk.sent().size() == kSessionWindow);
+  for (std::uint64_t number = 2; number <= kSessionWindow; ++number) desk.answer(number);
+  BOOST_TEST(desk.sent() == Numbers{});
+  desk.answer(1);
+  BOOST_TEST(desk.sent().size() == kSessionWindow);
+  BOOST_TEST(desk.outcomes.size() == kSessionWindow);
+}
+
+BOOST_AUTO_TEST_CASE(what_was_never_sent_is_told_apart) {
+  SessionDesk desk;
+  desk.ask(1s);
+  desk.now += 1s;
+  desk.drive();
+  BOOST_REQUIRE(desk.concluded());
+  BOOST_TEST(!desk.outcomes[0].status.has_value());
+  BOOST_TEST(desk.outcomes[0].number.value == 0u);
+  BOOST_TEST(desk.sent() == Numbers{});
+  BOOST_TEST(desk.session.outstanding() == 0u);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::client_session_test

@@ -1,0 +1,143 @@
+// Reading a read-only copy of a store. LMDB would normally have to write its lock file.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <boost/test/unit_test.hpp>
+#include <fstream>
+
+#include "store/lmdb/store_guard.hpp"
+#include "store/lmdb/sparse_file.hpp"
+#include "store/lmdb/lmdb_disk.hpp"
+#include "tests/support/scratch.hpp"
+
+namespace breakwater::read_only_store_test {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Permissions do not stop root.
+class Nobody {
+ public:
+  Nobody() : was_root_(::geteuid() == 0) { BOOST_REQUIRE(!was_root_ || ::seteuid(65534) == 0); }
+  ~Nobody() { BOOST_TEST((!was_root_ || ::seteuid(0) == 0)); }
+
+ private:
+  const bool was_root_;
+};
+
+void permit(const fs::path& path, bool to_enter) {
+  fs::permissions(path, static_cast<fs::perms>(to_enter ? 0555 : 0444));
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
+  const testing::Scratch scratch;
+  const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
+  for (const char* const file : {"data.mdb", "lock.mdb"}) permit(scratch.path() / file, false);
+  permit(scratch.path(), true);
+  {
+    const Nobody nobody;
+    const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only);
+    BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error().message));
+    BOOST_TEST(((*disk)->get(Table::meta, to_bytes("a")).value() == record.value));
+  }
+  fs::permissions(scratch.path(), fs::perms::owner_all);
+}
+
+// A salvage replaces the data file, and a reader may be at work meanwhile.
+BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
+  for (const int transactions : {1, 2}) {
+    const testing::Scratch home, elsewhere;
+    auto writer = LmdbDisk::open(home.path(), OpenMode::read_write).value();
+    const int reader = ::open((home.path() / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
+    const struct flock shared{F_RDLCK, SEEK_SET, 0, 1, 0};
+    BOOST_REQUIRE(::fcntl(reader, F_OFD_SETLK, &shared) == 0);
+    writer.reset();  // only now: newer LMDB destroys its locks if nobody else has the file open
+    fs::copy_file(home.path() / "data.mdb", elsewhere.path() / "data.mdb");
+    Record record{Table::meta, to_bytes("a"), {}};
+    for (int i = 0; i < transactions; ++i) {
+      record.value = to_bytes(std::to_string(i));
+      BOOST_REQUIRE(LmdbDisk::open(elsewhere.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
+    }
+    fs::rename(elsewhere.path() / "data.mdb", home.path() / "data.mdb");
+    const auto disk = LmdbDisk::open(home.path(), OpenMode::read_write);
+    ::close(reader);
+    BOOST_TEST((disk.value()->get(Table::meta, record.key).value() == record.value));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
+  constexpr std::size_t kWritersMap = std::size_t{2} << 30;
+  const testing::Scratch scratch;
+  const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write, {kWritersMap}).value()->commit({&record, 1}));
+  const auto reader = LmdbDisk::open(scratch.path(), OpenMode::read_only);
+  BOOST_REQUIRE(reader.has_value());
+  const std::string file = fs::canonical(scratch.path() / "data.mdb");
+  std::size_t mapped = 0;
+  std::ifstream maps("/proc/self/maps");  // see proc(5)
+  for (std::string line; std::getline(maps, line);) {
+    if (!line.ends_with(file)) continue;
+    mapped += std::stoull(line.substr(line.find('-') + 1), nullptr, 16) - std::stoull(line, nullptr, 16);
+  }
+  BOOST_TEST((mapped > 0 && mapped < kWritersMap), mapped);
+}
+
+BOOST_AUTO_TEST_CASE(a_scan_requires_rising_keys) {
+  const testing::Scratch scratch;
+  const std::array records{Record{Table::meta, to_bytes("key 1"), Bytes{1}},
+                           Record{Table::meta, to_bytes("key 2"), Bytes{2}}};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit(records).has_value());
+  Bytes file = testing::content_of_file(scratch.path() / "data.mdb");
+  const auto second = std::ranges::search(file, records[1].key);
+  BOOST_REQUIRE(!second.empty());
+  second.back() = '1';
+  testing::write_to_file(scratch.path() / "data.mdb", file);
+  const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only).value();
+  const auto scanned = disk->scan(Table::meta, {}, [](ByteView, ByteView) { return true; });
+  BOOST_TEST((!scanned && scanned.error().message.contains("are out of order")));
+}
+
+// A reader writes only to a lock file that belongs to the store.
+BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
+  const testing::Scratch scratch, elsewhere;
+  const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
+  const fs::path target = elsewhere.path() / "file", lock = scratch.path() / "lock.mdb";
+  std::ofstream(target) << "of another";
+  const auto is_read_and_target_whole = [&] {
+    const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only);
+    BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error().message));
+    BOOST_TEST(((*disk)->get(Table::meta, to_bytes("a")).value() == record.value));
+    std::string content;
+    std::getline(std::ifstream(target), content);
+    return content == "of another";
+  };
+  fs::remove(lock);
+  fs::create_symlink(target, lock);
+  BOOST_TEST(is_read_and_target_whole());
+  fs::remove(lock);
+  fs::create_hard_link(target, lock);
+  BOOST_TEST(is_read_and_target_whole());
+  fs::remove(lock);
+  fs::create_symlink(elsewhere.path() / "none", lock);
+  BOOST_TEST(is_read_and_target_whole());
+  BOOST_TEST(!fs::exists(elsewhere.path() / "none"));
+}
+
+BOOST_AUTO_TEST_CASE(a_file_of_holes_is_no_store) {
+  const testing::Scratch scratch;
+  const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
+  BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
+  const fs::path file = scratch.path() / "data.mdb";
+  BOOST_TEST(!hollow(file));
+  fs::resize_file(file, std::uintmax_t{4} << 30);
+  BOOST_TEST(hollow(file).has_value());
+  BOOST_TEST(!LmdbDisk::open(scratch.path(), OpenMode::read_only));
+  const auto checked = check_apart(scratch.path(), [] { return false; });
+  BOOST_TEST((checked && checked->exists && checked->check.fault));
+}
+
+}  // namespace breakwater::read_only_store_test
