@@ -75,9 +75,9 @@ breakwater_library(node bw_audit bw_events bw_net bw_store bw_replica bw_adversa
 breakwater_library(client bw_net bw_crypto bw_replication)
 breakwater_library(sim bw_replica bw_adversary bw_audit bw_booking bw_pbft bw_raft bw_store)
 breakwater_library(bench bw_sim)
-breakwater_library(harbor bw_audit bw_client bw_node)
-breakwater_library(bench/live bw_bench bw_harbor)
-breakwater_library(feed bw_harbor PkgConfig::SQLITE PkgConfig::PQ)
+breakwater_library(cluster bw_audit bw_client bw_node)
+breakwater_library(bench/live bw_bench bw_cluster)
+breakwater_library(feed bw_cluster PkgConfig::SQLITE PkgConfig::PQ)
 breakwater_library(gateway bw_feed Boost::headers)
 breakwater_library(cli bw_bench_live bw_gateway CLI11::CLI11 nlohmann_json::nlohmann_json)
 

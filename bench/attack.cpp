@@ -49,9 +49,9 @@ const Attack* find_attack(std::string_view name) {
   return found == attacks().end() ? nullptr : &*found;
 }
 
-Rung group_under(const Attack& attack, Rung rung) {
-  if (attack.outstanding != 0) rung.outstanding = std::max(attack.outstanding, rung.bundle);
-  return rung;
+BenchCase group_under(const Attack& attack, BenchCase bench_case) {
+  if (attack.outstanding != 0) bench_case.outstanding = std::max(attack.outstanding, bench_case.bundle);
+  return bench_case;
 }
 
 std::optional<double> ratio_to(double throughput_per_s, const Impact& impact) {
@@ -74,11 +74,11 @@ void judge_service(const AttackResult& r, std::vector<std::string>& broken) {
   const double throughput = is_replaced ? *r.impact.settled_per_s : r.impact.throughput_per_s;
   const Histogram& latency_us = is_replaced ? *r.impact.settled_latency_us : r.impact.latency_us;
   const FaultFree& f = r.fault_free;
-  if (throughput < kLeastThroughputShare * f.throughput_per_s) {
+  if (throughput < kMinThroughputShare * f.throughput_per_s) {
     broken.push_back("others keep " + percent(throughput / f.throughput_per_s) + " of their throughput");
   }
   const std::uint64_t p99_us = latency_us.count() == 0 ? 0 : latency_us.percentile(0.99);
-  if (static_cast<double>(p99_us) > kMostLatencyRatio * static_cast<double>(f.p99_us)) {
+  if (static_cast<double>(p99_us) > kMaxLatencyRatio * static_cast<double>(f.p99_us)) {
     broken.push_back("others wait up to " + p99_ms(p99_us) + " (p99) instead of " + p99_ms(f.p99_us));
   }
 }
@@ -88,7 +88,7 @@ void judge_service(const AttackResult& r, std::vector<std::string>& broken) {
 std::vector<std::string> broken_promises(const AttackResult& r) {
   std::vector<std::string> broken;
   judge_service(r, broken);
-  if (r.memory_growth_bytes > kMostMemoryGrowth) {
+  if (r.memory_growth_bytes > kMaxMemoryGrowth) {
     broken.push_back("a replica grew by " + std::to_string(r.memory_growth_bytes >> 20) + " MiB");
   }
   if (!r.attack.is_replica() && r.last_view > 0) {

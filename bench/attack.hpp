@@ -25,7 +25,7 @@ struct Attack {
   std::string_view options = {};   // the strategy's own options
   std::uint32_t desks = 0;         // how many desks attack, or are favoured by a lying primary
   double delay_share = 0;          // for `slow`: the delay, as a share of the timeout that replaces a primary
-  std::uint32_t outstanding = 0;   // the honest clients' commands in flight; 0: use the rung's number
+  std::uint32_t outstanding = 0;   // the honest clients' commands in flight; 0: use the case's number
 
   bool needs_newcomers = false;  // a new client and a restarted replica must get in during the attack
 
@@ -37,8 +37,8 @@ const std::vector<Attack>& attacks();
 // The attacks whose names match `pattern` (see Choice).
 std::vector<Attack> choose_attacks(const std::string& pattern);
 const Attack* find_attack(std::string_view name);  // null: there is none
-// Returns `rung` with the load that the honest clients apply during the attack.
-Rung group_under(const Attack& attack, Rung rung);
+// Returns `case` with the load that the honest clients apply during the attack.
+BenchCase group_under(const Attack& attack, BenchCase bench_case);
 
 // The group's figures without a fault.
 struct FaultFree {
@@ -77,7 +77,7 @@ struct AttackResult {
 };
 
 struct AttackReport {
-  Rung rung;
+  BenchCase bench_case;
   double open_loop_per_s = 0;  // commands; 0: closed loop
   std::vector<AttackResult> results;
 };
@@ -89,12 +89,12 @@ std::optional<double> ratio_to(double throughput_per_s, const Impact& impact);
 
 // The promises that a group keeps under attack, judged over a whole measurement:
 // - honest clients keep at least half of the fault-free throughput, and wait at most three times as long (p99);
-// - no replica's memory grows by more than kMostMemoryGrowth;
+// - no replica's memory grows by more than kMaxMemoryGrowth;
 // - no client causes a view change;
 // - newcomers get in.
-inline constexpr double kLeastThroughputShare = 0.5;
-inline constexpr double kMostLatencyRatio = 3;
-inline constexpr std::uint64_t kMostMemoryGrowth = 256ull << 20;
+inline constexpr double kMinThroughputShare = 0.5;
+inline constexpr double kMaxLatencyRatio = 3;
+inline constexpr std::uint64_t kMaxMemoryGrowth = 256ull << 20;
 // Describes each broken promise briefly, with its figures. Empty if the group kept all promises.
 std::vector<std::string> broken_promises(const AttackResult& result);
 

@@ -27,13 +27,13 @@ bool fits(std::string_view pattern, std::string_view text) {
   return false;
 }
 
-Rung with(const Rung& rung, auto change) {
-  Rung changed = rung;
+BenchCase with(const BenchCase& bench_case, auto change) {
+  BenchCase changed = bench_case;
   change(changed);
   return changed;
 }
 
-// If the ladder has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
+// If the suite has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
 std::vector<Kind> chosen_kinds(const Choice& choice) {
   if (!choice.protocol && choice.replicas.empty()) return {product().kind};
   std::vector<Kind> chosen;
@@ -51,10 +51,10 @@ std::vector<Kind> chosen_kinds(const Choice& choice) {
   return chosen;
 }
 
-std::vector<Rung> combine(const std::vector<Kind>& kinds, const std::vector<bool>& durable,
-                          const std::vector<std::uint32_t>& bundles, const std::vector<std::uint32_t>& outstanding,
-                          const std::vector<std::uint32_t>& payloads) {
-  std::vector<Rung> all;
+std::vector<BenchCase> combine(const std::vector<Kind>& kinds, const std::vector<bool>& durable,
+                               const std::vector<std::uint32_t>& bundles, const std::vector<std::uint32_t>& outstanding,
+                               const std::vector<std::uint32_t>& payloads) {
+  std::vector<BenchCase> all;
   for (const Kind& kind : kinds) {
     for (const bool d : durable) {
       for (const std::uint32_t bundle : bundles) {
@@ -69,7 +69,7 @@ std::vector<Rung> combine(const std::vector<Kind>& kinds, const std::vector<bool
   return all;
 }
 
-std::vector<Rung> by_hand(const Choice& choice) {
+std::vector<BenchCase> by_hand(const Choice& choice) {
   const auto or_else = [](const std::vector<std::uint32_t>& given, std::uint32_t otherwise) {
     return given.empty() ? std::vector{otherwise} : given;
   };
@@ -78,23 +78,23 @@ std::vector<Rung> by_hand(const Choice& choice) {
   const std::vector<std::uint32_t> loads = choice.outstanding.empty() && !choice.round_trips_ms.empty()
                                                ? kLoadsOverDistance
                                                : or_else(choice.outstanding, product().outstanding);
-  std::vector<Rung> rungs;
+  std::vector<BenchCase> cases;
   for (const std::uint32_t round_trip_ms : or_else(choice.round_trips_ms, 0)) {
-    for (Rung rung : combine(chosen_kinds(choice), {!choice.in_memory}, bundles, loads,
-                             or_else(choice.payloads, product().payload_bytes))) {
-      rung.round_trip_ms = round_trip_ms;
-      rung.loss_ppm = choice.loss_ppm;
-      rungs.push_back(rung);
+    for (BenchCase bench_case : combine(chosen_kinds(choice), {!choice.in_memory}, bundles, loads,
+                                        or_else(choice.payloads, product().payload_bytes))) {
+      bench_case.round_trip_ms = round_trip_ms;
+      bench_case.loss_ppm = choice.loss_ppm;
+      cases.push_back(bench_case);
     }
   }
-  return rungs;
+  return cases;
 }
 
-std::vector<Rung> far_rungs() {
+std::vector<BenchCase> far_cases() {
   constexpr std::uint32_t kUsualRoundTripMs = 40;
-  std::vector<Rung> rungs = combine({kTrusting, product().kind}, {true}, {1}, kLoadsOverDistance, {kPayloads[0]});
-  for (Rung& rung : rungs) rung.round_trip_ms = kUsualRoundTripMs;
-  return rungs;
+  std::vector<BenchCase> cases = combine({kTrusting, product().kind}, {true}, {1}, kLoadsOverDistance, {kPayloads[0]});
+  for (BenchCase& bench_case : cases) bench_case.round_trip_ms = kUsualRoundTripMs;
+  return cases;
 }
 
 }  // namespace
@@ -122,7 +122,7 @@ std::string Kind::title() const {
                             : ", unsigned");
 }
 
-std::string Rung::name(double open_loop_per_s) const {
+std::string BenchCase::name(double open_loop_per_s) const {
   const std::string load =
       open_loop_per_s > 0 ? std::to_string(std::llround(open_loop_per_s)) + "/s" : "o" + std::to_string(outstanding);
   return kind.name() + (durable ? " durable" : " memory") + " b" + std::to_string(bundle) + " " + load + " " +
@@ -132,40 +132,41 @@ std::string Rung::name(double open_loop_per_s) const {
 
 const std::vector<Kind>& kinds() { return kKinds; }
 
-const Rung& product() {
-  static const Rung rung{};
-  return rung;
+const BenchCase& product() {
+  static const BenchCase bench_case{};
+  return bench_case;
 }
 
-std::vector<Rung> default_rungs() {
-  std::vector<Rung> rungs;
+std::vector<BenchCase> default_cases() {
+  std::vector<BenchCase> cases;
   const auto add = [&](const Kind& kind, auto change) {
-    rungs.push_back(with(product(), [&](Rung& r) {
+    cases.push_back(with(product(), [&](BenchCase& r) {
       r.kind = kind;
       change(r);
     }));
   };
-  for (const Kind& kind : kKinds) add(kind, [](Rung&) {});
-  for (const Kind& kind : {kTrusting, product().kind}) add(kind, [](Rung& r) { r.durable = false; });
+  for (const Kind& kind : kKinds) add(kind, [](BenchCase&) {});
+  for (const Kind& kind : {kTrusting, product().kind}) add(kind, [](BenchCase& r) { r.durable = false; });
   for (const Kind& kind : {kTrusting, product().kind}) {
-    for (const std::uint32_t outstanding : {1u, 16u, 64u}) add(kind, [&](Rung& r) { r.outstanding = outstanding; });
+    for (const std::uint32_t outstanding : {1u, 16u, 64u})
+      add(kind, [&](BenchCase& r) { r.outstanding = outstanding; });
   }
   for (const std::uint32_t bundle : {16u, 64u}) {
-    add(product().kind, [&](Rung& r) {
+    add(product().kind, [&](BenchCase& r) {
       r.bundle = bundle;
       r.outstanding = 1600;
     });
   }
-  add(product().kind, [](Rung& r) { r.payload_bytes = 1024; });
-  std::ranges::copy(far_rungs(), std::back_inserter(rungs));
-  return rungs;
+  add(product().kind, [](BenchCase& r) { r.payload_bytes = 1024; });
+  std::ranges::copy(far_cases(), std::back_inserter(cases));
+  return cases;
 }
 
-std::vector<Rung> all_rungs() {
+std::vector<BenchCase> all_cases() {
   const auto list = [](const auto& figures) { return std::vector(std::begin(figures), std::end(figures)); };
-  std::vector<Rung> rungs = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
-  std::ranges::copy(far_rungs(), std::back_inserter(rungs));
-  return rungs;
+  std::vector<BenchCase> cases = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
+  std::ranges::copy(far_cases(), std::back_inserter(cases));
+  return cases;
 }
 
 bool is_part_of(std::string_view pattern, std::string_view name) {
@@ -177,12 +178,12 @@ bool Choice::is_by_hand() const {
          !round_trips_ms.empty() || loss_ppm > 0;
 }
 
-std::vector<Rung> choose(const Choice& choice) {
-  std::vector<Rung> rungs = choice.is_by_hand()                      ? by_hand(choice)
-                            : choice.full || !choice.pattern.empty() ? all_rungs()
-                                                                     : default_rungs();
-  std::erase_if(rungs, [&](const Rung& rung) { return !is_part_of(choice.pattern, rung.name()); });
-  return rungs;
+std::vector<BenchCase> choose(const Choice& choice) {
+  std::vector<BenchCase> cases = choice.is_by_hand()                      ? by_hand(choice)
+                                 : choice.full || !choice.pattern.empty() ? all_cases()
+                                                                          : default_cases();
+  std::erase_if(cases, [&](const BenchCase& bench_case) { return !is_part_of(choice.pattern, bench_case.name()); });
+  return cases;
 }
 
 }  // namespace breakwater::bench

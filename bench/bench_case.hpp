@@ -1,4 +1,4 @@
-// The rungs of the cost ladder: the configurations that are measured and compared.
+// The cases of the cost suite: the configurations that are measured and compared.
 #pragma once
 
 #include <optional>
@@ -28,7 +28,7 @@ struct Kind {
   std::string title() const;
 };
 
-struct Rung {
+struct BenchCase {
   Kind kind;
   bool durable = true;
   std::uint32_t bundle = 1;          // commands in a request
@@ -37,7 +37,7 @@ struct Rung {
   std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
   std::uint32_t loss_ppm = 0;        // of the messages on every link
 
-  bool operator==(const Rung&) const = default;
+  bool operator==(const BenchCase&) const = default;
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
   std::uint32_t requests_in_flight() const { return outstanding / bundle; }
   // The name that --only matches, such as "pbft-4 durable b1 o256 16B". For an open loop, the commands per second
@@ -52,17 +52,17 @@ inline constexpr std::uint32_t kOutstanding[] = {1, 16, 64, 256, 1600};
 // The kinds run from no safeguards to the product, and then to the product in larger groups. Neighbours differ in one
 // thing, so comparing them shows its cost.
 const std::vector<Kind>& kinds();
-const Rung& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
+const BenchCase& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
 
-// These rungs take a few minutes, and cover each step of the ladder.
-std::vector<Rung> default_rungs();
-// Every combination, except those with fewer outstanding commands than one bundle holds. Then the rungs over 40 ms.
-std::vector<Rung> all_rungs();
+// These cases take a few minutes, and cover each step of the suite.
+std::vector<BenchCase> default_cases();
+// Every combination, except those with fewer outstanding commands than one bundle holds. Then the cases over 40 ms.
+std::vector<BenchCase> all_cases();
 
 // Whether `pattern` matches a part of `name`. A * matches any text. An empty pattern matches every name.
 bool is_part_of(std::string_view pattern, std::string_view name);
 
-// The user's choice of rungs.
+// The user's choice of cases.
 struct Choice {
   bool full = false;
   std::optional<Protocol> protocol;                           // every kind of this protocol
@@ -71,12 +71,12 @@ struct Choice {
   std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
   std::uint32_t loss_ppm = 0;
   bool in_memory = false;  // instead of durable
-  std::string pattern;     // a part of a rung's name, in which * stands for anything; empty: all
+  std::string pattern;     // a part of a case's name, in which * stands for anything; empty: all
 
   bool is_by_hand() const;
 };
 // If the user chose kinds or parameters, combines each kind (by default the product) with each parameter value.
-// Otherwise takes the default rungs, or all rungs if a pattern or `full` is set. Returns those that match the pattern.
-std::vector<Rung> choose(const Choice& choice);
+// Otherwise takes the default cases, or all cases if a pattern or `full` is set. Returns those that match the pattern.
+std::vector<BenchCase> choose(const Choice& choice);
 
 }  // namespace breakwater::bench

@@ -8,10 +8,10 @@
 #include <thread>
 
 #include "bench/window.hpp"
+#include "core/assert.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
-#include "core/assert.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
 
@@ -25,7 +25,7 @@ constexpr auto kSignatureTime = std::chrono::milliseconds(250);
 constexpr auto kHashTime = std::chrono::milliseconds(50);
 constexpr auto kCommitTime = std::chrono::milliseconds(600);
 constexpr std::size_t kRecordBytes = 256;  // a vote and its related data
-constexpr std::size_t kLeastCommits = 8;
+constexpr std::size_t kMinCommits = 8;
 
 double us_since(Clock::time_point from) {
   return std::chrono::duration<double, std::micro>(Clock::now() - from).count();
@@ -127,7 +127,7 @@ std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem
   CommitTimes times;
   const double cpu_before = thread_cpu_us();
   const auto from = Clock::now();
-  while (Clock::now() - from < kCommitTime || times.us.size() < kLeastCommits) {
+  while (Clock::now() - from < kCommitTime || times.us.size() < kMinCommits) {
     const Record record{Table::journal, Writer().ordered_u64(times.us.size()).take(), Bytes(kRecordBytes, 0x5a)};
     const auto begun = Clock::now();
     if (auto done = store->commit({&record, 1}); !done) return std::unexpected(done.error().message);

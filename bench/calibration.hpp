@@ -1,4 +1,4 @@
-// The cost of the basic operations on this machine, measured in the same run as the rungs.
+// The cost of the basic operations on this machine, measured in the same run as the cases.
 #pragma once
 
 #include <expected>

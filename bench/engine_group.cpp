@@ -4,8 +4,8 @@
 #include <chrono>
 
 #include "booking/commands.hpp"
-#include "crypto/batch.hpp"
 #include "core/assert.hpp"
+#include "crypto/batch.hpp"
 #include "faults/sim/cluster/rosters.hpp"
 
 namespace breakwater::bench {
@@ -13,7 +13,7 @@ namespace breakwater::bench {
 namespace {
 
 constexpr std::uint32_t kDesks = 1024;
-constexpr int kMostTicks = 1000;
+constexpr int kMaxTicks = 1000;
 
 class Stopwatch {
  public:
@@ -45,7 +45,7 @@ sim::ClusterOptions options_of(sim::Engines engine, std::uint32_t replicas) {
 
 struct EngineGroup::Member {
   ReplicaId id;
-  std::unique_ptr<sim::StandInSigner> signer;
+  std::unique_ptr<sim::FakeSigner> signer;
   std::unique_ptr<EngineFactory> factory;
   std::unique_ptr<GateAuthenticator> gate;
   std::unique_ptr<Engine> engine;
@@ -60,7 +60,7 @@ EngineGroup::EngineGroup(sim::Engines engine, std::uint32_t replicas)
   for (std::uint32_t id = 0; id < replicas; ++id) {
     auto member = std::make_unique<Member>();
     member->id = ReplicaId(id);
-    member->signer = std::make_unique<sim::StandInSigner>(crypto_, Signatory{SignerRole::replica, id});
+    member->signer = std::make_unique<sim::FakeSigner>(crypto_, Signatory{SignerRole::replica, id});
     member->factory = protocol_->factory(member->id, *member->signer);
     member->gate = protocol_->authenticator(member->id, crypto_);
     auto created = member->factory->create({});
@@ -73,7 +73,7 @@ EngineGroup::EngineGroup(sim::Engines engine, std::uint32_t replicas)
     const std::string role = members_[0]->engine->status().role;
     return role == "leader" || role == "primary";
   };
-  for (int ticks = 0; ticks < kMostTicks && !leads(); ++ticks) {
+  for (int ticks = 0; ticks < kMaxTicks && !leads(); ++ticks) {
     members_[0]->engine->tick(AgreedTime(now_us_));
     run();
   }
@@ -111,7 +111,7 @@ void EngineGroup::order(const std::vector<RequestPtr>& requests) {
   const auto done = [&] {
     return std::ranges::all_of(members_, [&](const auto& member) { return member->requests >= wanted; });
   };
-  for (int ticks = 0; ticks < kMostTicks; ++ticks) {
+  for (int ticks = 0; ticks < kMaxTicks; ++ticks) {
     run();
     if (done()) return;
     now_us_ += 1000;

@@ -32,7 +32,7 @@ class EngineGroup {
 
   sim::ClusterOptions options_;
   Digest cluster_;
-  sim::StandInCrypto crypto_;
+  sim::FakeCrypto crypto_;
   std::unique_ptr<sim::Protocol> protocol_;
   std::vector<std::unique_ptr<Member>> members_;
   struct Letter {

@@ -60,15 +60,15 @@ Chain chain_of_a_request(const Kind& kind) {
   return chain;
 }
 
-Floor floor_of(const Rung& rung, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
+Floor floor_of(const BenchCase& bench_case, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores) {
-  const SignatureCounts slot = signatures_per_slot(rung.kind, requests_per_slot, checkpoint_interval);
-  const Chain chain = chain_of_a_request(rung.kind);
+  const SignatureCounts slot = signatures_per_slot(bench_case.kind, requests_per_slot, checkpoint_interval);
+  const Chain chain = chain_of_a_request(bench_case.kind);
   Floor floor;
-  floor.cpu_us_per_command = slot.cost_us(unit) / (requests_per_slot * rung.bundle);
+  floor.cpu_us_per_command = slot.cost_us(unit) / (requests_per_slot * bench_case.bundle);
   if (floor.cpu_us_per_command > 0) floor.throughput_per_s = cores * 1e6 / floor.cpu_us_per_command;
-  floor.latency_us = chain.signatures.cost_us(unit) + (rung.durable ? chain.commits * unit.commit_us : 0) +
-                     chain.round_trips * 1000 * rung.round_trip_ms;
+  floor.latency_us = chain.signatures.cost_us(unit) + (bench_case.durable ? chain.commits * unit.commit_us : 0) +
+                     chain.round_trips * 1000 * bench_case.round_trip_ms;
   return floor;
 }
 

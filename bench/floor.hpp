@@ -1,4 +1,4 @@
-// A rung's floor is its lowest possible cost: the signatures and synced transactions that its protocol requires.
+// A case's floor is its lowest possible cost: the signatures and synced transactions that its protocol requires.
 // docs/performance.md explains the counts.
 #pragma once
 
@@ -35,8 +35,8 @@ struct Floor {
   std::optional<double> throughput_per_s;  // the limit that signatures set on all cores; empty if nothing is signed
   double latency_us = 0;
 };
-// `requests_per_slot` is the observed value. Transactions cost nothing if the rung runs in memory.
-Floor floor_of(const Rung& rung, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
+// `requests_per_slot` is the observed value. Transactions cost nothing if the case runs in memory.
+Floor floor_of(const BenchCase& bench_case, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores);
 
 }  // namespace breakwater::bench

@@ -11,20 +11,22 @@ namespace {
 // Counts the digests for one command, and the bytes hashed. They cover the request's body (at the client and each
 // replica), the batch (at each replica), its two sealed records (in each store), the results and their tree, and
 // `remembered` entries in the cache of verified or signed statements.
-double hash_us_per_command(const Rung& rung, double requests_per_slot, double remembered, const Calibration& c) {
+double hash_us_per_command(const BenchCase& bench_case, double requests_per_slot, double remembered,
+                           const Calibration& c) {
   constexpr double kResultBytes = 100, kNodeBytes = 64;
-  const double header = 4 + 8 + (rung.kind.signed_requests ? Signature::kSize : 0) + 4;
-  const double n = rung.kind.replicas;
-  const double body = 4 + rung.bundle * (4.0 + rung.payload_bytes);
+  const double header = 4 + 8 + (bench_case.kind.signed_requests ? Signature::kSize : 0) + 4;
+  const double n = bench_case.kind.replicas;
+  const double body = 4 + bench_case.bundle * (4.0 + bench_case.payload_bytes);
   const double in_batch = header + body;
   const double per_request_digests = (n + 1) + n * 2 /* result and node */ + n * 3 / requests_per_slot;
-  const double per_request_bytes = (n + 1) * body + n * 3 * in_batch + n * (rung.bundle * kResultBytes + kNodeBytes);
-  const double digests = per_request_digests / rung.bundle + remembered;
-  const double bytes = per_request_bytes / rung.bundle + remembered * kSignedStatementBytes;
+  const double per_request_bytes =
+      (n + 1) * body + n * 3 * in_batch + n * (bench_case.bundle * kResultBytes + kNodeBytes);
+  const double digests = per_request_digests / bench_case.bundle + remembered;
+  const double bytes = per_request_bytes / bench_case.bundle + remembered * kSignedStatementBytes;
   return digests * c.hash_us + bytes / 1024 * c.hash_kib_us;
 }
 
-CpuParts parts_of(const Rung& rung, const std::vector<const Window*>& windows, const Calibration& c) {
+CpuParts parts_of(const BenchCase& bench_case, const std::vector<const Window*>& windows, const Calibration& c) {
   Window sum;
   double executed = 0;
   for (const Window* w : windows) {
@@ -38,18 +40,18 @@ CpuParts parts_of(const Rung& rung, const std::vector<const Window*>& windows, c
     sum.transactions += w->transactions;
     sum.slots += w->slots;
     sum.requests += w->requests;
-    executed += static_cast<double>(w->requests) * rung.bundle;  // the reports lag behind what the clients count
+    executed += static_cast<double>(w->requests) * bench_case.bundle;  // the reports lag behind what the clients count
   }
   if (sum.commands == 0 || executed == 0) return {};
   const double commands = static_cast<double>(sum.commands);
   const double verifications = static_cast<double>(sum.verifications) / executed;
   const double signatures = static_cast<double>(sum.signatures) / executed;
-  const double client_sign = rung.kind.signed_requests ? c.sign_busy_us / rung.bundle : 0;
+  const double client_sign = bench_case.kind.signed_requests ? c.sign_busy_us / bench_case.bundle : 0;
   CpuParts parts;
   parts.verify = verifications * c.verify_busy_us;
   parts.sign = signatures * c.sign_busy_us + client_sign;
-  parts.hash = hash_us_per_command(rung, sum.requests_per_slot(), verifications + signatures, c);
-  parts.store = rung.durable ? static_cast<double>(sum.transactions) / executed * c.commit_cpu_us : 0;
+  parts.hash = hash_us_per_command(bench_case, sum.requests_per_slot(), verifications + signatures, c);
+  parts.store = bench_case.durable ? static_cast<double>(sum.transactions) / executed * c.commit_cpu_us : 0;
   parts.network = (sum.replica_io_cpu_us + sum.client_io_cpu_us) / commands;
   parts.client = (sum.client_cpu_us - sum.client_io_cpu_us) / commands - client_sign;
   parts.rest = (sum.replica_cpu_us + sum.client_cpu_us) / commands - parts.sum();
@@ -74,12 +76,12 @@ std::optional<std::string> Measurement::invalid_reason() const {
   return std::ranges::max_element(reasons, {}, [](const auto& reason) { return reason.second; })->first;
 }
 
-std::optional<double> RungResult::share_of_floor() const {
+std::optional<double> CaseResult::share_of_floor() const {
   if (!floor.throughput_per_s || *floor.throughput_per_s <= 0) return std::nullopt;
   return throughput_per_s.median / *floor.throughput_per_s;
 }
 
-double RungResult::verifications_per_request() const {
+double CaseResult::verifications_per_request() const {
   std::uint64_t verifications = 0, requests = 0;
   for (const JudgedWindow& w : windows) {
     verifications += w.window.verifications;
@@ -88,10 +90,10 @@ double RungResult::verifications_per_request() const {
   return requests == 0 ? 0 : static_cast<double>(verifications) / static_cast<double>(requests);
 }
 
-RungResult summarize(Measurement measurement, const Calibration& calibration) {
-  RungResult result;
+CaseResult summarize(Measurement measurement, const Calibration& calibration) {
+  CaseResult result;
   static_cast<Measurement&>(result) = std::move(measurement);
-  const Rung& rung = result.rung;
+  const BenchCase& bench_case = result.bench_case;
   std::vector<const Window*> counted;
   for (const JudgedWindow& w : result.windows) {
     if (!w.invalid || result.valid_windows() == 0) counted.push_back(&w.window);
@@ -114,15 +116,16 @@ RungResult summarize(Measurement measurement, const Calibration& calibration) {
   });
   result.requests_per_slot = over([](const Window& w) { return w.requests_per_slot(); });
   result.bytes_per_command = over([&](const Window& w) {
-    return w.requests == 0 ? 0 : static_cast<double>(w.bytes_sent) / static_cast<double>(w.requests * rung.bundle);
+    return w.requests == 0 ? 0
+                           : static_cast<double>(w.bytes_sent) / static_cast<double>(w.requests * bench_case.bundle);
   });
   result.idle_share = over([](const Window& w) { return w.idle_share; }).median;
   result.stolen_share = over([](const Window& w) { return w.stolen_share; }).median;
   result.others_share = over([](const Window& w) { return w.others_share; }).median;
   if (result.requests_per_slot.median <= 0) return result;
-  result.cpu = parts_of(rung, counted, calibration);
-  result.floor = floor_of(rung, result.requests_per_slot.median, result.checkpoint_interval,
-                          calibration.unit_costs(rung.kind.replicas), calibration.cores);
+  result.cpu = parts_of(bench_case, counted, calibration);
+  result.floor = floor_of(bench_case, result.requests_per_slot.median, result.checkpoint_interval,
+                          calibration.unit_costs(bench_case.kind.replicas), calibration.cores);
   return result;
 }
 

@@ -1,4 +1,4 @@
-// The result of a rung: the medians of its windows, and its floors.
+// The result of a case: the medians of its windows, and its floors.
 #pragma once
 
 #include "bench/calibration.hpp"
@@ -24,21 +24,21 @@ struct JudgedWindow {
   std::optional<std::string> invalid;  // why the window is invalid
 };
 
-// The observations of one rung.
+// The observations of one case.
 struct Measurement {
-  Rung rung;
+  BenchCase bench_case;
   std::vector<JudgedWindow> windows;
   std::optional<std::string> failure;  // why the measurement failed or ended early
   double open_loop_per_s = 0;          // commands; 0: closed loop
   double checkpoint_interval = 128;    // of its group, in slots
 
-  std::string name() const { return rung.name(open_loop_per_s); }
+  std::string name() const { return bench_case.name(open_loop_per_s); }
   std::size_t valid_windows() const;
-  // A rung is valid if most of its windows are. For an invalid rung, returns the most common reason in one line.
+  // A case is valid if most of its windows are. For an invalid case, returns the most common reason in one line.
   std::optional<std::string> invalid_reason() const;
 };
 
-struct RungResult : Measurement {
+struct CaseResult : Measurement {
   // Computed from the valid windows, or from all windows if none is valid.
   Spread throughput_per_s, p50_us, p95_us, p99_us, max_us, cpu_us_per_command, requests_per_slot;
   Spread bytes_per_command;                                   // sent by the replicas, to each other and to clients
@@ -49,9 +49,9 @@ struct RungResult : Measurement {
   // The throughput as a share of the limit that signatures set. Returns nothing if there is no such limit.
   std::optional<double> share_of_floor() const;
   double verifications_per_request() const;  // of all replicas, votes included
-  double p50_in_round_trips() const { return p50_us.median / 1000 / rung.round_trip_ms; }  // not for loopback
+  double p50_in_round_trips() const { return p50_us.median / 1000 / bench_case.round_trip_ms; }  // not for loopback
 };
 
-RungResult summarize(Measurement measurement, const Calibration& calibration);
+CaseResult summarize(Measurement measurement, const Calibration& calibration);
 
 }  // namespace breakwater::bench

@@ -17,7 +17,7 @@ constexpr Kind kPbft{Protocol::pbft, 4, true, true};
 constexpr Kind kPbftOfSeven{Protocol::pbft, 7, true, true};
 constexpr Kind kPbftOfTen{Protocol::pbft, 10, true, true};
 
-// A step between two rungs that differ only in their kind.
+// A step between two cases that differ only in their kind.
 struct KindStep {
   const char* what;
   Kind from, to;
@@ -32,32 +32,32 @@ constexpr KindStep kKindSteps[] = {
     {"a third liar: 10 replicas", kPbftOfSeven, kPbftOfTen},
 };
 
-const RungResult* find(const std::vector<RungResult>& results, const Rung& rung) {
-  const auto found = std::ranges::find(results, rung, &RungResult::rung);
+const CaseResult* find(const std::vector<CaseResult>& results, const BenchCase& bench_case) {
+  const auto found = std::ranges::find(results, bench_case, &CaseResult::bench_case);
   return found == results.end() || found->throughput_per_s.median <= 0 ? nullptr : &*found;
 }
 
-// A step that changes one parameter of a rung. The function returns nothing if the step does not apply.
-struct RungStep {
+// A step that changes one parameter of a case. The function returns nothing if the step does not apply.
+struct CaseStep {
   const char* what;
-  std::optional<Rung> (*from)(const Rung& to);
+  std::optional<BenchCase> (*from)(const BenchCase& to);
 };
-constexpr RungStep kRungSteps[] = {
+constexpr CaseStep kCaseSteps[] = {
     {"a synced transaction before each vote",
-     [](const Rung& to) -> std::optional<Rung> {
-       Rung from = to;
+     [](const BenchCase& to) -> std::optional<BenchCase> {
+       BenchCase from = to;
        from.durable = false;
        return to.durable ? std::optional(from) : std::nullopt;
      }},
     {"a payload of 1 KiB",
-     [](const Rung& to) -> std::optional<Rung> {
-       Rung from = to;
+     [](const BenchCase& to) -> std::optional<BenchCase> {
+       BenchCase from = to;
        from.payload_bytes = kPayloads[0];
        return to.payload_bytes == kPayloads[1] ? std::optional(from) : std::nullopt;
      }},
     {"64 commands in a request instead of 16",
-     [](const Rung& to) -> std::optional<Rung> {
-       Rung from = to;
+     [](const BenchCase& to) -> std::optional<BenchCase> {
+       BenchCase from = to;
        from.bundle = kBundles[1];
        return to.bundle == kBundles[2] ? std::optional(from) : std::nullopt;
      }},
@@ -65,27 +65,27 @@ constexpr RungStep kRungSteps[] = {
 
 }  // namespace
 
-std::vector<Step> steps_of(const std::vector<RungResult>& results) {
+std::vector<Step> steps_of(const std::vector<CaseResult>& results) {
   std::vector<Step> steps;
-  const auto add = [&](const char* what, const Rung& from, const RungResult& to) {
-    if (const RungResult* before = find(results, from)) steps.push_back({what, before, &to});
+  const auto add = [&](const char* what, const BenchCase& from, const CaseResult& to) {
+    if (const CaseResult* before = find(results, from)) steps.push_back({what, before, &to});
   };
   for (const KindStep& step : kKindSteps) {
-    for (const RungResult& to : results) {
-      if (to.rung.kind != step.to || find(results, to.rung) == nullptr) continue;
-      Rung from = to.rung;
+    for (const CaseResult& to : results) {
+      if (to.bench_case.kind != step.to || find(results, to.bench_case) == nullptr) continue;
+      BenchCase from = to.bench_case;
       from.kind = step.from;
       add(step.what, from, to);
     }
   }
-  for (const RungStep& step : kRungSteps) {
-    for (const RungResult& to : results) {
-      if (find(results, to.rung) == nullptr) continue;
-      if (const auto from = step.from(to.rung)) add(step.what, *from, to);
+  for (const CaseStep& step : kCaseSteps) {
+    for (const CaseResult& to : results) {
+      if (find(results, to.bench_case) == nullptr) continue;
+      if (const auto from = step.from(to.bench_case)) add(step.what, *from, to);
     }
   }
   const auto is_of_the_product = [](const Step& step) {
-    Rung plain = step.to->rung;
+    BenchCase plain = step.to->bench_case;
     plain.kind = product().kind;
     return plain == product();
   };

@@ -1,4 +1,4 @@
-// What each step of the ladder costs: two rungs that differ in one thing.
+// What each step of the suite costs: two cases that differ in one thing.
 #pragma once
 
 #include "bench/result.hpp"
@@ -7,8 +7,8 @@ namespace breakwater::bench {
 
 struct Step {
   std::string what;  // "a signature on every vote"
-  const RungResult* from = nullptr;
-  const RungResult* to = nullptr;
+  const CaseResult* from = nullptr;
+  const CaseResult* to = nullptr;
 
   // Below 1: the step makes the group slower.
   double throughput_ratio() const { return to->throughput_per_s.median / from->throughput_per_s.median; }
@@ -16,8 +16,8 @@ struct Step {
   double added_p50_us() const { return to->p50_us.median - from->p50_us.median; }
 };
 
-// Returns all steps between measured rungs, in ladder order. Steps with the product's parameters come first. `results`
+// Returns all steps between measured cases, in suite order. Steps with the product's parameters come first. `results`
 // must outlive the steps.
-std::vector<Step> steps_of(const std::vector<RungResult>& results);
+std::vector<Step> steps_of(const std::vector<CaseResult>& results);
 
 }  // namespace breakwater::bench

@@ -13,7 +13,7 @@ namespace breakwater::bench {
 struct Window {
   double seconds = 0;
   std::uint64_t commands = 0;    // answered
-  std::uint64_t refused = 0;     // answered with a refusal that the rung does not expect
+  std::uint64_t refused = 0;     // answered with a refusal that the case does not expect
   std::uint64_t unanswered = 0;  // given up
   Histogram latency_us;          // a request's latency counts once per command
 

@@ -9,11 +9,11 @@ namespace {
 
 constexpr std::uint32_t kShortestNames = 2;                         // voyage and class, a letter each
 constexpr std::uint32_t kLongestName = booking::kMaxNameBytes - 6;  // of a class; a suite's name appends a number
-constexpr std::uint32_t kMostBooked = 14 + kLongestName;            // mean of reserve and cancel with the longest names
+constexpr std::uint32_t kMaxBooked = 14 + kLongestName;             // mean of reserve and cancel with the longest names
 
 // A reserve by class has 19 bytes and its two names, a cancel 9.
 std::uint32_t name_bytes(std::uint32_t payload_bytes) {
-  return payload_bytes > kMostBooked ? kShortestNames : 2 * (payload_bytes - 14);
+  return payload_bytes > kMaxBooked ? kShortestNames : 2 * (payload_bytes - 14);
 }
 
 std::string name_of(char letter, std::size_t bytes) { return std::string(bytes, letter); }
@@ -38,8 +38,8 @@ Workload::Workload(std::uint32_t payload_bytes, booking::BookingNumber first_boo
     : voyage_(name_of('V', (name_bytes(payload_bytes) + 1) / 2)),
       suite_class_(name_of('C', name_bytes(payload_bytes) / 2)),
       next_booking_(first_booking) {
-  BW_ASSERT(payload_bytes >= kLeastPayload && payload_bytes <= kMostPayload);
-  if (payload_bytes > kMostBooked) large_ = open_of(voyage_, suite_class_, payload_bytes);
+  BW_ASSERT(payload_bytes >= kMinPayload && payload_bytes <= kMaxPayload);
+  if (payload_bytes > kMaxBooked) large_ = open_of(voyage_, suite_class_, payload_bytes);
 }
 
 booking::Open Workload::preparation() const {

@@ -15,7 +15,7 @@ namespace breakwater::bench {
 // One thread.
 class Workload {
  public:
-  static constexpr std::uint32_t kLeastPayload = 15, kMostPayload = 3000;
+  static constexpr std::uint32_t kMinPayload = 15, kMaxPayload = 3000;
 
   // The caller guarantees a payload within these limits. Bookings are numbered from `first_booking` on.
   Workload(std::uint32_t payload_bytes, booking::BookingNumber first_booking);

@@ -29,9 +29,9 @@ constexpr bool kBarsOthers = C::kKind.effect == Effect::bars_others;
 
 static_assert(kMaxSuitesPerVoyage * kWorkPerSuiteListed <= kMaxExtraWork, "any voyage can be shown");
 static_assert(kMaxSuitesPerClass * kWorkPerSuiteOpened <= kMaxExtraWork, "any class can be opened");
-constexpr std::size_t kLineBytes = 2 * (4 + kMaxNameBytes) + 1 + 1 + 8;         // of an encoded SuiteView
-constexpr std::size_t kMostOtherBytes = 64 + kMaxPartySize * (kLineBytes + 9);  // of a party, the longest of the others
-static_assert(kMaxExtraWork / kWorkPerSuiteListed * kLineBytes + kMaxCommandsPerRequest * kMostOtherBytes <=
+constexpr std::size_t kLineBytes = 2 * (4 + kMaxNameBytes) + 1 + 1 + 8;        // of an encoded SuiteView
+constexpr std::size_t kMaxOtherBytes = 64 + kMaxPartySize * (kLineBytes + 9);  // of a party, the longest of the others
+static_assert(kMaxExtraWork / kWorkPerSuiteListed * kLineBytes + kMaxCommandsPerRequest * kMaxOtherBytes <=
                   kMaxCachedBytesPerClient,
               "the answer to one request fits in a session and in a frame");
 
@@ -401,14 +401,14 @@ void BookingMachine::sweep_noted() {
   });
 }
 
-std::optional<BookingMachine::Glance> BookingMachine::glance_at(std::string_view name, std::size_t most,
+std::optional<BookingMachine::Glance> BookingMachine::glance_at(std::string_view name, std::size_t limit,
                                                                 AgreedTime now) const {
   if (inventory_.latest() == nullptr) return std::nullopt;
   const Voyage& voyage = inventory_.find(name) ? *inventory_.find_voyage(name) : *inventory_.latest();
   Glance glance{{voyage.name(), {}}, voyage.size()};
   for (const auto& [class_name, position] : voyage.classes()) {
     for (const SuiteIndex index : voyage.suite_class(position).suites) {
-      if (glance.first.suites.size() == most) return glance;
+      if (glance.first.suites.size() == limit) return glance;
       glance.first.suites.push_back(line_of(voyage, voyage.suite(index), now));
     }
   }

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "booking/bucket_quota.hpp"
 #include "booking/commands.hpp"
 #include "booking/control_plane.hpp"
 #include "booking/event.hpp"
 #include "booking/inventory.hpp"
 #include "booking/names.hpp"
-#include "booking/bucket_quota.hpp"
 #include "core/hash_map.hpp"
 #include "core/state_machine.hpp"
 
@@ -24,7 +24,7 @@ namespace breakwater::booking {
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
 // The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
-// - Booking numbers are harbor-wide; a booking holds at most one suite. After `cancel`, or after its hold expired, a
+// - Booking numbers are cluster-wide; a booking holds at most one suite. After `cancel`, or after its hold expired, a
 //   number may reserve or hold again.
 // - Only operators may `open`. Only operators and coordinators may send commands that can block other writers.
 // - A booking belongs to the client that made it. Only that client or an operator may confirm or cancel it.
@@ -85,7 +85,7 @@ class BookingMachine final : public StateMachine {
     VoyageView first;
     std::size_t suites;
   };
-  std::optional<Glance> glance_at(std::string_view name, std::size_t most, AgreedTime now) const;
+  std::optional<Glance> glance_at(std::string_view name, std::size_t limit, AgreedTime now) const;
 
  private:
   enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
@@ -174,11 +174,11 @@ class BookingMachine final : public StateMachine {
 
   std::uint64_t secret_;
   Inventory inventory_;
-  LookUp<BookingNumber, Booking, SecretHash> bookings_;
+  HashMap<BookingNumber, Booking, SecretHash> bookings_;
   ByExpiry holds_;                              // current holds
   std::map<ClientId, std::uint64_t> holds_of_;  // the number of current holds per owner; never zero
   ByExpiry expired_;                            // at most kExpiredHoldsKept
-  Spread spread_;
+  BucketQuota spread_;
   ControlPlane control_;
   // These track changes since the last take_changed(): a list that includes every booking with a Change (and may
   // include others and duplicates), the number of such bookings, and the bookings that existed then but are now gone.

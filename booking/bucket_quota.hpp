@@ -4,8 +4,8 @@
 #include <array>
 #include <map>
 
-#include "crypto/merkle.hpp"
 #include "core/ids.hpp"
+#include "crypto/merkle.hpp"
 
 namespace breakwater::booking {
 
@@ -13,14 +13,14 @@ namespace breakwater::booking {
 // sent as a whole, so a huge bucket would stop state transfer. Therefore a client may have 64 bookings in one bucket,
 // plus twice its average. Ordinary numbers reach that limit with a probability below 10^-20, and no client can use up
 // the room of another. The counts are derived from the bookings, and need no leaves. One thread.
-class Spread {
+class BucketQuota {
  public:
-  static constexpr std::uint64_t kLeastRoom = 64;
+  static constexpr std::uint64_t kMinRoom = 64;
 
   bool has_room(ClientId owner, std::uint16_t bucket) const {
     const auto found = owned_.find(owner);
     if (found == owned_.end()) return true;
-    return found->second.in_bucket[bucket] < kLeastRoom + 2 * found->second.all / StateTree::kBuckets;
+    return found->second.in_bucket[bucket] < kMinRoom + 2 * found->second.all / StateTree::kBuckets;
   }
   void add(ClientId owner, std::uint16_t bucket) {
     Owned& owned = owned_[owner];

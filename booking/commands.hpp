@@ -24,7 +24,7 @@ struct Fence {
 };
 struct Guard {
   std::optional<Fence> fence;  // the writer holds the lease of this job
-  std::optional<Epoch> epoch;  // this is the harbor's epoch
+  std::optional<Epoch> epoch;  // this is the cluster's epoch
   bool operator==(const Guard&) const = default;
 };
 

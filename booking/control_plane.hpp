@@ -1,4 +1,4 @@
-// Who may write: leases of jobs with fencing tokens, owners of shards, and the harbor's epoch.
+// Who may write: leases of jobs with fencing tokens, owners of shards, and the cluster's epoch.
 #pragma once
 
 #include <functional>

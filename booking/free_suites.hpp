@@ -11,7 +11,7 @@ namespace breakwater::booking {
 
 // A set of small numbers that finds its lowest member quickly. It has one bit per number, and a second level with one
 // bit per nonzero word. For 10,000 places, the search covers only three words of that level. One thread.
-class FreePlaces {
+class FreeSuites {
  public:
   bool empty() const { return first_word(filled_) == filled_.size(); }
   std::size_t size() const {

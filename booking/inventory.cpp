@@ -75,7 +75,7 @@ void Voyage::set_closed(SuiteIndex index, bool is_closed) {
 
 void Voyage::note_whether_free(const Suite& suite) {
   if (suite.suite_class == Suite::kNoClass) return;
-  FreePlaces& free = classes_[suite.suite_class].free;
+  FreeSuites& free = classes_[suite.suite_class].free;
   if (suite.booking || suite.is_closed) free.erase(suite.place);
   else free.insert(suite.place);
 }

@@ -36,7 +36,7 @@ struct Waiter {
 struct SuiteClass {
   std::string name;
   std::vector<SuiteIndex> suites;  // in natural order of their names; empty if only its waitlist is loaded so far
-  FreePlaces free;                 // positions in `suites` that are neither taken nor closed
+  FreeSuites free;                 // positions in `suites` that are neither taken nor closed
   std::vector<Waiter> waitlist;    // by ticket; empty while a suite is free
 };
 
@@ -80,7 +80,7 @@ class Voyage {
   std::string name_;
   std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::vector<SuiteClass> classes_;
-  LookUpByText<SuiteIndex> suite_at_;
+  TextHashMap<SuiteIndex> suite_at_;
   std::vector<Suite> suites_;
   std::size_t size_ = 0, waiting_ = 0;
 };

@@ -8,7 +8,7 @@ namespace breakwater::booking {
 
 using BookingNumber = std::uint64_t;
 using Token = std::uint64_t;  // a job's fencing token: 1, 2, ... in the order of its leases; 0 is never granted
-using Epoch = std::uint64_t;  // of the harbor, or of one shard; each begins at 0
+using Epoch = std::uint64_t;  // of the cluster, or of one shard; each begins at 0
 
 // The name of a voyage, class, suite, shard, owner, job or candidate has 1 to 64 bytes of printable UTF-8.
 inline constexpr std::size_t kMaxNameBytes = 64;

@@ -105,10 +105,10 @@ void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
 
 // A read cannot serve a waitlist. It looks at a few holds only: a slot is never wrong.
 bool BookingMachine::is_overdue(AgreedTime now) const {
-  constexpr int kMostLooks = 16;
+  constexpr int kMaxLooks = 16;
   int looks = 0;
   for (auto hold = holds_.begin(); hold != holds_.end() && hold->first <= now.value; ++hold) {
-    if (++looks > kMostLooks || inventory_.voyage(bookings_.find(hold->second)->voyage).waiting() > 0) return true;
+    if (++looks > kMaxLooks || inventory_.voyage(bookings_.find(hold->second)->voyage).waiting() > 0) return true;
   }
   return false;
 }

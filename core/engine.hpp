@@ -13,9 +13,9 @@
 
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
-#include "core/timing.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
+#include "core/timing.hpp"
 #include "core/verified.hpp"
 
 namespace breakwater {
@@ -238,7 +238,7 @@ class Engine {
   // against it. After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
   // Optional. The caller repeats it before each round's effects.
-  virtual void keep_pace(const Pace&) {}
+  virtual void keep_pace(const Timing&) {}
   virtual void persisted(PersistToken token) = 0;
   // The slot was applied.
   virtual void executed(const Committed& slot, const Execution& execution) = 0;

@@ -14,9 +14,9 @@ namespace breakwater {
 // A map for look-ups only. It cannot be iterated, because the order would differ between replicas. In the pure folders,
 // only this file may use an unordered container (tests/structure).
 template <class Key, class Value, class Hash = std::hash<Key>>
-class LookUp {
+class HashMap {
  public:
-  explicit LookUp(Hash hash = {}) : values_(0, std::move(hash)) {}
+  explicit HashMap(Hash hash = {}) : values_(0, std::move(hash)) {}
 
   // Returns null if the key is absent. The pointer is valid until the key is erased.
   template <class K>
@@ -70,6 +70,6 @@ struct TextHash {
   std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>{}(text); }
 };
 template <class Value>
-using LookUpByText = LookUp<std::string, Value, TextHash>;
+using TextHashMap = HashMap<std::string, Value, TextHash>;
 
 }  // namespace breakwater

@@ -74,8 +74,8 @@ bool may_end_configuration(const BatchPtr& batch);
 inline constexpr Digest kNullDigest{};
 
 // The cost of ordering and executing a request, in bytes: the size of its body plus this fixed cost.
-inline constexpr std::uint64_t kLeastRequestWork = 4096;
-inline std::uint64_t work_of(const Request& request) { return kLeastRequestWork + request.body.size(); }
+inline constexpr std::uint64_t kMinRequestWork = 4096;
+inline std::uint64_t work_of(const Request& request) { return kMinRequestWork + request.body.size(); }
 
 // Enough of a request to decide whether there is room for it, before any work is spent on its body.
 struct RequestHead {
@@ -84,7 +84,7 @@ struct RequestHead {
   std::uint64_t work;  // work_of() the request
 
   RequestHead(ClientId from, RequestNumber n, std::size_t body_bytes)
-      : client(from), number(n), work(kLeastRequestWork + body_bytes) {}
+      : client(from), number(n), work(kMinRequestWork + body_bytes) {}
   RequestHead(const Request& request) : RequestHead(request.client, request.number, request.body.size()) {}
 };
 

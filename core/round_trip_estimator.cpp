@@ -5,17 +5,17 @@
 
 namespace breakwater {
 
-std::uint64_t RoundTrips::returned(ReplicaId from, std::uint64_t sent, std::uint64_t now) {
-  constexpr std::size_t kMostSamples = 16;
+std::uint64_t RoundTripEstimator::returned(ReplicaId from, std::uint64_t sent, std::uint64_t now) {
+  constexpr std::size_t kMaxSamples = 16;
   const Sample sample{now, std::min(now - std::min(now, sent), kLongest)};
   std::deque<Sample>& kept = samples_[from];
   while (!kept.empty() && kept.back().took >= sample.took) kept.pop_back();
   kept.push_back(sample);
-  while (kept.size() > kMostSamples || kept.front().at + kRecent < now) kept.pop_front();
+  while (kept.size() > kMaxSamples || kept.front().at + kRecent < now) kept.pop_front();
   return sample.took;
 }
 
-std::uint64_t RoundTrips::to_quorum(const Quorums& quorums, std::size_t others, std::uint64_t now) const {
+std::uint64_t RoundTripEstimator::to_quorum(const Quorums& quorums, std::size_t others, std::uint64_t now) const {
   const auto heard_within = [&](std::uint64_t time) {
     std::vector<std::uint64_t> times;
     for (const auto& [replica, kept] : samples_) {

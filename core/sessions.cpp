@@ -174,8 +174,8 @@ void SessionTable::remember(ClientId client, RequestNumber number, const CachedR
 
 // Drops results that only this replica holds, until the client has at most `most` bytes (including its results in the
 // state) or only `kept` such results remain. A number may have left the window before its results are dropped.
-void SessionTable::forget_here(Session& session, std::size_t most, std::size_t kept) {
-  while (session.cached_bytes + session.bytes_only_here > most && session.only_here.size() > kept) {
+void SessionTable::forget_here(Session& session, std::size_t limit, std::size_t kept) {
+  while (session.cached_bytes + session.bytes_only_here > limit && session.only_here.size() > kept) {
     const auto [oldest, size] = session.only_here.front();
     const auto cached = session.cached.find(oldest);
     if (cached != session.cached.end()) cached->second.results = Bytes();

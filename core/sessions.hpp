@@ -89,7 +89,7 @@ class SessionTable {
   Session& add(ClientId client, RequestNumber number, Cached cached);
   void bound_state();
   void bound_here();
-  void forget_here(Session& session, std::size_t most, std::size_t kept);
+  void forget_here(Session& session, std::size_t limit, std::size_t kept);
   void drop(const Place& place, Session& session, Cached& cached);
   void discount(const Place& place, Session& session, const Cached& cached);
   bool load_session(ClientId client, ByteView value);

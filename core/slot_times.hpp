@@ -19,11 +19,11 @@ class SlotTimes {
   explicit SlotTimes(std::size_t requests_per_tick) : requests_per_tick_(requests_per_tick) {}
 
   void opened_alone(SequenceNumber slot, std::size_t requests) {
-    timed_ = {slot, now_, std::min(requests, kMostRequests) / requests_per_tick_};
+    timed_ = {slot, now_, std::min(requests, kMaxRequests) / requests_per_tick_};
   }
   void decided(SequenceNumber slot) {
     if (!timed_ || slot < timed_->slot) return;
-    const std::uint64_t took = std::min(now_ - timed_->opened, kMostTicks), wait = took - std::min(took, timed_->work);
+    const std::uint64_t took = std::min(now_ - timed_->opened, kMaxTicks), wait = took - std::min(took, timed_->work);
     ++current_.slots;
     current_.shortest_wait = std::min(current_.shortest_wait, wait);
     current_.ticks += took;
@@ -45,8 +45,8 @@ class SlotTimes {
 
  private:
   static constexpr std::uint64_t kPeriod = 256, kVeryLong = 5, kSeveral = 8;
-  static constexpr std::uint64_t kMostTicks = 25;   // of one slot, so that one stall does not outweigh a period
-  static constexpr std::size_t kMostRequests = 32;  // the low estimate for more would hide a long wait
+  static constexpr std::uint64_t kMaxTicks = 25;   // of one slot, so that one stall does not outweigh a period
+  static constexpr std::size_t kMaxRequests = 32;  // the low estimate for more would hide a long wait
   struct Period {
     std::uint64_t slots = 0, ticks = 0, waited = 0, shortest_wait = UINT64_MAX;
   };

@@ -8,46 +8,46 @@ namespace {
 constexpr char kOfService = 'b';  // the first byte of a leaf's key; sessions, the group and the time have others
 }
 
-Applied TextService::apply(ByteView command, const CommandContext& context) {
+Applied TextStateMachine::apply(ByteView command, const CommandContext& context) {
   if (context.role == ClientRole::reader) return {to_bytes("not_permitted")};
   // `doctor` and the gateway try the group with a booking command, which has a zero byte. It must change nothing.
   if (as_text(command).contains('\0')) return {to_bytes("malformed")};
   return {to_bytes(run(std::string(as_text(command)), context).substr(0, kMaxResultBytes))};
 }
 
-std::optional<std::string> TextService::get(const std::string& key) const {
+std::optional<std::string> TextStateMachine::get(const std::string& key) const {
   const auto found = values_.find(key);
   return found == values_.end() ? std::nullopt : std::optional(found->second);
 }
 
-bool TextService::put(const std::string& key, const std::string& value) {
+bool TextStateMachine::put(const std::string& key, const std::string& value) {
   if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes) return false;
   values_[key] = value;
   changed_.insert(key);
   return true;
 }
 
-void TextService::erase(const std::string& key) {
+void TextStateMachine::erase(const std::string& key) {
   if (values_.erase(key) > 0) changed_.insert(key);
 }
 
-std::vector<Bytes> TextService::take_changed() {
+std::vector<Bytes> TextStateMachine::take_changed() {
   std::vector<Bytes> keys;
   for (const std::string& key : std::exchange(changed_, {}))
     keys.push_back(Writer().u8(kOfService).raw(as_bytes(key)).take());
   return keys;
 }
 
-std::optional<Bytes> TextService::leaf(ByteView key) const {
+std::optional<Bytes> TextStateMachine::leaf(ByteView key) const {
   const auto found = as_text(key).starts_with(kOfService) ? values_.find(as_text(key).substr(1)) : values_.end();
   return found == values_.end() ? std::nullopt : std::optional(to_bytes(found->second));
 }
 
-bool TextService::load_leaf(ByteView key, ByteView value) {
+bool TextStateMachine::load_leaf(ByteView key, ByteView value) {
   return as_text(key).starts_with(kOfService) && values_.emplace(as_text(key).substr(1), as_text(value)).second;
 }
 
-void TextService::clear() {
+void TextStateMachine::clear() {
   values_.clear();
   changed_.clear();
 }

@@ -10,7 +10,7 @@
 namespace breakwater {
 
 // It keeps track of the leaves, so checkpoints, state transfer and the audit work without further code. One thread.
-class TextService : public StateMachine {
+class TextStateMachine : public StateMachine {
  public:
   static constexpr std::size_t kMaxKeyBytes = 256, kMaxValueBytes = 4096, kMaxResultBytes = 4096;
 

@@ -4,9 +4,9 @@
 #include <expected>
 #include <functional>
 
+#include "core/verified.hpp"
 #include "crypto/signed_message.hpp"
 #include "crypto/signer.hpp"
-#include "core/verified.hpp"
 
 namespace breakwater {
 

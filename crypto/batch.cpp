@@ -11,7 +11,7 @@ namespace {
 // This bit in the count means that no request carries a signature.
 constexpr std::uint32_t kUnsigned = 0x8000'0000;
 
-std::size_t least_bytes(bool is_signed) { return 4 + 8 + (is_signed ? Signature::kSize : 0) + 4; }
+std::size_t min_bytes(bool is_signed) { return 4 + 8 + (is_signed ? Signature::kSize : 0) + 4; }
 
 bool is_any_signed(const std::vector<RequestPtr>& requests) {
   return std::ranges::any_of(requests, [](const RequestPtr& request) { return !request->signature.is_zero(); });
@@ -21,7 +21,7 @@ Bytes encode_batch(AgreedTime time, const std::vector<RequestPtr>& requests) {
   Writer out;
   const bool is_signed = is_any_signed(requests);
   std::size_t size = 12;
-  for (const RequestPtr& request : requests) size += least_bytes(is_signed) + request->body.size();
+  for (const RequestPtr& request : requests) size += min_bytes(is_signed) + request->body.size();
   out.reserve(size);
   out.u64(time.value).u32(static_cast<std::uint32_t>(requests.size()) | (is_signed ? 0 : kUnsigned));
   for (const RequestPtr& request : requests) {
@@ -77,7 +77,7 @@ BatchPtr decode_batch(ByteView bytes) {
   const std::uint32_t marked = in.u32();
   const bool is_signed = (marked & kUnsigned) == 0;
   const std::uint32_t count = marked & ~kUnsigned;
-  if (count > kMaxRequestsPerBatch || count > in.remaining() / least_bytes(is_signed)) return nullptr;
+  if (count > kMaxRequestsPerBatch || count > in.remaining() / min_bytes(is_signed)) return nullptr;
   std::vector<RequestPtr> requests;
   requests.reserve(count);
   for (std::uint32_t i = 0; i < count; ++i) {

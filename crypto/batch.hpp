@@ -1,8 +1,8 @@
 // Builds and decodes batches, and defines their canonical bytes and digests.
 #pragma once
 
-#include "crypto/digest.hpp"
 #include "core/request.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater {
 

@@ -2,8 +2,8 @@
 
 #include <sodium.h>
 
-#include "crypto/memoization.hpp"
 #include "core/assert.hpp"
+#include "crypto/memoization.hpp"
 
 namespace breakwater {
 
@@ -18,7 +18,7 @@ CurveKeyPair new_curve_key_pair() {
 
 CurvePublicKey curve_public_key(const CurveSecretKey& secret) {
   const auto name = [&] { return hash("recalled curve key", secret.view()); };
-  return Recall::recalled(name, [&] {
+  return MemoizationScope::memoized(name, [&] {
     CurvePublicKey key;
     BW_ASSERT(crypto_scalarmult_base(key.bytes.data(), secret.bytes.data()) == 0);
     return key;

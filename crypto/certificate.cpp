@@ -13,8 +13,8 @@ SignedStatement Certificate::signed_by(const Entry& entry) const {
   return out;
 }
 
-bool Certificate::has_distinct_signers(std::size_t at_least, const Quorums& quorums) const {
-  if (entries.size() < at_least) return false;
+bool Certificate::has_distinct_signers(std::size_t at_min, const Quorums& quorums) const {
+  if (entries.size() < at_min) return false;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (!quorums.has(entries[i].signer)) return false;
     // Signers must be strictly ascending, so that none is counted twice.

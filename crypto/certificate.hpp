@@ -3,9 +3,9 @@
 
 #include <vector>
 
+#include "core/quorum.hpp"
 #include "crypto/signed_message.hpp"
 #include "crypto/statement.hpp"
-#include "core/quorum.hpp"
 
 namespace breakwater {
 
@@ -22,8 +22,8 @@ struct Certificate {
   std::vector<Entry> entries;  // ascending by signer, each once
 
   SignedStatement signed_by(const Entry& entry) const;
-  // True if there are `at_least` signers or more, and they are ascending, distinct and members.
-  bool has_distinct_signers(std::size_t at_least, const Quorums& quorums) const;
+  // True if there are `at_min` signers or more, and they are ascending, distinct and members.
+  bool has_distinct_signers(std::size_t at_min, const Quorums& quorums) const;
   auto operator<=>(const Certificate&) const = default;
 };
 

@@ -37,8 +37,8 @@ void encode(Writer& out, const ClientEntry& client) {
 ClientEntry decode_client(Reader& in) {
   ClientEntry client{in.fixed<PublicKey>(),      decode_role(in),      in.text(kMaxStoredNameBytes),
                      in.fixed<CurvePublicKey>(), KeyVersion(in.u32()), in.flag()};
-  const std::size_t most = std::min<std::size_t>(kMaxEarlierKeys, client.version.value);
-  for (std::uint32_t left = in.count(most, 2 * PublicKey::kSize); left > 0; --left) {
+  const std::size_t limit = std::min<std::size_t>(kMaxEarlierKeys, client.version.value);
+  for (std::uint32_t left = in.count(limit, 2 * PublicKey::kSize); left > 0; --left) {
     client.earlier.push_back(decode_public_keys(in));
   }
   return client;

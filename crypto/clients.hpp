@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "crypto/box.hpp"
 #include "core/state_machine.hpp"
+#include "crypto/box.hpp"
 
 namespace breakwater {
 

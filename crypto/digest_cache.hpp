@@ -12,9 +12,9 @@ namespace breakwater {
 // Keeps at most one digest in each of `places` places. A new digest replaces the old one in its place, so a lookup is
 // one comparison and the cache never grows. An attacker who picks colliding digests can only cause other digests to be
 // verified again. Any thread.
-class Memo {
+class DigestCache {
  public:
-  explicit Memo(std::size_t places) : kept_(places) { BW_ASSERT(places > 0); }
+  explicit DigestCache(std::size_t places) : kept_(places) { BW_ASSERT(places > 0); }
 
   bool contains(const Digest& key) const {
     const std::lock_guard lock(mutex_);

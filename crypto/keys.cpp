@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <atomic>
 
+#include "core/assert.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/digest_cache.hpp"
 #include "crypto/memoization.hpp"
-#include "core/assert.hpp"
 
 namespace breakwater {
 
@@ -25,7 +25,7 @@ SigningKey SigningKey::from_seed(const Seed& seed) {
     return derived;
   };
   // The secret key is the seed, and then the public key.
-  const PublicKey public_key = Recall::recalled([&] { return hash("recalled seed", seed.view()); }, derive);
+  const PublicKey public_key = MemoizationScope::memoized([&] { return hash("recalled seed", seed.view()); }, derive);
   std::ranges::copy(public_key.bytes, std::ranges::copy(seed.bytes, key.secret_.begin()).out);
   return key;
 }
@@ -64,7 +64,7 @@ Signature SigningKey::sign(ByteView message) const {
 
 bool ed25519_holds(const PublicKey& key, ByteView message, const Signature& signature) {
   const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
-  return Recall::recalled(name, [&] {
+  return MemoizationScope::memoized(name, [&] {
     return crypto_sign_verify_detached(signature.bytes.data(), message.data(), message.size(), key.bytes.data()) == 0;
   });
 }
@@ -81,7 +81,7 @@ Signature Ed25519Signer::sign(const Statement& statement) {
 struct Ed25519Checker::State {
   static constexpr std::size_t kMemoPlaces = 65'536;
   std::atomic<std::uint64_t> verifications = 0;
-  Memo memo{kMemoPlaces};
+  DigestCache memo{kMemoPlaces};
 };
 
 Ed25519Checker::Ed25519Checker(const Roster& roster) : roster_(roster), state_(std::make_unique<State>()) {}

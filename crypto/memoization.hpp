@@ -1,5 +1,5 @@
 // Lets one thread do each costly calculation on a curve only once. The members of a simulated world all check the same
-// borders, and derive the same public keys again and again.
+// reconfigurations, and derive the same public keys again and again.
 #pragma once
 
 #include <map>
@@ -9,17 +9,17 @@
 
 namespace breakwater {
 
-// While one lives, its thread keeps every result of recalled(). It grows without a limit, so a replica has none.
-class Recall {
+// While one lives, its thread keeps every result of memoized(). It grows without a limit, so a replica has none.
+class MemoizationScope {
  public:
-  Recall() : outer_(std::exchange(active_, this)) {}
-  ~Recall() { active_ = outer_; }
-  Recall(const Recall&) = delete;
-  Recall& operator=(const Recall&) = delete;
+  MemoizationScope() : outer_(std::exchange(active_, this)) {}
+  ~MemoizationScope() { active_ = outer_; }
+  MemoizationScope(const MemoizationScope&) = delete;
+  MemoizationScope& operator=(const MemoizationScope&) = delete;
 
   // Returns calculate(), which must depend only on what name() is the digest of.
   template <class Name, class Calculate>
-  static auto recalled(Name name, Calculate calculate) {
+  static auto memoized(Name name, Calculate calculate) {
     if (active_ == nullptr) return calculate();
     decltype(calculate()) result;
     static_assert(std::is_trivially_copyable_v<decltype(result)>);
@@ -30,8 +30,8 @@ class Recall {
   }
 
  private:
-  static inline thread_local Recall* active_ = nullptr;
-  Recall* outer_;
+  static inline thread_local MemoizationScope* active_ = nullptr;
+  MemoizationScope* outer_;
   std::map<Digest, Bytes> results_;
 };
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <bit>
 
-#include "crypto/digest.hpp"
 #include "core/assert.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater {
 

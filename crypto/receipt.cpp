@@ -1,7 +1,7 @@
 #include "crypto/receipt.hpp"
 
-#include "crypto/batch.hpp"
 #include "core/quorum.hpp"
+#include "crypto/batch.hpp"
 
 namespace breakwater {
 

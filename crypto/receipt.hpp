@@ -4,11 +4,11 @@
 #include <expected>
 #include <string>
 
+#include "core/request.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/merkle.hpp"
 #include "crypto/roster.hpp"
-#include "core/request.hpp"
 
 namespace breakwater {
 

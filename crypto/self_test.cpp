@@ -96,7 +96,7 @@ std::optional<std::string> check_digest() {
 }  // namespace
 
 std::optional<std::string> crypto_start() {
-  static constexpr std::string_view kMend = "; install a current libsodium built without ED25519_COMPAT";
+  static constexpr std::string_view kFix = "; install a current libsodium built without ED25519_COMPAT";
   if (sodium_init() < 0) return "libsodium does not initialise; install a current libsodium";
   std::optional<std::string> failure = check_digest();
   for (const KnownSignature& known : kKnownSignatures) {
@@ -104,7 +104,7 @@ std::optional<std::string> crypto_start() {
   }
   if (!failure) failure = check_refused_keys();
   if (!failure) return std::nullopt;
-  return "libsodium fails a known-answer test: " + *failure + std::string(kMend);
+  return "libsodium fails a known-answer test: " + *failure + std::string(kFix);
 }
 
 }  // namespace breakwater

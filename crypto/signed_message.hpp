@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "crypto/statement.hpp"
 #include "core/engine.hpp"
+#include "crypto/statement.hpp"
 
 namespace breakwater {
 

@@ -1,4 +1,4 @@
-// Skips signatures, so that their cost can be measured. Only harbors that are configured for benchmarks use this, and
+// Skips signatures, so that their cost can be measured. Only clusters that are configured for benchmarks use this, and
 // they are unfit for anything else (sdk/config/cluster_config.hpp: BenchSettings).
 #pragma once
 

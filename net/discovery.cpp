@@ -18,7 +18,7 @@ std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuratio
   return servers;
 }
 
-Inquiry::Inquiry(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io)
+Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io)
     : question_(encode_chain_frame(ChainQuestion{chain.latest().name})) {
   constexpr int kQuestionsQueued = 16;
   const Configuration& latest = chain.latest().configuration;
@@ -32,8 +32,8 @@ Inquiry::Inquiry(const Chain& chain, Asks whom, const TransportLimits& limits, s
   transport_ = ClientTransport::open(std::move(config)).value_or(nullptr);
 }
 
-void Inquiry::poll(Clock::time_point now, std::chrono::milliseconds timeout,
-                   const std::function<void(ReplicaId, const ChainAnswer&)>& on_answer) {
+void Discovery::poll(Clock::time_point now, std::chrono::milliseconds timeout,
+                     const std::function<void(ReplicaId, const ChainAnswer&)>& on_answer) {
   constexpr std::chrono::milliseconds kBetweenQuestions{250};
   if (transport_ == nullptr) return;
   if (now >= next_question_) {

@@ -1,29 +1,29 @@
-// Asks for the chain as a guest. Each configuration has new keys, so somebody who missed a border can connect to
-// nobody.
+// Asks for the chain as a guest. Each configuration has new keys, so somebody who missed a reconfiguration can connect
+// to nobody.
 #pragma once
 
-#include "replica/reconfig/messages.hpp"
 #include "net/transport/transport.hpp"
+#include "replica/reconfig/messages.hpp"
 
 namespace breakwater {
 
 // Everybody who knows the group's id knows these keys. They allow nothing but to ask for the chain.
 CurveKeyPair guest_keys(const Digest& group);
 
-// The clients' doors of a configuration's members, by the keys that it names.
+// The clients' listeners of a configuration's members, by the keys that it names.
 std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration);
 
 // One thread.
-class Inquiry {
+class Discovery {
  public:
   using Clock = std::chrono::steady_clock;
-  // Who cannot reach a quorum for this long may have missed a border.
+  // Who cannot reach a quorum for this long may have missed a reconfiguration.
   static constexpr std::chrono::milliseconds kAfter{200};
 
-  // `anybody` at the members' addresses may answer, because borders prove themselves. `members` answer only while they
-  // have the keys of that configuration.
+  // `anybody` at the members' addresses may answer, because reconfigurations prove themselves. `members` answer only
+  // while they have the keys of that configuration.
   enum class Asks : std::uint8_t { anybody, members };
-  Inquiry(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io = nullptr);
+  Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io = nullptr);
 
   // Repeats the question if that is due, and hands over the answers that come within `timeout`. It asks about the
   // latest configuration that the chain had at the beginning.

@@ -1,8 +1,8 @@
 // Cheap checks before any signature is checked: sender, view, window, duplicate. Each returns why a message is
 // dropped, or nothing; step() asks again, since the state may move between gate and engine.
+#include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
-#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 

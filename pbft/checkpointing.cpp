@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "pbft/engine.hpp"
 #include "core/assert.hpp"
+#include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
 
@@ -14,7 +14,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   BW_ASSERT(state.has_value() == config_.is_checkpoint(sequence));
   const bool was_behind = executed_ < stable_;
   executed_ = sequence;
-  proposer_.executed(sequence);
+  batcher_.executed(sequence);
   std::set<RequestQueue::Key> large;
   if (slot.batch != nullptr) {
     for (const RequestPtr& r : slot.batch->requests) {
@@ -29,7 +29,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
     request_clock_.worked(fresh.work, fresh.extra_work);
   }
   for (const auto& [client, last] : execution.spent) requests_.spent(client, last);
-  recess_.executed(sequence, ticks_, requests_.took(execution));
+  cooldown_.executed(sequence, ticks_, requests_.took(execution));
   if (was_behind) adopt_late_proposals();
   deliver();
   if (!state) return;

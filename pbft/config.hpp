@@ -1,9 +1,9 @@
 // The settings of one PBFT replica, fixed at start.
 #pragma once
 
-#include "crypto/statement.hpp"
 #include "core/assert.hpp"
 #include "core/quorum.hpp"
+#include "crypto/statement.hpp"
 
 namespace breakwater::pbft {
 

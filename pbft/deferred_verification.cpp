@@ -39,7 +39,7 @@ void Unchecked::add(const PrePrepare& proposal, std::shared_ptr<const NewView> n
   if (proposal.spared.empty() || mutant(Mutant::never_checked_later)) return;
   if (!entries_.try_emplace(place_of(proposal.header), proposal, std::move(new_view)).second) return;
   bytes_ += bytes_held(proposal);
-  while (bytes_ > kMostBytes) erase(entries_.begin());
+  while (bytes_ > kMaxBytes) erase(entries_.begin());
 }
 
 const Unchecked::Entry* Unchecked::at(const SignedStatement& proposal) const {
@@ -57,7 +57,7 @@ void Unchecked::forget(const SignedStatement& proposal) {
   if (contains(proposal)) erase(entries_.find(place_of(proposal)));
 }
 
-std::shared_ptr<const PrePrepare> Unchecked::take(std::size_t most) {
+std::shared_ptr<const PrePrepare> Unchecked::take(std::size_t limit) {
   if (entries_.empty()) return nullptr;
   const auto newest = std::prev(entries_.end());
   taken_ = newest->second;
@@ -66,11 +66,11 @@ std::shared_ptr<const PrePrepare> Unchecked::take(std::size_t most) {
   part->spared.assign(open.size(), true);
   // The digest chooses where to begin, so that no place in a batch is safe from a check.
   const std::size_t first = Reader(part->digest().view()).u32();
-  for (std::size_t step = 0; step < open.size() && most > 0; ++step) {
+  for (std::size_t step = 0; step < open.size() && limit > 0; ++step) {
     const std::size_t i = (first + step) % open.size();
     if (!open[i]) continue;
     open[i] = part->spared[i] = false;
-    --most;
+    --limit;
   }
   if (std::ranges::find(open, true) == open.end()) erase(newest);
   return part;

@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "pbft/messages.hpp"
 #include "core/sessions.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::pbft {
 
@@ -36,7 +36,7 @@ class Notices {
 // Proposals with signatures that nobody has checked here. When there are too many, the oldest go. One thread.
 class Unchecked {
  public:
-  static constexpr std::size_t kMostBytes = 4 * 1024 * 1024;
+  static constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
 
   // `new_view` began the proposal's view; evidence needs it. Does nothing if the proposal has no such signatures.
   void add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view);
@@ -44,7 +44,7 @@ class Unchecked {
   void forget(const SignedStatement& proposal);
   // Returns the newest proposal, with all but `most` of its unchecked requests spared, or null. These then count as
   // checked.
-  std::shared_ptr<const PrePrepare> take(std::size_t most);
+  std::shared_ptr<const PrePrepare> take(std::size_t limit);
   // For a proposal that is here, or that take() returned last. Returns nothing for any other.
   std::optional<std::shared_ptr<const NewView>> new_view_of(const SignedStatement& proposal) const;
   std::size_t bytes() const { return bytes_; }

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "pbft/limits.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 
@@ -16,7 +16,7 @@ std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Confi
   BW_ASSERT(config.quorums.has(config.self) && config.pipeline > 0 && config.max_batch_requests > 0 &&
             config.max_batch_requests <= kMaxRequestsPerBatch);
   std::unique_ptr<PbftEngine> engine(new PbftEngine(config, signer));
-  // A copy of the whole directory from before a border has an empty journal, and keys that have voted since.
+  // A copy of the whole directory from before a reconfiguration has an empty journal, and keys that have voted since.
   const bool may_have_voted = !recovered.journal.empty() || (engine->config_.base.value > 0 && !recovered.keys_are_new);
   engine->recollects_ = engine->config_.recollection_ticks > 0 && may_have_voted;
   if (std::optional<std::string> damage = engine->recover(recovered)) return std::unexpected(*damage);
@@ -56,7 +56,7 @@ void PbftEngine::dispatch(const MessagePtr& verified) {
 
 void PbftEngine::tick(AgreedTime wall_clock) {
   ++ticks_;
-  proposer_.tick();
+  batcher_.tick();
   const std::uint64_t last = wall_clock_ == AgreedTime(0) ? wall_clock.value : wall_clock_.value;
   const std::uint64_t passed_us = wall_clock.value - std::min(wall_clock.value, last);
   wall_clock_ = wall_clock;
@@ -89,7 +89,7 @@ void PbftEngine::persisted(PersistToken) {
   if (view_record_ == ViewRecord::unsaved) view_record_ = ViewRecord::saved;
 }
 
-void PbftEngine::keep_pace(const Pace& pace) {
+void PbftEngine::keep_pace(const Timing& pace) {
   pace_ = pace;
   back_off_.follow(round_trip_ticks());
 }
@@ -187,11 +187,11 @@ std::vector<Held> PbftEngine::held() const {
       {"checkpoints far ahead", far_checkpoints_.size(), n},
       {"own checkpoints", own_checkpoints_.size(), config_.log_window / config_.checkpoint_interval + 1},
       {"requests", requests_.size(), kMaxWaitingRequests},
-      {"work of requests", requests_.work(), kMaxWaitingWork + kLeastRequestWork + kMaxRequestBodyBytes},
-      {"bytes of unchecked proposals", unchecked_.bytes(), Unchecked::kMostBytes},
+      {"work of requests", requests_.work(), kMaxWaitingWork + kMinRequestWork + kMaxRequestBodyBytes},
+      {"bytes of unchecked proposals", unchecked_.bytes(), Unchecked::kMaxBytes},
       {"peers", peers_.size(), n},
-      evidence_.most_pieces(),
-      evidence_.most_bytes()};
+      evidence_.max_pieces(),
+      evidence_.max_bytes()};
 }
 
 void PbftEngine::reject(RejectReason reason, std::string_view message, std::optional<ReplicaId> sender) {

@@ -8,22 +8,22 @@
 #include <span>
 #include <vector>
 
-#include "crypto/signer.hpp"
-#include "pbft/liveness/back_off.hpp"
-#include "pbft/config.hpp"
-#include "pbft/deferred_verification.hpp"
-#include "pbft/invariants.hpp"
-#include "pbft/evidence/evidence_pool.hpp"
-#include "pbft/limits.hpp"
-#include "pbft/messages.hpp"
-#include "pbft/liveness/primary_monitor.hpp"
-#include "pbft/liveness/request_clock.hpp"
-#include "pbft/validation.hpp"
-#include "pbft/slot.hpp"
-#include "core/engine.hpp"
-#include "core/outbox.hpp"
 #include "core/admission/batcher.hpp"
 #include "core/admission/cooldown.hpp"
+#include "core/engine.hpp"
+#include "core/outbox.hpp"
+#include "crypto/signer.hpp"
+#include "pbft/config.hpp"
+#include "pbft/deferred_verification.hpp"
+#include "pbft/evidence/evidence_pool.hpp"
+#include "pbft/invariants.hpp"
+#include "pbft/limits.hpp"
+#include "pbft/liveness/back_off.hpp"
+#include "pbft/liveness/primary_monitor.hpp"
+#include "pbft/liveness/request_clock.hpp"
+#include "pbft/messages.hpp"
+#include "pbft/slot.hpp"
+#include "pbft/validation.hpp"
 
 namespace breakwater::pbft {
 
@@ -42,7 +42,7 @@ class PbftEngine final : public Engine {
   bool notice(ClientId client, KeyVersion key, const Notice& notice) override {
     return notices_.add(client, key, notice);
   }
-  void keep_pace(const Pace& pace) override;
+  void keep_pace(const Timing& pace) override;
   bool has_used_up(const Message& message) const override;
   bool pays_debt(const Request& request) override { return requests_.pays_debt(request); }
   void step(Verified<MessagePtr> message) override;
@@ -69,7 +69,7 @@ class PbftEngine final : public Engine {
   PbftEngine(Config config, Signer& signer)
       : config_(config),
         signer_(signer),
-        proposer_(config_.max_batch_requests, config_.pipeline, kSignedPerTick),
+        batcher_(config_.max_batch_requests, config_.pipeline, kSignedPerTick),
         judge_(config_) {}
 
   // --- admission.cpp: cheap checks, one per kind
@@ -107,8 +107,8 @@ class PbftEngine final : public Engine {
   void tick_requests();
 
   // --- normal_case.cpp (section 4.2)
-  std::uint64_t most_open() const { return pace_.most_open(config_.pipeline); }
-  std::uint64_t far_behind_slots() const { return kFarBehindSlots + most_open() - config_.pipeline; }
+  std::uint64_t max_open() const { return pace_.max_open(config_.pipeline); }
+  std::uint64_t far_behind_slots() const { return kFarBehindSlots + max_open() - config_.pipeline; }
   bool may_vote_on(SequenceNumber n) const;
   bool is_repeated(const SignedStatement& proposal) const;
   bool has_stopped_voting() const;
@@ -119,7 +119,7 @@ class PbftEngine final : public Engine {
   void on_commit(const Commit& m);
   void propose_batches();
   void send_proposal(MessagePtr proposal, std::optional<ReplicaId> to = std::nullopt);
-  Proposer::Sight look_at_log() const;
+  Batcher::Sight look_at_log() const;
   void accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepare, BatchPtr batch);
   void note_proposals();
   void send_prepare(Slot& slot);
@@ -155,11 +155,11 @@ class PbftEngine final : public Engine {
   bool owes_word_of_primary() const;
   bool is_far_behind() const;
   std::vector<Signatory> others_ahead() const;
-  PrimaryJudge::Sight look_at_primary(std::uint64_t passed_ticks) const;
+  PrimaryMonitor::Sight look_at_primary(std::uint64_t passed_ticks) const;
   bool is_doubt_shared() const;
   ViewNumber next_led_view() const;
   void leave_if_others_doubt();
-  PrimaryJudge::Time judged_time() const { return {request_clock_.now(), timeout_ticks(), round_trip_ticks()}; }
+  PrimaryMonitor::Time judged_time() const { return {request_clock_.now(), timeout_ticks(), round_trip_ticks()}; }
   std::uint64_t round_trip_ticks() const { return pace_.round_trip_ticks(config_.tick_us); }
   std::uint64_t timeout_ticks() const { return back_off_.timeout(); }
 
@@ -290,7 +290,7 @@ class PbftEngine final : public Engine {
   std::map<SequenceNumber, Slot> log_;
   SequenceNumber next_sequence_{1};  // a primary's next proposal
   SequenceNumber proposed_;          // every slot up to here is proposed in this view, or decided
-  Proposer proposer_;
+  Batcher batcher_;
   std::map<SequenceNumber, std::shared_ptr<const PrePrepare>> early_;  // proposals that came early; bounded in bytes
 
   // Decisions and execution.
@@ -336,15 +336,15 @@ class PbftEngine final : public Engine {
   Unchecked unchecked_;
   std::optional<Statement> last_second_look_;
   std::uint64_t last_proposal_tick_ = 0;
-  Pace pace_;
+  Timing pace_;
   AgreedTime wall_clock_;
   std::uint64_t ticks_ = 0;
   std::string_view why_left_ = "before this replica restarted";  // why it left the last view
-  PrimaryJudge judge_;
+  PrimaryMonitor judge_;
   SequenceNumber judged_;  // the last slot that judge_ saw
   BackOff back_off_{config_};
   RequestClock request_clock_;
-  Recess recess_;
+  Cooldown cooldown_;
   // Bytes left in this tick for small and for large requests. Negative if the last relay went over the limit.
   std::array<std::int64_t, 2> room_for_relays_{};
   std::map<RelayPlace, std::size_t> taken_relay_places_;  // in this tick
@@ -360,7 +360,7 @@ class PbftEngine final : public Engine {
   std::map<ReplicaId, Peer> peers_;
   std::uint64_t next_status_tick_ = 0;
 
-  KeptEvidence evidence_{config_};
+  EvidencePool evidence_{config_};
 };
 
 }  // namespace breakwater::pbft

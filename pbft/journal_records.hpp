@@ -3,8 +3,8 @@
 
 #include <optional>
 
-#include "pbft/messages.hpp"
 #include "core/engine.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::pbft {
 

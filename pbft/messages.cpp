@@ -1,7 +1,7 @@
 #include "pbft/messages.hpp"
 
-#include "pbft/limits.hpp"
 #include "core/mutant.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 

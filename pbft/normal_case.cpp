@@ -1,17 +1,17 @@
 // The normal case: pre-prepare, prepare, commit, delivery. OSDI '99, section 4.2.
 #include <algorithm>
 
-#include "pbft/engine.hpp"
-#include "pbft/limits.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "pbft/engine.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 
-Proposer::Sight PbftEngine::look_at_log() const {
+Batcher::Sight PbftEngine::look_at_log() const {
   return {.open = next_sequence_.value - 1 - std::min(delivered_.value, next_sequence_.value - 1),
           .is_behind = executed_ < delivered_,
-          .recess = recess_.lasts(ticks_),
+          .cooldown = cooldown_.lasts(ticks_),
           .pace = pace_};
 }
 
@@ -21,7 +21,7 @@ void PbftEngine::propose_batches() {
   const SequenceNumber last = last_to_propose();
   while (next_sequence_ <= last && in_window(next_sequence_)) {
     const SequenceNumber n = next_sequence_;
-    std::vector<RequestPtr> requests = proposer_.next_requests(n, requests_, look_at_log());
+    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, look_at_log());
     if (requests.empty()) return;
     // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
     // slot is applied, and a clock that was once ahead must not spoil every later proposal.
@@ -72,11 +72,11 @@ bool PbftEngine::is_repeated(const SignedStatement& proposal) const {
          std::ranges::find(set, proposal.statement, &SignedStatement::statement) != set.end();
 }
 
-// A correct primary runs most_open() slots ahead of what it has delivered, and is seldom further ahead of a backup. A
+// A correct primary runs max_open() slots ahead of what it has delivered, and is seldom further ahead of a backup. A
 // lying primary could skip one slot and get all other slots in the window prepared, each with as much work as it can
 // hold. The next primary would have to get them all executed, and the group would stall for minutes.
 bool PbftEngine::may_vote_on(SequenceNumber n) const {
-  return in_window(n) && (n <= delivered_.plus(most_open()) || mutant(Mutant::votes_far_ahead));
+  return in_window(n) && (n <= delivered_.plus(max_open()) || mutant(Mutant::votes_far_ahead));
 }
 
 // A lying primary must not fill the backups' memory either. A backup asks again for a proposal that it had no room for.
@@ -132,7 +132,7 @@ void PbftEngine::accept_pre_prepare(Slot& slot, const SignedStatement& pre_prepa
   slot.claimed = pre_prepare;
   slot.batch = std::move(batch);
   if (slot.batch != nullptr) {
-    recess_.proposed(pre_prepare.statement.sequence, ticks_, Recess::content_of(*slot.batch, requests_));
+    cooldown_.proposed(pre_prepare.statement.sequence, ticks_, Cooldown::content_of(*slot.batch, requests_));
   }
   note_proposals();
   relay();  // the primary has time for more
@@ -279,7 +279,7 @@ void PbftEngine::deliver() {
     Decision& decision = it->second;
     delivered_ = it->first;
     stuck_ticks_ -= std::min(stuck_ticks_, config_.status_interval_ticks);  // not to 0: a liar may send slots slowly
-    proposer_.decided(delivered_);
+    batcher_.decided(delivered_);
     archive(decision.commits, decision.batch);
     outbox_.ready().execute.push_back(
         {delivered_, decision.commits.statement.view, decision.batch, config_.is_checkpoint(delivered_)});

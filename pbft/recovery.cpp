@@ -11,11 +11,11 @@
 // The records of one slot are adjacent, so that a transaction touches few pages.
 #include <algorithm>
 
+#include "core/mutant.hpp"
+#include "core/retention.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/journal_records.hpp"
 #include "pbft/limits.hpp"
-#include "core/mutant.hpp"
-#include "core/retention.hpp"
 
 namespace breakwater::pbft {
 

@@ -1,9 +1,9 @@
 // How requests enter. Every replica queues them, and a backup relays them to the primary. OSDI '99, section 4.1.
 #include <algorithm>
 
-#include "pbft/engine.hpp"
-#include "core/mutant.hpp"
 #include "core/admission/shares.hpp"
+#include "core/mutant.hpp"
+#include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
 
@@ -49,7 +49,7 @@ void PbftEngine::enqueue(RequestPtr request, bool relayed) {
     reject(RejectReason::overloaded, "request", std::nullopt);
   }
   if (is_proposed(key)) requests_.mark_proposed(key);
-  proposer_.asked(requests_, key.first);
+  batcher_.asked(requests_, key.first);
   if (view_changing_ || is_primary()) return;
   requests_.relay(key);
   relay();
@@ -68,14 +68,14 @@ bool PbftEngine::is_proposed(const RequestQueue::Key& key) const {
 // Relays only a few requests per tick. Whole windows of large requests from every backup would keep the primary from
 // proposing.
 void PbftEngine::relay() {
-  constexpr std::int64_t kLeastBytes = 512;  // the fixed cost of a request, however small
+  constexpr std::int64_t kMinBytes = 512;  // the fixed cost of a request, however small
   for (const bool large : {false, true}) {
     std::int64_t& room = room_for_relays_[large ? 1 : 0];
     while (room > 0) {
       RequestPtr request = requests_.take_relay(large, request_clock_.now());
       if (request == nullptr) break;
       if (!requests_.is_unproposed({request->client, request->number})) continue;
-      room -= kLeastBytes + static_cast<std::int64_t>(request->body.size());
+      room -= kMinBytes + static_cast<std::int64_t>(request->body.size());
       send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), config_.primary_of(view_));
     }
   }

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
-#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 
@@ -69,7 +69,7 @@ void PbftEngine::send_status(std::optional<ReplicaId> to) {
 // what they have.
 bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
   return active() && !is_primary() && slot.claimed && !slot.pre_prepare && !slot.decided && n > delivered_ &&
-         n <= delivered_.plus(most_open()) && ticks_ - slot.claimed_at >= kProposalTicks &&
+         n <= delivered_.plus(max_open()) && ticks_ - slot.claimed_at >= kProposalTicks &&
          !mutant(Mutant::withheld_stays_so);
 }
 

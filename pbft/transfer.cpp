@@ -2,8 +2,8 @@
 // its peers instead of executing what led there (OSDI '99, section 4.3; TOCS 2002, section 5.3). The world fetches it.
 #include <algorithm>
 
-#include "pbft/engine.hpp"
 #include "core/assert.hpp"
+#include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
 

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <map>
 
-#include "pbft/limits.hpp"
 #include "core/mutant.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 
 namespace {
 
-bool is_quorum_of(StatementKind kind, const Certificate& certificate, std::size_t at_least, const Config& config) {
+bool is_quorum_of(StatementKind kind, const Certificate& certificate, std::size_t at_min, const Config& config) {
   return certificate.statement.kind == kind && certificate.statement.cluster == config.cluster &&
-         certificate.has_distinct_signers(at_least, config.quorums);
+         certificate.has_distinct_signers(at_min, config.quorums);
 }
 
 bool fills_gaps_with_null_requests() { return !mutant(Mutant::gaps_not_filled); }

@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "pbft/engine.hpp"
-#include "pbft/limits.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "pbft/engine.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 

@@ -19,8 +19,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "raft/engine.hpp"
 #include "core/mutant.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::raft {
 
@@ -45,8 +45,8 @@ void RaftEngine::note_answer(const AppendEntriesResult& m) {
   const auto later = rounds_begun_.upper_bound(m.round);
   if (later == rounds_begun_.begin() || m.clock.value == 0) return;
   const std::int64_t at_question = ahead(m.clock, std::prev(later)->second), at_answer = ahead(m.clock, wall_clock_);
-  const auto [least, most] = std::minmax(at_question, at_answer);
-  clocks_ahead_.insert_or_assign(m.sender(), std::clamp<std::int64_t>(0, least, most));
+  const auto [minimum, limit] = std::minmax(at_question, at_answer);
+  clocks_ahead_.insert_or_assign(m.sender(), std::clamp<std::int64_t>(0, minimum, limit));
 }
 
 void RaftEngine::read_own_clock(AgreedTime reading) {
@@ -57,8 +57,8 @@ void RaftEngine::read_own_clock(AgreedTime reading) {
 }
 
 bool RaftEngine::is_astray(std::int64_t us) const {
-  const auto most = static_cast<std::int64_t>(config_.max_clock_skew_us);
-  return us < -most || us > most;
+  const auto limit = static_cast<std::int64_t>(config_.max_clock_skew_us);
+  return us < -limit || us > limit;
 }
 
 bool RaftEngine::agrees_with(ReplicaId other) const {

@@ -1,9 +1,9 @@
 // Leader election: pre-votes, votes, check-quorum.
 #include <algorithm>
 
-#include "raft/engine.hpp"
 #include "core/mutant.hpp"
 #include "core/random.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::raft {
 
@@ -46,7 +46,7 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
   if (is_new_term) leader_heard_tick_.reset();
   if (role_ == Role::leader) {
     requests_.clear();
-    recess_ = {};
+    cooldown_ = {};
     progress_.clear();
     drop_reads();
     append_is_due_ = false;
@@ -84,9 +84,9 @@ void RaftEngine::ask_for_votes(bool pre_vote) {
 }
 
 // Normally a majority, but a new group begins with all of its members. A member with an empty store asks the others
-// before it takes part (app/node/startup/history_probe.hpp). It is refused if one of them has been in a term, because it may have
-// lost its store, and with it a vote. So that a new member is never refused, no term may begin before every store is
-// claimed:
+// before it takes part (app/node/startup/history_probe.hpp). It is refused if one of them has been in a term, because
+// it may have lost its store, and with it a vote. So that a new member is never refused, no term may begin before every
+// store is claimed:
 //
 // 1. A store is claimed once every other member has said that it has never been in a term. A member makes a promise (a
 //    vote, or that it holds entries) only to a member that has durably entered a term before asking. So a member that

@@ -89,7 +89,7 @@ void RaftEngine::on_status(const Status& m) {
 
 void RaftEngine::tick(AgreedTime wall_clock) {
   ++ticks_;
-  proposer_.tick();
+  batcher_.tick();
   read_own_clock(wall_clock);
   if (role_ == Role::leader) check_quorum();
   if (role_ == Role::leader) {
@@ -114,12 +114,12 @@ void RaftEngine::executed(const Committed& slot, const Execution& execution) {
   BW_ASSERT(sequence == executed_.next() && sequence <= delivered_);
   BW_ASSERT(execution.state.has_value() == config_.is_checkpoint(sequence));
   executed_ = sequence;
-  proposer_.executed(sequence);
+  batcher_.executed(sequence);
   if (slot.batch != nullptr) {
     for (const RequestPtr& request : slot.batch->requests) requests_.executed({request->client, request->number});
   }
   for (const auto& [client, last] : execution.spent) requests_.spent(client, last);
-  recess_.executed(sequence, ticks_, requests_.took(execution));
+  cooldown_.executed(sequence, ticks_, requests_.took(execution));
   if (execution.state) {
     checkpoint_ = sequence;
     archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
@@ -213,9 +213,9 @@ std::optional<OpenSlot> RaftEngine::open_slot() const {
 }
 
 std::vector<Held> RaftEngine::held() const {
-  return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + most_uncommitted_entries(term_)},
+  return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + max_uncommitted_entries(term_)},
           {"requests", requests_.size(), kMaxWaitingRequests},
-          {"work of requests", requests_.work(), kMaxWaitingWork + kLeastRequestWork + kMaxRequestBodyBytes},
+          {"work of requests", requests_.work(), kMaxWaitingWork + kMinRequestWork + kMaxRequestBodyBytes},
           {"reads", reads_.size() + new_reads_.size(), kMaxWaitingReads},
           {"followers", progress_.size(), config_.quorums.n},
           {"clocks", clocks_ahead_.size(), config_.quorums.n}};

@@ -11,20 +11,20 @@
 #include <string>
 #include <vector>
 
+#include "core/admission/batcher.hpp"
+#include "core/admission/cooldown.hpp"
+#include "core/engine.hpp"
+#include "core/outbox.hpp"
 #include "raft/config.hpp"
 #include "raft/invariants.hpp"
 #include "raft/log.hpp"
 #include "raft/messages.hpp"
-#include "core/engine.hpp"
-#include "core/outbox.hpp"
-#include "core/admission/batcher.hpp"
-#include "core/admission/cooldown.hpp"
 
 namespace breakwater::raft {
 
 // Bounds the entries beyond the known commit index: a leader's pipeline, entries whose commit was forgotten in a
 // restart, and one entry for each leader that was replaced before it could commit. No correct leader sends more.
-constexpr std::uint64_t most_uncommitted_entries(ViewNumber term) {
+constexpr std::uint64_t max_uncommitted_entries(ViewNumber term) {
   return 4096 + std::min<std::uint64_t>(term.value, UINT32_MAX);
 }
 inline constexpr std::size_t kMaxWaitingReads = 4096;  // of a leader
@@ -48,7 +48,7 @@ class RaftEngine final : public Engine {
   void convict(Verified<SignedLie> signed_lie) override;
   void submit(Verified<RequestPtr> request, bool relayed) override;
   void tick(AgreedTime wall_clock) override;
-  void keep_pace(const Pace& pace) override { pace_ = pace; }
+  void keep_pace(const Timing& pace) override { pace_ = pace; }
   void persisted(PersistToken token) override;
   void executed(const Committed& slot, const Execution& execution) override;
   void end_at(SequenceNumber last) override;
@@ -80,7 +80,7 @@ class RaftEngine final : public Engine {
   };
 
   explicit RaftEngine(const Config& config)
-      : config_(config), proposer_(config.max_batch_requests, config.pipeline, kUnsignedPerTick) {}
+      : config_(config), batcher_(config.max_batch_requests, config.pipeline, kUnsignedPerTick) {}
 
   // --- election.cpp
   void on_request_vote(const RequestVote& m);
@@ -114,7 +114,7 @@ class RaftEngine final : public Engine {
   void truncate(SequenceNumber n);
   SequenceNumber where_to_look(SequenceNumber previous) const;
   void propose_batches();
-  Proposer::Sight look_at_log() const;
+  Batcher::Sight look_at_log() const;
   // An election takes two round trips.
   std::uint64_t election_timeout() const {
     return std::max(config_.election_timeout_ticks, 4 * pace_.round_trip_ticks(config_.tick_us));
@@ -201,9 +201,9 @@ class RaftEngine final : public Engine {
 
   // Leader state.
   RequestQueue requests_;
-  Recess recess_;
-  Proposer proposer_;
-  Pace pace_;
+  Cooldown cooldown_;
+  Batcher batcher_;
+  Timing pace_;
   std::map<ReplicaId, Progress> progress_;
   SequenceNumber durable_;          // its own log is on disk up to here
   SequenceNumber pending_durable_;  // the same, once the current transaction is synced

@@ -2,8 +2,8 @@
 // core/ uses these types for both fault models.
 #pragma once
 
-#include "crypto/batch.hpp"
 #include "core/ids.hpp"
+#include "crypto/batch.hpp"
 
 namespace breakwater::raft {
 

@@ -1,9 +1,9 @@
 // Makes Raft engines and reads their archive.
 #pragma once
 
+#include "core/engine.hpp"
 #include "raft/config.hpp"
 #include "raft/messages.hpp"
-#include "core/engine.hpp"
 
 namespace breakwater::raft {
 

@@ -4,8 +4,8 @@
 
 #include <memory>
 
-#include "raft/entry.hpp"
 #include "core/engine.hpp"
+#include "raft/entry.hpp"
 
 namespace breakwater::raft {
 

@@ -1,8 +1,8 @@
 // Reads without entries of their own: read-index (dissertation 6.4).
 #include <algorithm>
 
-#include "raft/engine.hpp"
 #include "core/mutant.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::raft {
 

@@ -4,8 +4,8 @@
 //   'v'           term u64, voted u8, for whom u32 (absent: in no term yet; then the term is that of the base)
 //   'b'           the base of the log: sequence u64, term u64 (absent: the base of the configuration, 0)
 //   'e' sequence  an entry
-#include "raft/engine.hpp"
 #include "core/mutant.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::raft {
 

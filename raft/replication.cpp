@@ -1,10 +1,10 @@
 // Log replication and commitment.
 #include <algorithm>
 
-#include "raft/engine.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "core/retention.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::raft {
 
@@ -58,7 +58,7 @@ std::optional<RejectReason> RaftEngine::append_all(const AppendEntries& m) {
     const std::optional<ViewNumber> held = log_.term_at(n);
     if (held == entry.term) continue;
     if (n <= commit_) return RejectReason::conflicts_with_committed;
-    if (n.value - commit_.value > most_uncommitted_entries(term_)) return RejectReason::outside_watermarks;
+    if (n.value - commit_.value > max_uncommitted_entries(term_)) return RejectReason::outside_watermarks;
     if (held) truncate(n);
     log_.append(entry);
     journal_entry(n);
@@ -104,7 +104,7 @@ void RaftEngine::submit(Verified<RequestPtr> request, bool) {
   if (admit(**request)) return;  // the state may have changed since the first admit()
   const ClientId client = (*request)->client;
   const std::size_t displaced = requests_.add(*request).size();
-  proposer_.asked(requests_, client);
+  batcher_.asked(requests_, client);
   outbox_.ready().rejected.insert(outbox_.ready().rejected.end(), displaced, {RejectReason::overloaded, "request", {}});
 }
 
@@ -112,18 +112,18 @@ void RaftEngine::propose_batches() {
   if (wall_clock_.value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
   for (;;) {
     const SequenceNumber n = log_.last().next();
-    std::vector<RequestPtr> requests = proposer_.next_requests(n, requests_, look_at_log());
+    std::vector<RequestPtr> requests = batcher_.next_requests(n, requests_, look_at_log());
     if (requests.empty()) return;
     const BatchPtr batch = make_batch(wall_clock_, std::move(requests));
-    recess_.proposed(n, ticks_, Recess::content_of(*batch, requests_));
+    cooldown_.proposed(n, ticks_, Cooldown::content_of(*batch, requests_));
     append_own({term_, batch});
   }
 }
 
-Proposer::Sight RaftEngine::look_at_log() const {
+Batcher::Sight RaftEngine::look_at_log() const {
   return {.open = log_.last().value - commit_.value,
           .is_behind = executed_ < delivered_,
-          .recess = recess_.lasts(ticks_),
+          .cooldown = cooldown_.lasts(ticks_),
           .pace = pace_};
 }
 
@@ -308,7 +308,7 @@ void RaftEngine::commit_up_to(SequenceNumber n) {
 void RaftEngine::deliver() {
   while (delivered_ < commit_ && executed_ >= may_end_ && !last_) {
     delivered_ = delivered_.next();
-    proposer_.decided(delivered_);
+    batcher_.decided(delivered_);
     BW_ASSERT(log_.holds(delivered_));
     const Entry& entry = log_.at(delivered_);
     if (may_end_configuration(entry.batch)) may_end_ = delivered_;

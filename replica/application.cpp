@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "replica/leaf_keys.hpp"
+#include "core/admission/shares.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
-#include "core/admission/shares.hpp"
+#include "replica/leaf_keys.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {
@@ -96,11 +96,11 @@ void Application::remember(const Request& request, const Results& results, Seque
   sessions_.remember(request.client, request.number, cached);
 }
 
-void Application::enter(const Era& era) {
+void Application::enter(const ChainEntry& chain_entry) {
   if (group_.end() && mutant(Mutant::sessions_end_too)) sessions_ = SessionTable();
-  group_.enter(era);
-  rules_ = era.configuration.protocol.service;
-  rules_version_ = era.configuration.rules;
+  group_.enter(chain_entry);
+  rules_ = chain_entry.configuration.protocol.service;
+  rules_version_ = chain_entry.configuration.rules;
 }
 
 CommandContext Application::context_of(ClientId id) const {

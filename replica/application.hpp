@@ -5,13 +5,13 @@
 #include <map>
 #include <optional>
 
-#include "replica/reconfig/group_state.hpp"
-#include "crypto/merkle.hpp"
-#include "crypto/roster.hpp"
 #include "core/engine.hpp"
 #include "core/reply.hpp"
 #include "core/sessions.hpp"
 #include "core/state_machine.hpp"
+#include "crypto/merkle.hpp"
+#include "crypto/roster.hpp"
+#include "replica/reconfig/group_state.hpp"
 
 namespace breakwater {
 
@@ -24,7 +24,7 @@ inline constexpr std::size_t kLeavesAtOnce = 4096;
 struct GroupRules {
   std::uint64_t checkpoint_interval = 1;  // K, slots
   ServiceRules service = {};
-  std::uint32_t version = kOldestRules;  // until an era is entered
+  std::uint32_t version = kOldestRules;  // until a configuration is entered
 };
 
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
@@ -74,8 +74,8 @@ class Application {
   };
   Done read(const Request& request) const;
 
-  // Later slots execute under this era's rules. No leaf changes.
-  void enter(const Era& era);
+  // Later slots execute under this configuration's rules. No leaf changes.
+  void enter(const ChainEntry& chain_entry);
   const GroupState& group() const { return group_; }
   std::vector<ClientId> take_dismissed() { return group_.take_dismissed(); }
 

@@ -11,10 +11,10 @@ namespace breakwater {
 // bytes. It also shrinks the archive when the disk is nearly full, because the journal needs the remaining space to
 // keep the group alive. It drops the oldest slots first. It never drops slots after the last saved checkpoint, because
 // a restart applies them again. One thread; the store must outlive it.
-class ArchiveRoom {
+class ArchiveQuota {
  public:
-  // If `most_bytes` is 0, there is no limit.
-  ArchiveRoom(const Store& store, std::uint64_t most_bytes) : store_(store), most_bytes_(most_bytes) {}
+  // If `max_bytes` is 0, there is no limit.
+  ArchiveQuota(const Store& store, std::uint64_t max_bytes) : store_(store), max_bytes_(max_bytes) {}
 
   // Returns the erasures to add to the transaction of `records`, oldest slot first. Usually there are none.
   std::expected<std::vector<Record>, StoreError> make_room(std::span<const Record> records);
@@ -24,7 +24,7 @@ class ArchiveRoom {
   static constexpr std::size_t kSlotsBetweenLooks = 64;
 
   const Store& store_;
-  const std::uint64_t most_bytes_;
+  const std::uint64_t max_bytes_;
   std::size_t added_ = 0;  // slots added since the last check
 };
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "crypto/digest.hpp"
 #include "core/mutant.hpp"
 #include "core/retention.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater {
 
@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kCheckpointsPerSource = 4;
 // A liar may be the only one that has the old slots, and give one a second. So a replica that the group waits for takes
 // a checkpoint unless it gets this many in kStuckTicks.
-constexpr std::uint64_t kLeastSlots = 128;
+constexpr std::uint64_t kMinSlots = 128;
 constexpr std::uint64_t kFetchPauseTicks = 20;  // after a fetch that found no donor
 // Each answer costs a member a turn, and the learner a synced write. So a reader of a busy group asks less often.
 constexpr std::size_t kBusyBytesPerTick = 2048;
@@ -29,7 +29,7 @@ bool is_same(const Snapshot& a, const Snapshot& b) {
 
 Learner::Learner(Parts parts, const Recovered& recovered)
     : parts_(std::move(parts)),
-      era_(*parts_.chain.named(parts_.seat.era)),
+      chain_entry_(*parts_.chain.named(parts_.seat.chain_entry)),
       weak_(parts_.chain.latest().configuration.quorums().weak),
       last_(UINT64_MAX),
       delivered_(recovered.delivered),
@@ -39,8 +39,8 @@ Learner::Learner(Parts parts, const Recovered& recovered)
     const Member* const member = parts_.chain.latest().configuration.member(id);
     sources_[id].has_left = member == nullptr || member->is_vacant();
   }
-  if (const Border* const end = parts_.chain.end_of(era_)) last_ = end->slot;
-  else if (parts_.joins_latest) last_ = era_.base;
+  if (const Reconfiguration* const end = parts_.chain.end_of(chain_entry_)) last_ = end->slot;
+  else if (parts_.joins_latest) last_ = chain_entry_.base;
 }
 
 std::optional<RejectReason> Learner::admit(const Message& message) const {
@@ -111,15 +111,15 @@ void Learner::take_slots(ReplicaId from, const Followed& m) {
     waiting_.push_back({std::move(*slot), record});
     taken_bytes_ += record.size();
     progress_at_ = ticks_;
-    if (parts_.wants_every_slot || n.value % kLeastSlots == 0) kept_pace_at_ = ticks_;
+    if (parts_.wants_every_slot || n.value % kMinSlots == 0) kept_pace_at_ = ticks_;
   }
   witnesses_.erase(witnesses_.begin(), witnesses_.upper_bound(taken()));
   deliver();
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
-  // No member of a configuration without certificates may lie. Its border's root will show whether one did.
-  if (sources_.at(from).has_left) return parts_.chain.borders().back().previous == era_.name;
+  // No member of a configuration without certificates may lie. Its reconfiguration's root will show whether one did.
+  if (sources_.at(from).has_left) return parts_.chain.reconfigurations().back().previous == chain_entry_.name;
   if (weak_ == 1) return true;
   if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
   const Digest digest = hash("witnessed slot", record);
@@ -206,8 +206,8 @@ SequenceNumber Learner::group_executed() const {
 // Members keep only their last checkpoints, so the latest one is the best.
 std::optional<Snapshot> Learner::best_checkpoint() const {
   std::optional<Snapshot> best;
-  const std::vector<Border>& borders = parts_.chain.borders();
-  if (!borders.empty()) best = Snapshot{borders.back().slot, {}, borders.back().root};
+  const std::vector<Reconfiguration>& reconfigurations = parts_.chain.reconfigurations();
+  if (!reconfigurations.empty()) best = Snapshot{reconfigurations.back().slot, {}, reconfigurations.back().root};
   for (const auto& [id, source] : sources_) {
     for (const Snapshot& named : source.checkpoints) {
       if (best && named.sequence <= best->sequence) continue;
@@ -222,7 +222,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
 
 // The owner would have replaced this learner if its state were the one that the chain names.
 bool Learner::is_astray() const {
-  const Border* const end = parts_.chain.end_of(era_);
+  const Reconfiguration* const end = parts_.chain.end_of(chain_entry_);
   return has_run_ && end != nullptr && executed_ >= end->slot;
 }
 
@@ -246,8 +246,8 @@ void Learner::consider_fetch() {
 void Learner::fetched(SequenceNumber sequence, bool whole) {
   if (!fetching_ || fetching_->sequence != sequence) return;
   if (!whole) return installed(false);
-  Seat seat = parts_.seat;
-  seat.era = parts_.chain.latest().name;
+  MembershipRecord seat = parts_.seat;
+  seat.chain_entry = parts_.chain.latest().name;
   outbox_.ready().install = Install{*fetching_, {seat_record(seat)}, first_kept_at(sequence)};
 }
 
@@ -266,8 +266,8 @@ void Learner::installed(bool ok) {
   // A checkpoint of Raft brings its slot along, and that must expire like any other.
   const bool has_older = oldest_archived_ != SequenceNumber(0) && oldest_archived_ < n;
   oldest_archived_ = has_older ? std::max(oldest_archived_, first_kept_at(n)) : n;
-  has_moved_ = parts_.joins_latest || parts_.seat.era != parts_.chain.latest().name;
-  parts_.seat.era = parts_.chain.latest().name;
+  has_moved_ = parts_.joins_latest || parts_.seat.chain_entry != parts_.chain.latest().name;
+  parts_.seat.chain_entry = parts_.chain.latest().name;
 }
 
 Ready Learner::finish_round() {

@@ -1,18 +1,19 @@
 // The engine of a replica that has no vote. It asks the members of the latest configuration for decided slots, or for
-// a checkpoint if it is far behind. Newcomers and members that missed a border catch up this way.
+// a checkpoint if it is far behind. Newcomers and members that missed a reconfiguration catch up this way.
 #pragma once
 
 #include <deque>
 #include <functional>
 
-#include "replica/reconfig/messages.hpp"
-#include "replica/membership/membership_record.hpp"
 #include "core/outbox.hpp"
+#include "replica/membership/membership_record.hpp"
+#include "replica/reconfig/messages.hpp"
 
 namespace breakwater {
 
 // It believes a slot if its certificate holds, and otherwise only if a weak quorum sent it. It believes a checkpoint if
-// the chain names it, or a weak quorum does. It works in one era; its owner replaces it at a border. One thread.
+// the chain names it, or a weak quorum does. It works in one configuration; its owner replaces it at a reconfiguration.
+// One thread.
 class Learner final : public Engine {
  public:
   static constexpr std::uint64_t kPollTicks = 10;    // between two questions to all members
@@ -25,18 +26,19 @@ class Learner final : public Engine {
   struct Parts {
     ReplicaId self;
     const Chain& chain;
-    Seat seat;
-    const EngineFactory& archive;                 // of the seat's era
-    std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that era has none
+    MembershipRecord seat;
+    const EngineFactory& archive;                 // of the seat's configuration
+    std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
-    bool joins_latest;              // it will vote in the latest era, so it must not execute that era's slots
+    bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
     std::uint64_t far_behind;       // in slots; beyond this it takes a checkpoint
     bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
   };
   Learner(Parts parts, const Recovered& recovered);
 
-  // Differs from Parts::seat after a checkpoint of a later era was installed. The learner then does nothing more.
-  const Seat& seat() const { return parts_.seat; }
+  // Differs from Parts::seat after a checkpoint of a later configuration was installed. The learner then does nothing
+  // more.
+  const MembershipRecord& seat() const { return parts_.seat; }
   struct Sources {
     std::size_t heard = 0, not_ahead = 0;  // those that answer, and those of them that claim no later slot
   };
@@ -92,8 +94,8 @@ class Learner final : public Engine {
   void consider_fetch();
 
   Parts parts_;
-  const Era& era_;
-  const std::uint32_t weak_;  // of the latest era
+  const ChainEntry& chain_entry_;
+  const std::uint32_t weak_;  // of the latest configuration
   Outbox outbox_;
   std::map<ReplicaId, Source> sources_;
   SequenceNumber last_;  // it takes no slot beyond this one

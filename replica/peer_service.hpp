@@ -4,9 +4,9 @@
 #include <map>
 #include <variant>
 
-#include "core/engine.hpp"
 #include "core/admission/fair_queue.hpp"
 #include "core/admission/shares.hpp"
+#include "core/engine.hpp"
 
 namespace breakwater {
 

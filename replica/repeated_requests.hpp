@@ -4,8 +4,8 @@
 #include <set>
 
 #include "core/admission/fair_queue.hpp"
-#include "core/request.hpp"
 #include "core/admission/shares.hpp"
+#include "core/request.hpp"
 
 namespace breakwater {
 

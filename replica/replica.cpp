@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "crypto/receipt.hpp"
-#include "replica/past_history.hpp"
-#include "replica/membership/past_memberships.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "crypto/receipt.hpp"
+#include "replica/membership/past_memberships.hpp"
+#include "replica/past_history.hpp"
 
 namespace breakwater {
 
@@ -18,9 +18,9 @@ bool keeps_past_history() { return !mutant(Mutant::install_erases); }
 bool checks_installed_state() { return !mutant(Mutant::one_donor_trusted) && !mutant(Mutant::installs_unverified); }
 
 // We measured half a microsecond for a unit of execution work, and a tenth of a millisecond to order a small request.
-constexpr std::uint64_t kOrderingPerUnit = kLeastRequestWork / 200;
+constexpr std::uint64_t kOrderingPerUnit = kMinRequestWork / 200;
 // The cost that each ordinary command adds to a request, measured with 1, 32 and 256 commands per request.
-constexpr std::uint64_t kOrderingPerCommand = kLeastRequestWork / 100;
+constexpr std::uint64_t kOrderingPerCommand = kMinRequestWork / 100;
 // Commands beyond this number count against a slot's time, as lists do. They cost double, to cover their writes.
 constexpr std::size_t kUsualCommands = 16;
 
@@ -47,10 +47,10 @@ Committed shuffled(const Committed& slot, ReplicaId self) {
 Replica::Replica(const ReplicaParts& parts)
     : parts_(parts),
       application_(parts.machine, parts.roster, parts.rules),
-      transfer_(parts.self, donors_in(parts.roster), parts.store, parts.outlet),
+      transfer_(parts.self, donors_in(parts.roster), parts.store, parts.message_sender),
       service_(std::in_place, parts.service_per_tick),
       archive_room_(std::in_place, parts.store, parts.archive_bytes) {
-  if (parts.era != nullptr) application_.enter(*parts.era);
+  if (parts.chain_entry != nullptr) application_.enter(*parts.chain_entry);
   if (parts.donors) transfer_.change_donors(*parts.donors);
 }
 
@@ -175,7 +175,7 @@ void Replica::answer_again(const RequestPtr& request) {
   if (status.quarantined || status.silent) return count_rejected(RejectReason::quarantined);
   // A long answer takes a while to copy. Skip that for a client that does not read its answers.
   const std::optional<std::size_t> bytes = application_.knows_answer(*request);
-  if (!bytes || !parts_->outlet.reaches(request->client, request->number, *bytes)) return;
+  if (!bytes || !parts_->message_sender.reaches(request->client, request->number, *bytes)) return;
   answer(*application_.answered(request), status.view);
 }
 
@@ -200,7 +200,7 @@ Reply Replica::reply_for(const Request& request, ReplyStatus status, ViewNumber 
 void Replica::turn_away(const Request& request, ReplyStatus status) {
   Reply reply = reply_for(request, status, engine_->status().view);
   if (status == ReplyStatus::redirected) reply.leader = engine_->redirect();
-  parts_->outlet.reply(reply);
+  parts_->message_sender.reply(reply);
 }
 
 std::expected<void, StoreError> Replica::run() {
@@ -248,10 +248,10 @@ std::size_t Replica::serve(PeerService::Turn turn) {
     return cost.value_or(0);
   }
   if (const auto* follow = chain_body<Follow>(**question)) return serve_learner(turn.peer, *follow);
-  const std::uint64_t messages = counters_.messages_sent, bytes = parts_->outlet.bytes_sent();
+  const std::uint64_t messages = counters_.messages_sent, bytes = parts_->message_sender.bytes_sent();
   engine_->step(std::move(question));
   perform();
-  return (counters_.messages_sent - messages) * kAnswerCost + (parts_->outlet.bytes_sent() - bytes);
+  return (counters_.messages_sent - messages) * kAnswerCost + (parts_->message_sender.bytes_sent() - bytes);
 }
 
 // Serves only the first slot. The others wait for the peer's next turn.
@@ -264,7 +264,7 @@ std::size_t Replica::serve_slot(const ArchiveRead& read) {
   if (!*record) return 0;  // not archived yet, or past its retention
   if (const MessagePtr message = parts_->factory.slot_message(**record)) {
     ++counters_.messages_sent;
-    parts_->outlet.send(read.to, message);
+    parts_->message_sender.send(read.to, message);
   }
   if (read.first < read.last) serve(ArchiveRead{read.to, read.first.next(), read.last});
   return 2 * (*record)->size();  // read and sent
@@ -304,7 +304,7 @@ std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
   if (!expired->empty()) engine_->archive_begins(sequence_of_key(expired->back().key)->next());
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
-  parts_->outlet.flush();  // messages that are ready must not wait for the disk
+  parts_->message_sender.flush();  // messages that are ready must not wait for the disk
   const std::expected<void, StoreError> done = parts_->store.commit_sealed(with_next_transaction_);
   if (!done && done.error().no_room) {
     shortage_ = done.error();  // the same records are retried, and counted only once
@@ -329,12 +329,12 @@ std::expected<void, Unsaved> Replica::persist(std::span<const Record> records) {
 
 void Replica::send(const Outbound& outbound) {
   ++counters_.messages_sent;
-  parts_->outlet.send(outbound.to, outbound.message);
+  parts_->message_sender.send(outbound.to, outbound.message);
 }
 
 Execution Replica::execute(const Committed& slot) {
   BW_ASSERT(slot.sequence == executed_.next() || !executes_in_order());
-  parts_->outlet.flush();  // votes must not wait while the slot executes
+  parts_->message_sender.flush();  // votes must not wait while the slot executes
   const std::vector<Application::Answer> answers =
       keeps_order_of_batch() ? application_.apply(slot) : application_.apply(shuffled(slot, parts_->self));
   executed_ = slot.sequence;
@@ -404,7 +404,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
   ++counters_.replies;
   std::size_t bytes = 0;
   for (const Bytes& result : a.results) bytes += result.size();
-  if (!parts_->outlet.reaches(a.request->client, a.request->number, bytes)) return;
+  if (!parts_->message_sender.reaches(a.request->client, a.request->number, bytes)) return;
   const ReplyStatus status = a.verdict == SessionVerdict::expired         ? ReplyStatus::expired
                              : a.verdict == SessionVerdict::number_reused ? ReplyStatus::number_reused
                              : a.verdict == SessionVerdict::key_refused   ? ReplyStatus::key_refused
@@ -423,7 +423,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
     reply.path_leaves = path.leaves;
     reply.path = std::move(path.siblings);
   }
-  parts_->outlet.reply(reply);
+  parts_->message_sender.reply(reply);
 }
 
 // Answers a read. The state includes everything decided before the read arrived. The request number stays unspent.
@@ -510,9 +510,10 @@ std::expected<bool, Unsaved> Replica::install(const Install& install) {
   std::expected<void, StoreError> read;
   if (!leaves) read = std::unexpected(leaves.error());
   if (read) read = give_up_history(install, records);
-  if (const Era* const era = parts_->era;
-      read && install.keeps_slots_from && era != nullptr && !era->configuration.kind().signs) {
-    auto given_up = give_up_state(parts_->store, {era->name, executed_, state_digest()}, *install.keeps_slots_from);
+  if (const ChainEntry* const chain_entry = parts_->chain_entry;
+      read && install.keeps_slots_from && chain_entry != nullptr && !chain_entry->configuration.kind().signs) {
+    auto given_up =
+        give_up_state(parts_->store, {chain_entry->name, executed_, state_digest()}, *install.keeps_slots_from);
     if (given_up) records.push_back(std::move(*given_up));
     else read = std::unexpected(given_up.error());
   }

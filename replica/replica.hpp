@@ -1,5 +1,5 @@
-// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (app/node/) and
-// the simulator (faults/sim/) can run it.
+// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (app/node/)
+// and the simulator (faults/sim/) can run it.
 #pragma once
 
 #include <array>
@@ -7,25 +7,25 @@
 #include <map>
 #include <memory>
 
-#include "replica/reconfig/messages.hpp"
+#include "core/engine.hpp"
+#include "core/loop.hpp"
+#include "core/reply.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/signer.hpp"
 #include "replica/application.hpp"
 #include "replica/archive_quota.hpp"
 #include "replica/peer_service.hpp"
+#include "replica/reconfig/messages.hpp"
 #include "replica/repeated_requests.hpp"
 #include "replica/transfer/state_transfer.hpp"
-#include "core/engine.hpp"
-#include "core/loop.hpp"
-#include "core/reply.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {
 
 // Where a replica's messages go. Lossy: nothing is reported back.
-class Outlet {
+class MessageSender {
  public:
-  virtual ~Outlet() = default;
+  virtual ~MessageSender() = default;
   virtual void send(std::optional<ReplicaId> to, const MessagePtr& message) = 0;
   virtual void reply(const Reply& reply) = 0;
   // Returns false if a reply with this many bytes of results would be dropped, so the caller need not build it.
@@ -42,7 +42,7 @@ struct ReplicaParts {
   StateMachine& machine;
   Signer* signer;  // if null, replies are unsigned and cannot form a receipt
   const Roster& roster;
-  Outlet& outlet;
+  MessageSender& message_sender;
   EngineFactory& factory;
   GroupRules rules = {};
   // Fault injection: a decorator around the engine; empty for a correct replica.
@@ -51,8 +51,8 @@ struct ReplicaParts {
   std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
   std::uint64_t archive_bytes = 0;  // the disk space limit for decided slots; 0 limits only their number
   std::size_t service_per_tick = kServicePerTick;
-  // These three come from a Succession. Without an era, the group cannot change.
-  const Era* era = nullptr;
+  // These three come from a Reconfigurator. Without a configuration, the group cannot change.
+  const ChainEntry* chain_entry = nullptr;
   std::optional<std::vector<ReplicaId>> donors = {};  // of state; by default, the others in the roster
   bool keys_are_new = false;                          // see Recovered
 };
@@ -93,7 +93,7 @@ class Replica final : private World {
   // Checks some signatures that notices have spared. Call it at each tick.
   void check_late(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
-  void keep_pace(const Pace& pace) { engine_->keep_pace(pace); }
+  void keep_pace(const Timing& pace) { engine_->keep_pace(pace); }
   // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 
@@ -101,9 +101,9 @@ class Replica final : private World {
   // error: it pauses the replica. A paused replica neither votes nor answers. Every kRetryTicks, it retries its
   // transaction if there is more room. Once the transaction is durable, it continues as if the disk had been slow.
   std::expected<void, StoreError> run();
-  // A change of the engine takes three calls (replica/membership/reconfigurator.hpp). The replica must not be paused. After close(),
-  // run() saves what the engine has executed, together with `records`. Once that is done, leave() destroys the engine,
-  // and enter() must come next. The state, and the receipts of recent slots, stay in memory.
+  // A change of the engine takes three calls (replica/membership/reconfigurator.hpp). The replica must not be paused.
+  // After close(), run() saves what the engine has executed, together with `records`. Once that is done, leave()
+  // destroys the engine, and enter() must come next. The state, and the receipts of recent slots, stay in memory.
   void close(std::vector<Record> records);
   void leave() { engine_.reset(); }
   std::expected<void, StoreError> enter(const ReplicaParts& parts);
@@ -204,7 +204,7 @@ class Replica final : private World {
   std::map<SequenceNumber, SlotProof> proofs_;  // of the last kProofsKept slots
   bool owes_transaction_ = false;               // those records must not wait for the engine's next transaction
   std::optional<Fetch> at_roll_call_;
-  std::optional<ArchiveRoom> archive_room_;
+  std::optional<ArchiveQuota> archive_room_;
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
 };

@@ -2,8 +2,8 @@
 // learners.
 #include <algorithm>
 
-#include "replica/replica.hpp"
 #include "core/assert.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater {
 
@@ -23,9 +23,9 @@ void Replica::close(std::vector<Record> records) {
 }
 
 std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
-  BW_ASSERT(engine_ == nullptr && !is_paused() && parts.era != nullptr && parts.donors);
+  BW_ASSERT(engine_ == nullptr && !is_paused() && parts.chain_entry != nullptr && parts.donors);
   parts_.emplace(parts);
-  application_.enter(*parts.era);
+  application_.enter(*parts.chain_entry);
   transfer_.change_donors(*parts.donors);
   service_.emplace(parts.service_per_tick);
   archive_room_.emplace(parts.store, parts.archive_bytes);
@@ -40,7 +40,8 @@ std::size_t Replica::serve_learner(ReplicaId learner, const Follow& question) {
   if (const SnapshotPtr last = question.with_checkpoint && !status.quarantined ? load_snapshot() : nullptr) {
     bytes += last->slot.size();
     answer.checkpoint = *last;
-    if (parts_->era == nullptr || parts_->era->configuration.kind().signs || last->sequence <= parts_->era->base) {
+    if (parts_->chain_entry == nullptr || parts_->chain_entry->configuration.kind().signs ||
+        last->sequence <= parts_->chain_entry->base) {
       answer.checkpoint->slot.clear();  // certificates differ between replicas; only Raft needs the slot, for its term
     }
   }
@@ -59,7 +60,7 @@ std::size_t Replica::serve_learner(ReplicaId learner, const Follow& question) {
   }
   if (failure_) return 0;
   ++counters_.messages_sent;
-  parts_->outlet.send(learner, std::make_shared<ChainMessage>(parts_->self, std::move(answer)));
+  parts_->message_sender.send(learner, std::make_shared<ChainMessage>(parts_->self, std::move(answer)));
   return 2 * bytes;
 }
 

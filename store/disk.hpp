@@ -1,5 +1,5 @@
-// The interface of a durable disk: ordered tables and synced transactions. Production uses LMDB (store/lmdb/lmdb_disk.hpp);
-// the simulator uses memory.
+// The interface of a durable disk: ordered tables and synced transactions. Production uses LMDB
+// (store/lmdb/lmdb_disk.hpp); the simulator uses memory.
 #pragma once
 
 #include <expected>

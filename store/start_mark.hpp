@@ -1,4 +1,5 @@
-// Marks the store of a founding member that has not yet made any promise. app/node/startup/bootstrap.hpp starts such a replica.
+// Marks the store of a founding member that has not yet made any promise. app/node/startup/bootstrap.hpp starts such a
+// replica.
 #pragma once
 
 #include "store/store.hpp"

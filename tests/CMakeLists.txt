@@ -32,7 +32,7 @@ breakwater_suite(codec)
 breakwater_suite(integration ARGUMENTS --run_test=!rejoin --run_test=!strategies --run_test=!restores)
 add_test(NAME integration_liars COMMAND test_integration --color_output=no --run_test=rejoin,strategies,restores)  # half of it
 breakwater_suite(damage)
-target_sources(test_damage PRIVATE integration/harbor_rig.cpp integration/process.cpp)
+target_sources(test_damage PRIVATE integration/cluster_rig.cpp integration/process.cpp)
 add_dependencies(test_damage breakwater)
 breakwater_suite(mutants TEST mutants_clean)  # without a mutant, each directed scenario passes
 target_include_directories(test_codec SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/generated)

@@ -4,14 +4,14 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "sdk/config/cluster_dir.hpp"
 #include "app/admin/ownership.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
 FileLock::FileLock(const std::filesystem::path& file)
     : fd_(::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) {
-  if (fd_ < 0) throw UserError(file.string() + ": cannot be written; run this as the owner of the harbor");
+  if (fd_ < 0) throw UserError(file.string() + ": cannot be written; run this as the owner of the cluster");
   give_to_owner_of(file.parent_path(), file);
 }
 

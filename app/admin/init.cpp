@@ -9,19 +9,19 @@
 #include <numeric>
 #include <random>
 
-#include "crypto/digest.hpp"
-#include "sdk/config/cluster_dir.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/program.hpp"
+#include "crypto/digest.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
 namespace {
 
 void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {
-  if (was_interrupted()) throw UserError("interrupted before the harbor was made; no files are left");
+  if (was_interrupted()) throw UserError("interrupted before the cluster was made; no files are left");
   std::filesystem::create_directories(directory);
   if (const auto written = write_secret_keys(directory / "key", keys); !written)
     throw UserError(written.error().message);
@@ -65,9 +65,9 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
 
 void check(const InitArguments& a, const EngineKind& kind) {
   const std::uint32_t replicas = *a.replicas;
-  if (replicas < kind.least_replicas || replicas > kMostReplicas) {
+  if (replicas < kind.min_replicas || replicas > kMaxReplicas) {
     throw UserError("--replicas " + std::to_string(replicas) + ": a " + a.engine + " group has " +
-                    std::to_string(kind.least_replicas) + " to " + std::to_string(kMostReplicas) + " replicas (" +
+                    std::to_string(kind.min_replicas) + " to " + std::to_string(kMaxReplicas) + " replicas (" +
                     std::string(kind.sizes) + ")");
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
@@ -87,8 +87,8 @@ void check(const InitArguments& a, const EngineKind& kind) {
 }  // namespace
 
 // Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
-// replica is down. The ports of a stopped harbor look free too. So it takes random blocks, not random ports: two small
-// harbors then share a port once in 2,600 times, instead of once in 330.
+// replica is down. The ports of a stopped cluster look free too. So it takes random blocks, not random ports: two small
+// clusters then share a port once in 2,600 times, instead of once in 330.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
   constexpr std::uint32_t kFirst = 16384, kBlock = 8;
   std::uint32_t low = 32768, high = 60999;
@@ -129,7 +129,7 @@ std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
   expect("--replicas", a.replicas.value_or(replicas) == replicas);
   expect("--base-port",
          a.base_port == 0 ||
-             a.base_port == made.chain().eras().front().configuration.replicas.begin()->second.replica_port);
+             a.base_port == made.chain().entries().front().configuration.replicas.begin()->second.replica_port);
   expect("--hosts", a.hosts.empty() || ((a.hosts.size() == 1 || a.hosts.size() == replicas) &&
                                         std::ranges::all_of(made.replicas, [&](const auto& replica) {
                                           return replica.second.host ==
@@ -140,7 +140,7 @@ std::string contradicted(const InitArguments& a, const ClusterConfig& made) {
   return options;
 }
 
-ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) {
+ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a) {
   if (a.engine.empty()) a.engine = "pbft";
   const EngineKind* kind = engine_kind(a.engine);
   if (kind == nullptr) throw UserError("--engine " + a.engine + ": it must be " + engine_names());
@@ -158,7 +158,7 @@ ClusterConfig init_harbor(const std::filesystem::path& wanted, InitArguments a) 
   if (dir == std::filesystem::current_path()) {
     throw UserError("--dir " + wanted.string() + " is the current directory; leave it, or name another one");
   }
-  // Build the harbor next to its destination, then rename it. A failure leaves no half-made harbor and no keys.
+  // Build the cluster next to its destination, then rename it. A failure leaves no half-made cluster and no keys.
   catch_interrupts();
   const std::filesystem::path fresh = dir.string() + ".new-" + std::to_string(::getpid());
   if (!std::filesystem::create_directories(fresh)) throw UserError(fresh.string() + " exists; run this again");

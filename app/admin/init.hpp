@@ -1,8 +1,8 @@
-// Making a harbor.
+// Making a cluster.
 #pragma once
 
-#include "sdk/config/user_error.hpp"
 #include "sdk/config/cluster_config.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 
@@ -29,10 +29,10 @@ NewKeys new_keys();
 // Returns ports that are free on this machine now. Throws UserError.
 std::vector<std::uint16_t> free_ports(std::size_t count);
 
-// Returns the options that contradict the existing harbor, such as "--desks, --hosts".
+// Returns the options that contradict the existing cluster, such as "--desks, --hosts".
 std::string contradicted(const InitArguments& arguments, const ClusterConfig& made);
 // Creates the keys, cluster.toml and the directories atomically, and returns the configuration. Refuses to overwrite a
-// harbor. Throws UserError.
-ClusterConfig init_harbor(const std::filesystem::path& dir, InitArguments arguments);
+// cluster. Throws UserError.
+ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments);
 
 }  // namespace breakwater

@@ -9,13 +9,13 @@
 #include <iostream>
 
 #include "app/cli/commands/commands.hpp"
-#include "crypto/keys.hpp"
-#include "sdk/config/cluster_config.hpp"
 #include "app/node/default_dir.hpp"
-#include "app/node/os/scheduling.hpp"
 #include "app/node/monitoring/systemd.hpp"
+#include "app/node/os/scheduling.hpp"
 #include "app/node/version.hpp"
 #include "core/printable.hpp"
+#include "crypto/keys.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::cli {
@@ -28,7 +28,7 @@ constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant bo
   breakwater book --as operator open --voyage V1 --class C --suites 12
   breakwater book reserve --voyage V1 --class C --booking 8841
   breakwater status                                       show the group's state
-  breakwater doctor                                       find what is wrong, and how to mend it
+  breakwater doctor                                       find what is wrong, and how to fix it
   breakwater audit                                        check every store
   breakwater stop
 
@@ -65,8 +65,9 @@ void occupy_standard_descriptors() {
 }
 
 void add_commands(Subcommand app, GlobalOptions& options) {
-  app.add_option("--dir", options.dir,
-                 "the harbor's directory (default: $BREAKWATER_DIR, then ./" + harbor_dir("", "", ".").string() + ")")
+  app.add_option(
+         "--dir", options.dir,
+         "the cluster's directory (default: $BREAKWATER_DIR, then ./" + resolve_cluster_dir("", "", ".").string() + ")")
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
@@ -106,10 +107,10 @@ void add_commands(Subcommand app, GlobalOptions& options) {
 
 }  // namespace
 
-std::filesystem::path GlobalOptions::harbor() const {
-  const char* const variable = std::getenv(kHarborVariable);
+std::filesystem::path GlobalOptions::cluster() const {
+  const char* const variable = std::getenv(kDirVariable);
   std::filesystem::path path =
-      std::filesystem::absolute(harbor_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
+      std::filesystem::absolute(resolve_cluster_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
   const std::filesystem::path file = path / "cluster.toml";
   std::error_code unreadable;
   if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;

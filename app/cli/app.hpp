@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "sdk/config/user_error.hpp"
 #include "app/node/program.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 struct ClusterConfig;
@@ -25,7 +25,7 @@ struct GlobalOptions {
 
   // Returns the cluster's directory as an absolute path. Throws UserError if the cluster there has another service.
   // Every command finds its cluster through this function, so none can change a cluster before that check.
-  std::filesystem::path harbor() const;
+  std::filesystem::path cluster() const;
   // Throws UserError if `config`, which came from `file`, names another service than the program's.
   void expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const;
   std::chrono::milliseconds timeout_or(double seconds) const;

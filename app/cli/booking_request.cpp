@@ -4,11 +4,11 @@
 #include <iostream>
 #include <variant>
 
-#include "booking/limits.hpp"
-#include "app/cli/output/output.hpp"
-#include "app/cli/receipt_keeper.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/cli/receipt_keeper.hpp"
+#include "booking/limits.hpp"
 
 namespace breakwater::cli {
 
@@ -26,9 +26,9 @@ std::optional<booking::Result> result_of(const Outcome& outcome) {
   return booking::decode_result(outcome.results[0]);
 }
 
-Answer ask(const Harbor& harbor, HarborClient& client, const booking::Command& command,
-           Client::Clock::duration timeout) {
-  const Awaited awaited = send_and_wait(harbor, client, booking::encode(command), timeout);
+Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Command& command,
+           ClientProxy::Clock::duration timeout) {
+  const Awaited awaited = send_and_wait(cluster, client, booking::encode(command), timeout);
   return {awaited, awaited.outcome ? result_of(*awaited.outcome) : std::nullopt};
 }
 
@@ -41,10 +41,10 @@ std::string question_about(const booking::Command& command) {
   return "--" + name + " " + shell_word(value.is_string() ? value.get<std::string>() : value.dump());
 }
 
-std::string why_not_sent(const Harbor& harbor, const std::string& as, std::size_t answering) {
-  const Quorums quorums = harbor.quorums();
-  const std::string status = command_for(harbor.dir, "status");
-  if (is_stopped(harbor)) return "no replica runs; start them with: " + start_command(harbor);
+std::string why_not_sent(const ClusterDir& cluster, const std::string& as, std::size_t answering) {
+  const Quorums quorums = cluster.quorums();
+  const std::string status = command_for(cluster.dir, "status");
+  if (is_stopped(cluster)) return "no replica runs; start them with: " + start_command(cluster);
   if (answering == 0) return "no replica answered in time; see " + status;
   if (answering < quorums.quorum) {
     return "only " + std::to_string(answering) + " of " + std::to_string(quorums.n) +
@@ -65,17 +65,17 @@ std::string why_unknown(const Answer& answer, const Quorums& quorums) {
 }
 
 // Tells the user what is known and what to do next, in at most two lines.
-std::string tell_unknown(const Harbor& harbor, const std::string& as, const Answer& answer, std::size_t answering,
+std::string tell_unknown(const ClusterDir& cluster, const std::string& as, const Answer& answer, std::size_t answering,
                          const booking::Command& command) {
   if (!answer.is_sent()) {
-    const std::string why = was_interrupted() ? "interrupted" : why_not_sent(harbor, as, answering);
+    const std::string why = was_interrupted() ? "interrupted" : why_not_sent(cluster, as, answering);
     return "not sent, nothing has happened: " + why;
   }
-  const std::string why = "unknown: " + why_unknown(answer, harbor.quorums());
+  const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
   const std::string question = question_about(command);
   if (question.empty()) return why + "; ask again";
   return why + "; it may have happened, or may still happen\n  ask with: " +
-         command_for(harbor.dir, "book --as " + shell_word(as)) + " show " + question;
+         command_for(cluster.dir, "book --as " + shell_word(as)) + " show " + question;
 }
 
 Json answer_json(const Answer& answer, const std::string& client) {
@@ -169,9 +169,9 @@ std::string agreement(const Outcome& outcome) {
 }
 
 // Describes the limits of a command, because the group only answers "malformed".
-std::string limits_of(const booking::Command& command, const Harbor& harbor) {
+std::string limits_of(const booking::Command& command, const ClusterDir& cluster) {
   std::string names = "a name has 1 to " + std::to_string(booking::kMaxNameBytes) + " bytes";
-  if (booking::describe_kind(command).since_rules > harbor.config.rules)
+  if (booking::describe_kind(command).since_rules > cluster.config.rules)
     return "this command needs later rules; upgrade the programs, and run 'breakwater group change --rules latest'";
   if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {
     return "a class has 1 to " + std::to_string(booking::kMaxSuitesPerClass) + " suites, a voyage " +
@@ -179,7 +179,7 @@ std::string limits_of(const booking::Command& command, const Harbor& harbor) {
            std::to_string(booking::kMaxNamesPerOpen) + " at a time, each unique in its voyage; " + names;
   }
   if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Party>(command)) {
-    return "a hold lasts 1 to " + std::to_string(harbor.config.protocol.service.max_hold_seconds) + " seconds; " +
+    return "a hold lasts 1 to " + std::to_string(cluster.config.protocol.service.max_hold_seconds) + " seconds; " +
            names;
   }
   if (std::holds_alternative<booking::Acquire>(command) || std::holds_alternative<booking::Renew>(command)) {
@@ -188,9 +188,9 @@ std::string limits_of(const booking::Command& command, const Harbor& harbor) {
   return names;
 }
 
-std::string refusal(const booking::Result& result, const booking::Command& command, const Harbor& harbor) {
+std::string refusal(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
   std::string line = "refused: " + std::string(name_of(result.reason));
-  if (result.reason == booking::Reason::malformed) line += ": " + limits_of(command, harbor);
+  if (result.reason == booking::Reason::malformed) line += ": " + limits_of(command, cluster);
   const auto* has = std::get_if<booking::ClassesView>(&result.view);
   if (has == nullptr || has->classes.empty()) return line;
   line += ": voyage " + has->voyage + " has the class" + (has->count == 1 ? "" : "es");
@@ -201,17 +201,18 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
 
 }  // namespace
 
-Awaited send_and_wait(const Harbor& harbor, HarborClient& client, Bytes command, Client::Clock::duration timeout) {
+Awaited send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
+                      ClientProxy::Clock::duration timeout) {
   Awaited answer;
   client.submit({std::move(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
-  const Client::Clock::time_point look = Client::Clock::now() + kFirstLook;
+  const ClientProxy::Clock::time_point look = ClientProxy::Clock::now() + kFirstLook;
   bool has_looked = false;
   while (!answer.outcome && !was_interrupted()) {
     pump({&client});
     answer.sent = std::max(answer.sent, client.client().first_outstanding());
-    if (has_looked || Client::Clock::now() < look) continue;
+    if (has_looked || ClientProxy::Clock::now() < look) continue;
     has_looked = true;
-    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(harbor)) break;
+    if (!answer.is_sent() && client.client().greeted() == 0 && is_stopped(cluster)) break;
   }
   if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
   return answer;
@@ -219,17 +220,17 @@ Awaited send_and_wait(const Harbor& harbor, HarborClient& client, Bytes command,
 
 int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
          const booking::Command& command) {
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
     throw UserError("this command has " + std::to_string(bytes) + " bytes, but the limit is " +
                     std::to_string(kMaxCommandBytes) + "; use shorter names, or fewer at a time");
   }
   catch_interrupts();
   std::optional<ReceiptKeeper> receipt;
-  if (!receipt_file.empty()) receipt.emplace(harbor, receipt_file);
-  HarborClient client(harbor, as, nullptr, HarborClient::kOne);
+  if (!receipt_file.empty()) receipt.emplace(cluster, receipt_file);
+  ClusterClient client(cluster, as, nullptr, ClusterClient::kOne);
   if (receipt) receipt->ask(client);
-  const Answer answer = ask(harbor, client, command, options.timeout_or(30));
+  const Answer answer = ask(cluster, client, command, options.timeout_or(30));
   if (receipt && answer.outcome) receipt->keep(*answer.outcome, client.chain());
   if (options.json) {
     Json json = answer_json(answer, as);
@@ -239,13 +240,13 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
     print_json(json);
   }
   if (!answer.result) {
-    if (!options.json) std::cout << tell_unknown(harbor, as, answer, client.client().greeted(), command) << "\n";
+    if (!options.json) std::cout << tell_unknown(cluster, as, answer, client.client().greeted(), command) << "\n";
     return kUnknown;
   }
   const booking::Result& result = *answer.result;
   if (!options.json) {
     if (result.accepted) std::cout << "accepted  " << result_text(result) << "\n";
-    else std::cout << refusal(result, command, harbor) << "\n";
+    else std::cout << refusal(result, command, cluster) << "\n";
     std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
               << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";
   }

@@ -1,8 +1,8 @@
 // Sends one booking command to the group and prints the outcome for a person or a script.
 #pragma once
 
-#include "booking/commands.hpp"
 #include "app/cli/app.hpp"
+#include "booking/commands.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
@@ -15,7 +15,8 @@ struct Awaited {
 };
 // Waits until there is an outcome, the user interrupts, or no replica is left to answer. If there is no outcome, the
 // caller must not pump `client` again.
-Awaited send_and_wait(const Harbor& harbor, HarborClient& client, Bytes command, Client::Clock::duration timeout);
+Awaited send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
+                      ClientProxy::Clock::duration timeout);
 
 // Sends `command` as the client `as`, keeps a receipt in `receipt_file` unless that is empty, and prints the outcome.
 // Returns the exit code. Throws UserError. During the call, an interrupt ends the wait, not the process.

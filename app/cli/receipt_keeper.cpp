@@ -2,8 +2,8 @@
 
 #include <iostream>
 
-#include "replica/reconfig/proof_envelope.hpp"
 #include "app/admin/stores/proof_file.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
 
 namespace breakwater::cli {
 
@@ -12,32 +12,33 @@ namespace {
 constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
-ReceiptKeeper::ReceiptKeeper(const Harbor& harbor, const std::string& file) : file_(file) {
-  if (harbor.config.engine != "pbft") {
-    throw UserError("no receipt from a group with engine \"" + harbor.config.engine + "\" (" +
-                    harbor.cluster_file().string() +
+ReceiptKeeper::ReceiptKeeper(const ClusterDir& cluster, const std::string& file) : file_(file) {
+  if (cluster.config.engine != "pbft") {
+    throw UserError("no receipt from a group with engine \"" + cluster.config.engine + "\" (" +
+                    cluster.cluster_file().string() +
                     "): its replicas trust each other and sign nothing; ask a PBFT group, or leave --receipt out");
   }
-  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
-    throw UserError("no receipt from this group (" + harbor.cluster_file().string() + "): it is " + warning +
+  if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
+    throw UserError("no receipt from this group (" + cluster.cluster_file().string() + "): it is " + warning +
                     "; leave --receipt out");
   }
   if (file_.starts_with('-')) throw UserError("--receipt must name a file, and " + file_ + " looks like an option");
   if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
 }
 
-void ReceiptKeeper::ask(HarborClient& client) const { client.want_receipts(kWaitForReceipt); }
+void ReceiptKeeper::ask(ClusterClient& client) const { client.want_receipts(kWaitForReceipt); }
 
 void ReceiptKeeper::keep(const Outcome& outcome, const Chain& chain) {
-  const Era& era = chain.of_slot(outcome.sequence);
+  const ChainEntry& chain_entry = chain.of_slot(outcome.sequence);
   if (outcome.receipt) {
-    const auto written = write_new_file(file_, with_borders(chain, era, encode(*outcome.receipt)));
+    const auto written = write_new_file(file_, with_reconfigurations(chain, chain_entry, encode(*outcome.receipt)));
     trouble_ = written ? "" : "no receipt: " + written.error() + "; the outcome stands";
-  } else if (outcome.status == ReplyStatus::executed && !era.configuration.kind().signs) {
-    trouble_ = "no receipt: a " + era.configuration.engine + " configuration decided that slot; the outcome stands";
+  } else if (outcome.status == ReplyStatus::executed && !chain_entry.configuration.kind().signs) {
+    trouble_ =
+        "no receipt: a " + chain_entry.configuration.engine + " configuration decided that slot; the outcome stands";
   } else if (outcome.status == ReplyStatus::executed) {
     trouble_ = "no receipt: only " + std::to_string(outcome.signed_replies) + " of the " +
-               std::to_string(era.configuration.quorums().weak) +
+               std::to_string(chain_entry.configuration.quorums().weak) +
                " required replicas still had their signature of slot " + std::to_string(outcome.sequence.value) +
                "; the outcome stands, and a new request can get a receipt: 'breakwater book --receipt FILE show ...'";
   } else {

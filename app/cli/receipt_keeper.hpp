@@ -9,9 +9,9 @@ namespace breakwater::cli {
 class ReceiptKeeper {
  public:
   // Throws UserError before anything is sent if the group does not sign replies, or the file exists or is unwritable.
-  ReceiptKeeper(const Harbor& harbor, const std::string& file);
+  ReceiptKeeper(const ClusterDir& cluster, const std::string& file);
 
-  void ask(HarborClient& client) const;
+  void ask(ClusterClient& client) const;
   // Writes the receipt atomically, if the outcome has one.
   void keep(const Outcome& outcome, const Chain& chain);
   bool kept() const { return trouble_.empty(); }

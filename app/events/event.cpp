@@ -12,16 +12,16 @@ namespace {
 // Input is parsed only as this type. ordered_json is for output.
 using Json = nlohmann::json;
 
-enum class Teller : std::uint8_t { replica, watcher_of_replica, watcher };
+enum class Client : std::uint8_t { replica, watcher_of_replica, watcher };
 struct Type {
-  Teller teller;
+  Client client;
   bool is_notable;
   std::map<std::string, Value> fields;  // each with an empty value of its kind
 };
 
 // docs/dashboard.md explains them. A test compares the two tables.
 const std::map<std::string, Type, std::less<>>& types() {
-  using enum Teller;
+  using enum Client;
   static const Value number = std::uint64_t{0}, text = std::string(), numbers = Numbers(), texts = Texts();
   // clang-format off
   static const std::map<std::string, Type, std::less<>> kTypes = {
@@ -58,7 +58,7 @@ const std::map<std::string, Type, std::less<>>& types() {
   return kTypes;
 }
 
-constexpr std::size_t kMostItems = 256;                    // of a list
+constexpr std::size_t kMaxItems = 256;                     // of a list
 constexpr std::uint64_t kLatest = std::uint64_t{1} << 52;  // a browser cannot show a later time
 
 bool take(const Json& json, std::uint64_t& value) {
@@ -73,7 +73,7 @@ bool take(const Json& json, std::string& value) {
 
 template <class Item>
 bool take(const Json& json, std::vector<Item>& items) {
-  if (!json.is_array() || json.size() > kMostItems) return false;
+  if (!json.is_array() || json.size() > kMaxItems) return false;
   return std::ranges::all_of(json, [&](const Json& item) { return take(item, items.emplace_back()); });
 }
 
@@ -84,7 +84,7 @@ bool take_field(const Json& object, const std::string& name, auto& value) {
 
 }  // namespace
 
-bool is_told_by_replica(const Event& event) { return types().at(event.type).teller == Teller::replica; }
+bool is_told_by_replica(const Event& event) { return types().at(event.type).client == Client::replica; }
 bool is_notable(const Event& event) { return types().at(event.type).is_notable; }
 
 std::string line_of(const Event& event, std::uint64_t n) {
@@ -101,7 +101,7 @@ std::string line_of(const Event& event, std::uint64_t n) {
 }
 
 std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
-  if (line.size() > Event::kMostBytes) return std::unexpected("it is too long");
+  if (line.size() > Event::kMaxBytes) return std::unexpected("it is too long");
   const Json json = Json::parse(line, nullptr, false);
   NumberedEvent read{};
   Event& event = read.event;
@@ -111,7 +111,7 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   }
   const auto type = types().find(event.type);
   if (type == types().end()) return std::unexpected("its type is unknown");
-  if (type->second.teller != Teller::watcher) {
+  if (type->second.client != Client::watcher) {
     std::uint64_t id = 0;
     if (!take_field(json, "replica", id) || id > UINT32_MAX) return std::unexpected("it names no replica");
     event.replica = ReplicaId(static_cast<std::uint32_t>(id));

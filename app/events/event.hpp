@@ -1,5 +1,5 @@
-// app/events/ says what replicas do, in one format for live groups, the simulator and stored logs (docs/dashboard.md). Nothing
-// in the protocol depends on it. This file: one event, and its line of JSON.
+// app/events/ says what replicas do, in one format for live groups, the simulator and stored logs (docs/dashboard.md).
+// Nothing in the protocol depends on it. This file: one event, and its line of JSON.
 #pragma once
 
 #include <expected>
@@ -18,7 +18,7 @@ using Texts = std::vector<std::string>;
 using Value = std::variant<std::uint64_t, std::string, Numbers, Texts>;
 
 struct Event {
-  static constexpr std::size_t kMostBytes = 32 * 1024;  // of a line
+  static constexpr std::size_t kMaxBytes = 32 * 1024;  // of a line
 
   std::string type;                  // a row of the table in event.cpp
   std::uint64_t ms = 0;              // since 1970

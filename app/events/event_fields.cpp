@@ -6,7 +6,7 @@ namespace breakwater::events {
 
 namespace {
 
-constexpr std::size_t kMostCommandsShown = 4;
+constexpr std::size_t kMaxCommandsShown = 4;
 
 std::string wish_for(const booking::Target& target, booking::BookingNumber number) {
   return "Booking " + std::to_string(number) + " asks for " +
@@ -43,7 +43,7 @@ std::map<std::string, Value> fields_of(const BatchPtr& batch) {
   Texts what;
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
     for (const ByteView command : decode_commands(batch->requests[i]->body).value_or(std::vector<ByteView>())) {
-      if (++count <= kMostCommandsShown) what.push_back(command_in_words(command));
+      if (++count <= kMaxCommandsShown) what.push_back(command_in_words(command));
     }
   }
   return {{"commands", count}, {"what", std::move(what)}};
@@ -79,7 +79,7 @@ std::string outcome_in_words(const booking::Command& command, const booking::Res
 
 std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
                                                       AgreedTime now) {
-  const auto glance = machine.glance_at(voyage, kMostSuitesShown, now);
+  const auto glance = machine.glance_at(voyage, kMaxSuitesShown, now);
   if (!glance) return std::nullopt;
   Texts suites, bookings;
   for (const booking::SuiteView& suite : glance->first.suites) {
@@ -90,8 +90,8 @@ std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMach
   return {{{"voyage", glance->first.voyage}, {"suites", suites}, {"bookings", bookings}, {"more", more}}};
 }
 
-Event group_event(const Era& era, std::uint64_t ms, bool has_real_keys) {
-  const Configuration& c = era.configuration;
+Event group_event(const ChainEntry& chain_entry, std::uint64_t ms, bool has_real_keys) {
+  const Configuration& c = chain_entry.configuration;
   const Quorums quorums = c.quorums();
   Texts keys;
   for (const auto& [id, member] : c.replicas) {
@@ -101,9 +101,9 @@ Event group_event(const Era& era, std::uint64_t ms, bool has_real_keys) {
           ms,
           std::nullopt,
           {{"configuration", std::uint64_t{c.number}},
-           {"name", to_hex(era.name.view())},
+           {"name", to_hex(chain_entry.name.view())},
            {"engine", c.engine},
-           {"base", era.base.value},
+           {"base", chain_entry.base.value},
            {"members", numbers_of(quorums.ids())},
            {"keys", keys},
            {"first", std::uint64_t{c.first.value}},

@@ -1,14 +1,14 @@
 // Turns batches, results and configurations into the fields of events.
 #pragma once
 
-#include "booking/booking_machine.hpp"
-#include "replica/reconfig/chain.hpp"
 #include "app/events/event.hpp"
+#include "booking/booking_machine.hpp"
 #include "replica/application.hpp"
+#include "replica/reconfig/chain.hpp"
 
 namespace breakwater::events {
 
-inline constexpr std::size_t kMostSuitesShown = 120;
+inline constexpr std::size_t kMaxSuitesShown = 120;
 
 // The number of commands, and the first few in words. `batch` may be null.
 std::map<std::string, Value> fields_of(const BatchPtr& batch);
@@ -24,6 +24,6 @@ std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMach
                                                       AgreedTime now);
 
 // Without `has_real_keys`, the event has no keys, and nobody can check the signatures.
-Event group_event(const Era& era, std::uint64_t ms, bool has_real_keys = true);
+Event group_event(const ChainEntry& chain_entry, std::uint64_t ms, bool has_real_keys = true);
 
 }  // namespace breakwater::events

@@ -4,7 +4,7 @@
 
 namespace breakwater::events {
 
-void Ring::add(const Event& event, std::uint64_t n) {
+void RingBuffer::add(const Event& event, std::uint64_t n) {
   const bool notable = is_notable(event);
   Shelf& shelf = notable ? notable_ : usual_;
   shelf.bytes += shelf.lines.emplace_back(n, line_of(event, n)).second.size();
@@ -14,17 +14,18 @@ void Ring::add(const Event& event, std::uint64_t n) {
   }
 }
 
-void Ring::collect(std::uint64_t n, std::size_t most, std::vector<const Line*>& out) const {
+void RingBuffer::collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const {
   for (const Shelf* shelf : {&usual_, &notable_}) {
     auto line = std::ranges::upper_bound(shelf->lines, n, {}, &Line::first);
-    for (std::size_t taken = 0; line != shelf->lines.end() && taken < most; ++line, ++taken) out.push_back(&*line);
+    for (std::size_t taken = 0; line != shelf->lines.end() && taken < limit; ++line, ++taken) out.push_back(&*line);
   }
 }
 
-std::string joined(std::vector<const Ring::Line*> lines, std::size_t most, std::size_t bytes) {
-  std::ranges::sort(lines, {}, &Ring::Line::first);
+std::string joined(std::vector<const RingBuffer::Line*> lines, std::size_t limit, std::size_t bytes) {
+  std::ranges::sort(lines, {}, &RingBuffer::Line::first);
   std::string text;
-  for (std::size_t i = 0; i < std::min(lines.size(), most) && text.size() < bytes; ++i) text += lines[i]->second + "\n";
+  for (std::size_t i = 0; i < std::min(lines.size(), limit) && text.size() < bytes; ++i)
+    text += lines[i]->second + "\n";
   return text;
 }
 

@@ -1,4 +1,4 @@
-// The latest events of one teller.
+// The latest events of one client.
 #pragma once
 
 #include <deque>
@@ -9,7 +9,7 @@ namespace breakwater::events {
 
 // It never waits for a reader: the oldest event makes room. Usual events do not push out notable ones. A reader counts
 // what it has missed by the gaps in the numbers. One thread.
-class Ring {
+class RingBuffer {
  public:
   struct Room {
     std::size_t usual, notable;
@@ -17,13 +17,13 @@ class Ring {
   };
   using Line = std::pair<std::uint64_t, std::string>;  // with its number
 
-  explicit Ring(Room room) : room_(room) {}
+  explicit RingBuffer(Room room) : room_(room) {}
 
   // The caller guarantees that the numbers increase.
   void add(const Event& event, std::uint64_t n);
   // Appends the lines with higher numbers than `n`: the first `most` usual ones, and the first `most` notable ones.
   // They are valid until the next add().
-  void collect(std::uint64_t n, std::size_t most, std::vector<const Line*>& out) const;
+  void collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const;
 
  private:
   struct Shelf {
@@ -35,6 +35,7 @@ class Ring {
 };
 
 // Joins the lines in the order of their numbers, each with a newline. Stops after `most` lines, or when it has `bytes`.
-std::string joined(std::vector<const Ring::Line*> lines, std::size_t most = SIZE_MAX, std::size_t bytes = SIZE_MAX);
+std::string joined(std::vector<const RingBuffer::Line*> lines, std::size_t limit = SIZE_MAX,
+                   std::size_t bytes = SIZE_MAX);
 
 }  // namespace breakwater::events

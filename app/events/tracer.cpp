@@ -9,9 +9,9 @@ namespace breakwater::events {
 
 namespace {
 
-constexpr std::size_t kMostFollowed = 256, kMostToldOfSlot = 16, kMostHeard = 64;
-constexpr std::size_t kMostOutcomes = 4;       // of a live slot
-constexpr std::uint64_t kLeastBetweenMs = 50;  // between two live slots, whatever times a primary proposes
+constexpr std::size_t kMaxFollowed = 256, kMaxToldOfSlot = 16, kMaxHeard = 64;
+constexpr std::size_t kMaxOutcomes = 4;      // of a live slot
+constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
 
 // Enough to tell two digests apart, and the same as `log` shows.
 std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
@@ -33,11 +33,11 @@ void for_each_proposal(const Message& message, const auto& visit) {
 
 }  // namespace
 
-void Narrator::tell(const std::string& type, std::map<std::string, Value> fields) const {
+void Tracer::tell(const std::string& type, std::map<std::string, Value> fields) const {
   tell_({type, clock_(), self_, std::move(fields)});
 }
 
-void Narrator::begin_configuration(SequenceNumber executed) {
+void Tracer::begin_configuration(SequenceNumber executed) {
   executed_ = executed;
   followed_.clear();
   newest_ = {};
@@ -45,36 +45,36 @@ void Narrator::begin_configuration(SequenceNumber executed) {
   convictions_.clear();
 }
 
-void Narrator::consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
+void Tracer::consider(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
   if (slot <= executed_) return;
   if (slots_ == Slots::one_a_second) {
     if (batch == nullptr || (view == newest_.first && slot <= newest_.second)) return;
     newest_ = {view, slot};
     const std::uint64_t second = batch->time.value / 1'000'000;
-    if (std::exchange(second_, second) == second || clock_() - chosen_at_ < kLeastBetweenMs) return;
+    if (std::exchange(second_, second) == second || clock_() - chosen_at_ < kMinBetweenMs) return;
     chosen_at_ = clock_();
   }
   followed_.try_emplace(slot);
-  if (followed_.size() <= kMostFollowed) return;
+  if (followed_.size() <= kMaxFollowed) return;
   followed_.erase(followed_.begin()->first <= executed_ ? followed_.begin() : std::prev(followed_.end()));
 }
 
-bool Narrator::is_news(SequenceNumber slot, std::string what) {
+bool Tracer::is_news(SequenceNumber slot, std::string what) {
   const auto found = followed_.find(slot);
-  if (found == followed_.end() || found->second.told.size() >= kMostToldOfSlot) return false;
+  if (found == followed_.end() || found->second.told.size() >= kMaxToldOfSlot) return false;
   return found->second.told.insert(std::move(what)).second;
 }
 
-void Narrator::heard(const Message& message) {
+void Tracer::heard(const Message& message) {
   for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
     consider(slot, view, batch);
     if (batch == nullptr || message.name() != "pre-prepare") return;
     heard_.push_back({clock_(), digest, batch});
-    if (heard_.size() > kMostHeard) heard_.pop_front();
+    if (heard_.size() > kMaxHeard) heard_.pop_front();
   });
 }
 
-void Narrator::sent(const Message& message) {
+void Tracer::sent(const Message& message) {
   if (message.sender() != self_) return;
   for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
     consider(slot, view, batch);
@@ -96,23 +96,23 @@ void Narrator::sent(const Message& message) {
   }
 }
 
-void Narrator::proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
+void Tracer::proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
   if (!is_news(slot, "proposed " + std::to_string(view.value) + " " + short_hex(digest))) return;
   std::map<std::string, Value> fields = fields_of(batch);
   fields.insert({{"slot", slot.value}, {"view", view.value}, {"digest", short_hex(digest)}});
   tell("proposed", std::move(fields));
 }
 
-void Narrator::voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest) {
+void Tracer::voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest) {
   if (!is_news(slot, phase + " " + std::to_string(view.value) + " " + digest)) return;
   tell("voted", {{"slot", slot.value}, {"view", view.value}, {"phase", phase}, {"digest", digest}});
 }
 
-void Narrator::decided(SequenceNumber slot) {
+void Tracer::decided(SequenceNumber slot) {
   if (is_news(slot, "decided")) tell("decided", {{"slot", slot.value}});
 }
 
-void Narrator::executed(const Committed& slot, const std::vector<Application::Answer>& answers) {
+void Tracer::executed(const Committed& slot, const std::vector<Application::Answer>& answers) {
   if (slots_ == Slots::all) consider(slot.sequence, slot.view, slot.batch);
   executed_ = slot.sequence;
   if (!followed_.contains(slot.sequence)) return;
@@ -120,23 +120,23 @@ void Narrator::executed(const Committed& slot, const std::vector<Application::An
   std::map<std::string, Value> fields = fields_of(slot.batch);
   Texts outcomes;
   for_each_outcome(answers, [&](const booking::Command& command, const booking::Result& result) {
-    if (outcomes.size() < kMostOutcomes) outcomes.push_back(outcome_in_words(command, result));
+    if (outcomes.size() < kMaxOutcomes) outcomes.push_back(outcome_in_words(command, result));
     if (result.accepted) tell_outcome(slot.sequence, command, result);
-    return slots_ == Slots::all || outcomes.size() < kMostOutcomes;
+    return slots_ == Slots::all || outcomes.size() < kMaxOutcomes;
   });
   if (!outcomes.empty()) fields["what"] = std::move(outcomes);
   fields.insert({{"slot", slot.sequence.value}, {"digest", short_hex(slot.batch ? slot.batch->digest : kNullDigest)}});
   tell("executed", std::move(fields));
 }
 
-void Narrator::tell_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
+void Tracer::tell_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
   if (const auto* open = std::get_if<booking::Open>(&command)) {
     voyage_ = open->voyage;
     if (slots_ != Slots::all) return;  // a live replica tells its suites when it is asked
     Texts suites = open->names;
-    for (std::size_t i = 1; i <= std::min<std::size_t>(open->suites, kMostSuitesShown); ++i)
+    for (std::size_t i = 1; i <= std::min<std::size_t>(open->suites, kMaxSuitesShown); ++i)
       suites.push_back(open->suite_class + "-" + std::to_string(i));
-    const std::uint64_t more = open->suites - std::min<std::size_t>(open->suites, kMostSuitesShown);
+    const std::uint64_t more = open->suites - std::min<std::size_t>(open->suites, kMaxSuitesShown);
     return tell("suites", {{"slot", slot.value}, {"voyage", voyage_}, {"suites", suites}, {"more", more}});
   }
   const auto* view = std::get_if<booking::BookingView>(&result.view);
@@ -155,7 +155,7 @@ void Narrator::tell_outcome(SequenceNumber slot, const booking::Command& command
                   {"until", view->hold_expires_us.value_or(0) / 1000}});
 }
 
-void Narrator::observe(const EngineStatus& status) {
+void Tracer::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_) {
     tell("view_left", {{"view", view_->value}, {"next", status.view.value}, {"why", std::string(status.why_view)}});
   }
@@ -163,7 +163,7 @@ void Narrator::observe(const EngineStatus& status) {
   if (followed_.contains(status.chosen)) decided(status.chosen);  // earlier ones may still be open
 }
 
-void Narrator::convicted(ByteView bytes) {
+void Tracer::convicted(ByteView bytes) {
   const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(bytes);
   if (!evidence ||
       !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), pbft::name_of(evidence->kind))

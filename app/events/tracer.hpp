@@ -10,7 +10,7 @@
 namespace breakwater::events {
 
 // Its memory is bounded. One thread.
-class Narrator {
+class Tracer {
  public:
   // A live replica follows only the first slot of each second of agreed time. So all replicas choose the same slots
   // without a message, and the cost does not grow with the load.
@@ -18,10 +18,10 @@ class Narrator {
   using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
   using Tell = std::function<void(const Event&)>;
 
-  Narrator(ReplicaId self, Slots slots, Clock clock, Tell tell)
+  Tracer(ReplicaId self, Slots slots, Clock clock, Tell tell)
       : self_(self), slots_(slots), clock_(std::move(clock)), tell_(std::move(tell)) {}
 
-  // Views count from 0 again, and a slot after the border may be proposed anew.
+  // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
   void begin_configuration(SequenceNumber executed);
   void heard(const Message& message);  // a message that came from its sender
   void sent(const Message& message);

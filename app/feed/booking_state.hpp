@@ -9,9 +9,9 @@
 namespace breakwater::feed {
 
 // The first change takes a lock, and settle() gives it back. So a reader never sees half of a slot.
-class Ledger final : public StateMachine {
+class BookingState final : public StateMachine {
  public:
-  explicit Ledger(std::uint64_t secret) : machine_(secret) {}
+  explicit BookingState(std::uint64_t secret) : machine_(secret) {}
 
   // For any thread. Returns `look(machine, slot)`.
   auto look(const auto& look) const {

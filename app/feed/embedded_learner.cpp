@@ -4,16 +4,16 @@
 #include <thread>
 
 #include "app/admin/file_lock.hpp"
-#include "sdk/client/client.hpp"
 #include "app/node/engines/engine_config.hpp"
-#include "sdk/config/key_files.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/node.hpp"
 #include "app/node/os/process_table.hpp"
 #include "app/node/program.hpp"
-#include "store/lmdb/store_guard.hpp"
 #include "core/assert.hpp"
 #include "core/printable.hpp"
+#include "sdk/client/client.hpp"
+#include "sdk/config/key_files.hpp"
+#include "store/lmdb/store_guard.hpp"
 
 namespace breakwater::feed {
 
@@ -23,32 +23,32 @@ constexpr ReplicaId kSelf(kUnnamedLearner);
 constexpr auto kTimeToAnswer = std::chrono::milliseconds(700), kTimeAlone = std::chrono::milliseconds(2000);
 constexpr auto kBetweenTries = std::chrono::seconds(1);
 
-std::string following_client(const Harbor& harbor, const std::string& given) {
+std::string following_client(const ClusterDir& cluster, const std::string& given) {
   for (const ClientRole role : {ClientRole::reader, ClientRole::operator_role}) {
-    const auto name = given.empty() ? client_here(harbor.dir, harbor.config.clients, role) : given;
+    const auto name = given.empty() ? client_here(cluster.dir, cluster.config.clients, role) : given;
     if (!name) continue;
-    keys_of_client(harbor, *name);
-    if (harbor.config.client_named(*name)->second.role == role) return *name;
+    keys_of_client(cluster, *name);
+    if (cluster.config.client_named(*name)->second.role == role) return *name;
   }
   throw UserError(
       "following the log needs the key of a reader or an operator; see 'breakwater client add NAME --role reader'");
 }
 
-Restores restores_in(const Harbor& harbor) {
-  Restores restores;
-  const Chain chain = harbor.config.chain();
-  for (const Border& border : chain.borders()) {
-    if (border.is_break) restores.lines[border.slot.value] = border.next.number;
+RestoreHistory restores_in(const ClusterDir& cluster) {
+  RestoreHistory restores;
+  const Chain chain = cluster.config.chain();
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
+    if (reconfiguration.is_break) restores.lines[reconfiguration.slot.value] = reconfiguration.next.number;
   }
   return restores;
 }
 
 }  // namespace
 
-class Follower::Inner {
+class EmbeddedLearner::Inner {
  public:
-  Inner(Harbor harbor, Options options) : options_(std::move(options)), harbor_(std::move(harbor)) {
-    options_.client = following_client(harbor_, options_.client);
+  Inner(ClusterDir cluster, Options options) : options_(std::move(options)), cluster_(std::move(cluster)) {
+    options_.client = following_client(cluster_, options_.client);
     take_home();
     try {
       journal_.emplace(journal_file()).check();
@@ -57,7 +57,7 @@ class Follower::Inner {
       for (const char* end : {"", "-wal", "-shm"}) std::filesystem::remove(journal_file().string() + end);
       journal_.emplace(journal_file());
     }
-    auto opened = open_trusted(home_ / "store", store_identity(harbor_.config, kSelf), [] { return false; });
+    auto opened = open_trusted(home_ / "store", store_identity(cluster_.config, kSelf), [] { return false; });
     if (opened) {
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
@@ -72,14 +72,14 @@ class Follower::Inner {
   void start(std::function<void()> on_news) {
     on_news_ = std::move(on_news);
     if (options_.ends_holds)
-      alarm_.emplace(harbor_, TellerOptions{harbor_.dir, options_.client, std::chrono::seconds(2)});
+      alarm_.emplace(cluster_, ClientOptions{cluster_.dir, options_.client, std::chrono::seconds(2)});
     thread_ = std::thread([this] { work(); });
   }
   Progress progress() const {
     const std::lock_guard lock(mutex_);
     return progress_;
   }
-  const Ledger& ledger() const { return ledger_; }
+  const BookingState& ledger() const { return ledger_; }
   std::filesystem::path journal_file() const { return home_ / "events.sqlite"; }
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }
 
@@ -104,7 +104,7 @@ class Follower::Inner {
 
   void take_home() {
     for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
-      home_ = harbor_.dir / "followers" / (options_.purpose + "-" + std::to_string(number));
+      home_ = cluster_.dir / "followers" / (options_.purpose + "-" + std::to_string(number));
       std::error_code refused;  // the lock then says what is wrong
       std::filesystem::create_directories(home_, refused);
       lock_.emplace(home_ / "lock");
@@ -148,7 +148,7 @@ class Follower::Inner {
     auto disk = LmdbDisk::open(home_ / "store", OpenMode::read_write);
     if (!disk) throw UserError(disk.error().message);
     disk_ = std::move(*disk);
-    auto store = Store::open(*disk_, store_identity(harbor_.config, kSelf));
+    auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
     if (!store) throw UserError(store.error().message);
     store_.emplace(*store);
   }
@@ -159,7 +159,7 @@ class Follower::Inner {
   }
 
   void note_restores() {
-    next_.restores = restores_in(harbor_);
+    next_.restores = restores_in(cluster_);
     // A journal that was made anew lacks the slots before the store's checkpoint.
     const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
     const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
@@ -168,34 +168,34 @@ class Follower::Inner {
 
   // Returns when it should stop, or when cluster.toml has news that no member can tell.
   void follow() {
-    harbor_ = open_again(harbor_);
-    keys_ = keys_of_client(harbor_, options_.client);
+    cluster_ = open_again(cluster_);
+    keys_ = keys_of_client(cluster_, options_.client);
     next_.span = journal_->span();
     next_.last_event_slot = next_.span.last;
     note_restores();
     events_.clear();
     ended_ = 0;
     ledger_.clear();
-    const std::shared_ptr<spdlog::logger> log = make_log(kSelf, harbor_.config.log);
+    const std::shared_ptr<spdlog::logger> log = make_log(kSelf, cluster_.config.log);
     log->set_level(spdlog::level::err);
     KeyFiles no_keys(home_);
-    ProcessHost host(harbor_.config, {kSelf, {}, this_program().latest_rules, home_, kSystemClocks}, *log);
+    ProcessHost host(cluster_.config, {kSelf, {}, this_program().latest_rules, home_, kSystemClocks}, *log);
     const auto on_replay = [this](const Committed& slot, const auto&) { end_slot(slot.sequence.value); };
-    const auto recovered = Succession::recover(
-        {kSelf, *store_, ledger_, host.outlet(), no_keys, host, keys_, "", Learner::kNever, on_replay},
-        harbor_.config.chain());
+    const auto recovered = Reconfigurator::recover(
+        {kSelf, *store_, ledger_, host.message_sender(), no_keys, host, keys_, "", Learner::kNever, on_replay},
+        cluster_.config.chain());
     if (!recovered) give_up(recovered.error());
-    Succession& succession = **recovered;
-    Replica& replica = succession.replica();
+    Reconfigurator& reconfigurator = **recovered;
+    Replica& replica = reconfigurator.replica();
     learn_names(replica);
     ledger_.settle(replica.executed().value);
     if (const auto admitted = host.admit(replica.group()); !admitted) throw UserError(admitted.error());
     if (const auto error = host.transport().listen()) throw UserError(error->message);
-    Vitals vitals(kSystemClocks);
+    Metrics metrics(kSystemClocks);
     heard_at_ = Clock::now();
-    const auto stop_signal = [&] { return goes_on(succession) ? std::nullopt : std::optional(0); };
-    Node node({kSelf, harbor_.config, harbor_.cluster_file(), *store_, host, succession, kSystemClocks, stop_signal,
-               *log, vitals, ledger_, false});
+    const auto stop_signal = [&] { return goes_on(reconfigurator) ? std::nullopt : std::optional(0); };
+    Node node({kSelf, cluster_.config, cluster_.cluster_file(), *store_, host, reconfigurator, kSystemClocks,
+               stop_signal, *log, metrics, ledger_, false});
     watch(replica);
     const auto code = node.run();
     if (!code) throw UserError(code.error().message);
@@ -223,7 +223,8 @@ class Follower::Inner {
   }
 
   void end_slot(std::uint64_t slot) {
-    for (std::uint64_t index = next_.restores.line_of(slot) * Restores::kIndexes; ended_ < events_.size(); ++index)
+    for (std::uint64_t index = next_.restores.line_of(slot) * RestoreHistory::kIndexes; ended_ < events_.size();
+         ++index)
       events_[ended_++].id = {slot, index};
   }
 
@@ -245,7 +246,7 @@ class Follower::Inner {
       if (id.slot > next_.span.last) lines.push_back({id, event_json(event, id, time, owner_of(event))});
     }
     ended_ = 0;
-    const std::uint64_t last = replica.executed().value, kept = harbor_.config.protocol.archive_retention;
+    const std::uint64_t last = replica.executed().value, kept = cluster_.config.protocol.archive_retention;
     if (last <= next_.span.last) return;
     const Journal::Span now{std::max(next_.span.gone_to, last - std::min(last, kept)), last, next_.span.line};
     journal_->append(lines, next_.span, now);
@@ -253,23 +254,23 @@ class Follower::Inner {
     if (!lines.empty()) next_.last_event_slot = lines.back().id.slot;
   }
 
-  bool goes_on(const Succession& succession) {
-    write_journal(succession.replica());
+  bool goes_on(const Reconfigurator& reconfigurator) {
+    write_journal(reconfigurator.replica());
     const Clock::time_point now = Clock::now();
-    judge_distance(succession, now);
+    judge_distance(reconfigurator, now);
     if (was_restored()) return false;
     publish();
     if (now < next_try_ || is_stopping_) return !is_stopping_;
     const std::optional<AgreedTime> expiry = ledger_.next_expiry();
     if (alarm_ && next_.has_caught_up && next_.is_connected && expiry && *expiry < kSystemClocks.wall_time()) {
       next_try_ = now + kBetweenTries;
-      alarm_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Teller::Answer&) {});
+      alarm_->send({booking::encode(booking::CheckFence{"end of a hold", 0})}, [](const Client::Answer&) {});
     }
     if (!next_.is_alone) return true;
     next_try_ = now + kBetweenTries;
-    const Harbor latest = open_again(harbor_);
+    const ClusterDir latest = open_again(cluster_);
     return keys_of_client(latest, options_.client) == keys_ &&
-           succession.chain().named(latest.config.chain().latest().name) != nullptr;
+           reconfigurator.chain().named(latest.config.chain().latest().name) != nullptr;
   }
 
   // The restored group uses our slot numbers again. So our state must go before that group answers its first write.
@@ -282,7 +283,7 @@ class Follower::Inner {
   }
   bool file_tells_of_a_restore() const {
     try {
-      return restores_in(open_again(harbor_)).latest() > next_.restores.latest();
+      return restores_in(open_again(cluster_)).latest() > next_.restores.latest();
     } catch (const UserError&) {  // somebody is editing it; goes_on() reports that when the file is needed
       return false;
     }
@@ -290,16 +291,16 @@ class Follower::Inner {
 
   // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it takes their
   // word after the others had time to answer.
-  void judge_distance(const Succession& succession, Clock::time_point now) {
-    const auto [heard, not_ahead] = succession.learner()->sources();
-    const Quorums quorums = succession.chain().latest().configuration.quorums();
+  void judge_distance(const Reconfigurator& reconfigurator, Clock::time_point now) {
+    const auto [heard, not_ahead] = reconfigurator.learner()->sources();
+    const Quorums quorums = reconfigurator.chain().latest().configuration.quorums();
     if (heard > 0 && !next_.is_connected) connected_at_ = now;
     if (heard > 0) heard_at_ = now;
     next_.is_connected = heard > 0;
     next_.is_alone = now - heard_at_ > kTimeAlone;
     next_.has_caught_up |=
         not_ahead >= quorums.n - quorums.f || (heard > 0 && not_ahead == heard && now - connected_at_ > kTimeToAnswer);
-    next_.group_slot = succession.replica().status().chosen.value;
+    next_.group_slot = reconfigurator.replica().status().chosen.value;
   }
 
   void publish() {
@@ -312,20 +313,20 @@ class Follower::Inner {
   }
 
   Options options_;
-  Harbor harbor_;
-  const std::filesystem::path cluster_file_ = harbor_.cluster_file();
+  ClusterDir cluster_;
+  const std::filesystem::path cluster_file_ = cluster_.cluster_file();
   SecretKeys keys_;
   std::filesystem::path home_;
   std::optional<FileLock> lock_;
   std::optional<Journal> journal_;
   std::unique_ptr<LmdbDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
-  Ledger ledger_{random_u64()};
+  BookingState ledger_{random_u64()};
   std::vector<Untold> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;
   Clock::time_point heard_at_, connected_at_, next_try_;
-  std::optional<Teller> alarm_;
+  std::optional<Client> alarm_;
   std::function<void()> on_news_;
   mutable std::mutex mutex_;  // for the next two; the follower's own thread reads them without it
   Progress progress_;
@@ -334,14 +335,14 @@ class Follower::Inner {
   std::thread thread_;
 };
 
-Follower::Follower(Harbor harbor, Options options)
-    : inner_(std::make_unique<Inner>(std::move(harbor), std::move(options))) {}
-Follower::~Follower() = default;
-void Follower::start(std::function<void()> on_news) { inner_->start(std::move(on_news)); }
-Follower::Progress Follower::progress() const { return inner_->progress(); }
-const Ledger& Follower::ledger() const { return inner_->ledger(); }
-std::filesystem::path Follower::journal_file() const { return inner_->journal_file(); }
-FileStamp Follower::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
-Follower::Checkpoint Follower::checkpoint() const { return inner_->checkpoint(); }
+EmbeddedLearner::EmbeddedLearner(ClusterDir cluster, Options options)
+    : inner_(std::make_unique<Inner>(std::move(cluster), std::move(options))) {}
+EmbeddedLearner::~EmbeddedLearner() = default;
+void EmbeddedLearner::start(std::function<void()> on_news) { inner_->start(std::move(on_news)); }
+EmbeddedLearner::Progress EmbeddedLearner::progress() const { return inner_->progress(); }
+const BookingState& EmbeddedLearner::ledger() const { return inner_->ledger(); }
+std::filesystem::path EmbeddedLearner::journal_file() const { return inner_->journal_file(); }
+FileStamp EmbeddedLearner::cluster_file_stamp() const { return inner_->cluster_file_stamp(); }
+EmbeddedLearner::Checkpoint EmbeddedLearner::checkpoint() const { return inner_->checkpoint(); }
 
 }  // namespace breakwater::feed

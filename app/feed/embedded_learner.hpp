@@ -3,18 +3,18 @@
 
 #include <chrono>
 
-#include "app/feed/journal.hpp"
 #include "app/feed/booking_state.hpp"
+#include "app/feed/journal.hpp"
 #include "app/feed/restore_history.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::feed {
 
 // It follows the group on a thread of its own, and checks every slot. It keeps the state in a ledger and the events in
-// a journal. Its files are in followers/PURPOSE-N of the harbor, the first that no other process uses. They can all be
+// a journal. Its files are in followers/PURPOSE-N of the cluster, the first that no other process uses. They can all be
 // made again, so it begins afresh when they are damaged. After any other trouble, it tries again. Any thread may call
 // it.
-class Follower {
+class EmbeddedLearner {
  public:
   struct Options {
     std::string purpose;      // so that it finds its own history again, which the members may no longer have
@@ -22,8 +22,8 @@ class Follower {
     bool ends_holds = false;  // a hold ends only when a command comes, so it sends one when a hold's time is up
   };
   // It forks once, so create it before any other thread. Throws UserError.
-  Follower(Harbor harbor, Options options);
-  ~Follower();
+  EmbeddedLearner(ClusterDir cluster, Options options);
+  ~EmbeddedLearner();
 
   // `on_news` is called on the follower's thread after each change of progress().
   void start(std::function<void()> on_news);
@@ -32,7 +32,7 @@ class Follower {
     Journal::Span span;
     std::uint64_t last_event_slot = 0;  // no later slot has an event
     std::uint64_t group_slot = 0;       // how far the group says it is
-    Restores restores;
+    RestoreHistory restores;
     FileStamp cluster_file_stamp;  // it knows of the restores in that cluster.toml
     bool is_connected = false;     // a member answers
     bool has_caught_up = false;    // at some moment since it began
@@ -40,7 +40,7 @@ class Follower {
     bool operator==(const Progress&) const = default;
   };
   Progress progress() const;
-  const Ledger& ledger() const;
+  const BookingState& ledger() const;
   std::filesystem::path journal_file() const;
   FileStamp cluster_file_stamp() const;  // asks the disk
 

@@ -50,7 +50,7 @@ class Postgresql final : public Database {
   }
   UserError failure() const {
     const std::string message = PQerrorMessage(connection_.get());
-    return UserError("PostgreSQL: " + message.substr(0, message.find('\n')) + "; mend that, and run this again");
+    return UserError("PostgreSQL: " + message.substr(0, message.find('\n')) + "; fix that, and run this again");
   }
 
   std::unique_ptr<PGconn, decltype(&PQfinish)> connection_;

@@ -3,8 +3,8 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
-#include "crypto/box.hpp"
 #include "app/feed/event_text.hpp"
+#include "crypto/box.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::feed {
@@ -66,7 +66,7 @@ void ReadModel::advance(const std::vector<std::string_view>& events, std::uint64
 void ReadModel::apply(std::string_view json, std::size_t place) {
   const auto event = nlohmann::json::parse(json, nullptr, false);
   if (!event.is_object())
-    throw UserError("the follower's journal is damaged; remove the harbor's directory 'followers'");
+    throw UserError("the follower's journal is damaged; remove the cluster's directory 'followers'");
   const auto text = [&](const char* key) -> Database::Value {
     const auto found = event.find(key);
     if (found == event.end() || found->is_null()) return std::nullopt;

@@ -9,7 +9,7 @@ namespace breakwater::feed {
 
 // A slot's *line* is the number of the configuration that began the last restore before it, or 0. Those numbers are
 // never used twice. The indexes of a slot's events begin at its line times kIndexes, so an id names one event for ever.
-struct Restores {
+struct RestoreHistory {
   static constexpr std::uint64_t kIndexes = 100'000'000;
   std::map<std::uint64_t, std::uint64_t> lines;  // by the slot that was restored
 
@@ -27,7 +27,7 @@ struct Restores {
     if (given.index == EventId::kEnd || given == end_of(given.slot)) return EventId{given.slot};
     return given.index / kIndexes == line_of(given.slot) ? std::optional(given) : std::nullopt;
   }
-  bool operator==(const Restores&) const = default;
+  bool operator==(const RestoreHistory&) const = default;
 };
 
 }  // namespace breakwater::feed

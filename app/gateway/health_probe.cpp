@@ -3,27 +3,28 @@
 #include <iostream>
 #include <utility>
 
-#include "app/gateway/metrics.hpp"
 #include "app/admin/health/health_check.hpp"
+#include "app/gateway/metrics.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::gateway {
 
-HttpResponse measure_metrics(const Harbor& known, std::chrono::milliseconds patience) {
-  Harbor harbor = open_again(known);
-  const GroupStatus group = ask_group(harbor, patience, false);
-  if (group.later) harbor.config.move_to(*group.later);
-  return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(harbor.config, group)};
+HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds patience) {
+  ClusterDir cluster = open_again(known);
+  const GroupStatus group = ask_group(cluster, patience, false);
+  if (group.later) cluster.config.move_to(*group.later);
+  return {200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(cluster.config, group)};
 }
 
-HttpResponse measure_readiness(const Harbor& known, std::chrono::milliseconds patience) {
+HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds patience) {
   if (try_a_command(open_again(known), patience) == Trial::answered) return {200, "text/plain", "ready\n"};
   return unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'");
 }
 
-Lookout::Lookout(std::function<HttpResponse()> measure) : measure_(std::move(measure)), thread_([this] { work(); }) {}
+HealthProbe::HealthProbe(std::function<HttpResponse()> measure)
+    : measure_(std::move(measure)), thread_([this] { work(); }) {}
 
-Lookout::~Lookout() {
+HealthProbe::~HealthProbe() {
   {
     const std::lock_guard lock(mutex_);
     is_stopping_ = true;
@@ -33,23 +34,23 @@ Lookout::~Lookout() {
   for (const HttpServer::Respond& respond : waiting_) respond(unavailable("stopping", "the gateway stops"));
 }
 
-void Lookout::ask(HttpServer::Respond respond) {
+void HealthProbe::ask(HttpServer::Respond respond) {
   const std::lock_guard lock(mutex_);
-  if (waiting_.size() >= kMostWaiting) return respond(unavailable("overloaded", "too many callers wait; try again"));
+  if (waiting_.size() >= kMaxWaiting) return respond(unavailable("overloaded", "too many callers wait; try again"));
   waiting_.push_back(std::move(respond));
   has_news_.notify_one();
 }
 
-HttpResponse Lookout::measure() const {
+HttpResponse HealthProbe::measure() const {
   try {
     return measure_();
   } catch (const std::runtime_error& error) {  // UserError, or a file; callers must not learn the paths
     std::cerr << "breakwater: " + printable(error.what()) + "\n";
-    return unavailable("harbor", "the gateway cannot use its harbor; its log says why");
+    return unavailable("cluster", "the gateway cannot use its cluster; its log says why");
   }
 }
 
-void Lookout::work() {
+void HealthProbe::work() {
   for (std::unique_lock lock(mutex_);;) {
     has_news_.wait(lock, [&] { return is_stopping_ || !waiting_.empty(); });
     if (is_stopping_) return;

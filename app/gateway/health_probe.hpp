@@ -13,19 +13,19 @@ namespace breakwater::gateway {
 
 // These read cluster.toml each time, because the keys may have changed. `patience` is for each step that waits for
 // replicas. They throw UserError.
-HttpResponse measure_metrics(const Harbor& known, std::chrono::milliseconds patience);
+HttpResponse measure_metrics(const ClusterDir& known, std::chrono::milliseconds patience);
 // 200 only if the group has just ordered a command.
-HttpResponse measure_readiness(const Harbor& known, std::chrono::milliseconds patience);
+HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds patience);
 
-// Each answer is measured after its question came. All who wait share one measurement, and the lookout rests between
-// two of them. So no number of callers loads the group more than a few do. Any thread may ask.
-class Lookout {
+// Each answer is measured after its question came. All who wait share one measurement, and the health probe rests
+// between two of them. So no number of callers loads the group more than a few do. Any thread may ask.
+class HealthProbe {
  public:
   static constexpr std::chrono::milliseconds kRest{100};
-  static constexpr std::size_t kMostWaiting = 2 * HttpServer::kMostConnections;  // some have lost their connection
+  static constexpr std::size_t kMaxWaiting = 2 * HttpServer::kMaxConnections;  // some have lost their connection
 
-  explicit Lookout(std::function<HttpResponse()> measure);
-  ~Lookout();  // those that still wait are told that it stops
+  explicit HealthProbe(std::function<HttpResponse()> measure);
+  ~HealthProbe();  // those that still wait are told that it stops
 
   void ask(HttpServer::Respond respond);
 

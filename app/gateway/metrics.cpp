@@ -9,7 +9,7 @@ namespace breakwater::gateway {
 
 namespace {
 
-constexpr std::size_t kMostCauses = 16;
+constexpr std::size_t kMaxCauses = 16;
 
 struct Plain {
   const char *name, *type, *help, *counter;
@@ -123,7 +123,7 @@ class Page {
       std::map<std::string, std::uint64_t> causes = {
           {configuration_.kind().needs_a_leader ? "an election" : "others left it", 0}};
       for (const auto& [name, count] : report.counters) {
-        if (name.starts_with(kPrefix) && causes.size() < kMostCauses) causes[name.substr(kPrefix.size())] = count;
+        if (name.starts_with(kPrefix) && causes.size() < kMaxCauses) causes[name.substr(kPrefix.size())] = count;
       }
       for (const auto& [cause, count] : causes) put(of(id) + "," + label("cause", cause), count);
     }

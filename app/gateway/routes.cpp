@@ -31,21 +31,21 @@ bool is_foreign(const HttpRequest& request) {
 
 std::string settings_of(const Site& site) {
   std::string settings =
-      R"({"run":")" + site.chronicle.run() + R"(","live":)" + (site.lookouts.empty() ? "false" : "true");
+      R"({"run":")" + site.event_buffer.run() + R"(","live":)" + (site.health_probes.empty() ? "false" : "true");
   if (site.stage != nullptr) settings += R"(,"strategies":)" + strategies_json();
   if (site.stage != nullptr && site.page_has_token) settings += R"(,"token":")" + site.token + "\"";
   return settings + "}";
 }
 
-// A foreign page must not show the board in a frame, and trick the viewer into a click.
+// A foreign page must not show the dashboard in a frame, and trick the viewer into a click.
 HttpResponse page_of(const Site& site) {
   return {200,
           "text/html; charset=utf-8",
-          board_page(settings_of(site)),
+          dashboard_page(settings_of(site)),
           {{"Content-Security-Policy", "frame-ancestors 'none'"}, {"Referrer-Policy", "same-origin"}}};
 }
 
-HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
+HttpResponse events_for(const HttpRequest& request, EventBuffer& event_buffer) {
   constexpr std::string_view kAfter = "after=";
   const std::string query = request.query.empty() ? "after=0" : request.query;
   const char* const end = query.data() + query.size();
@@ -55,8 +55,8 @@ HttpResponse events_for(const HttpRequest& request, Chronicle& chronicle) {
   if (read.ec != std::errc() || read.ptr != end) return problem(400, "malformed", "ask with ?after=NUMBER");
   return {200,
           "application/jsonl",
-          chronicle.after(after),
-          {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", chronicle.run()}}};
+          event_buffer.after(after),
+          {{"Breakwater-Time", std::to_string(wall_ms())}, {"Breakwater-Run", event_buffer.run()}}};
 }
 
 void play(const Call& call, const Site& site) {
@@ -73,11 +73,11 @@ std::vector<Route> routes_of(const Site& site) {
   std::vector<Route> routes = site.more_routes;
   routes.push_back({"GET", "/", [page = page_of(site)](const Call& call) { call.respond(page); }});
   routes.push_back({"GET", "/healthz", [](const Call& call) { call.respond({200, "text/plain", "alive\n"}); }});
-  routes.push_back(
-      {"GET", "/board/events", [site](const Call& call) { call.respond(events_for(call.request, site.chronicle)); }});
+  routes.push_back({"GET", "/board/events",
+                    [site](const Call& call) { call.respond(events_for(call.request, site.event_buffer)); }});
   if (site.stage != nullptr) routes.push_back({"POST", "/board/play", [site](const Call& call) { play(call, site); }});
-  for (const auto& [path, lookout] : site.lookouts)
-    routes.push_back({"GET", path, [asked = lookout](const Call& call) { asked->ask(call.respond); }});
+  for (const auto& [path, health_probe] : site.health_probes)
+    routes.push_back({"GET", path, [asked = health_probe](const Call& call) { asked->ask(call.respond); }});
   return routes;
 }
 
@@ -89,7 +89,8 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
     if (route.method == request.method) return route.handler({request, std::move(*words), respond});
     allowed += (allowed.empty() ? "" : ", ") + (route.method == "GET" ? "GET, HEAD" : route.method);
   }
-  if (allowed.empty()) return respond(problem(404, "unknown_path", "this gateway has no such path; the board is at /"));
+  if (allowed.empty())
+    return respond(problem(404, "unknown_path", "this gateway has no such path; the dashboard is at /"));
   HttpResponse refusal = problem(405, "unknown_method", "use " + allowed);
   refusal.headers["Allow"] = allowed;
   respond(refusal);

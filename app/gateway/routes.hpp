@@ -3,17 +3,17 @@
 
 #include <set>
 
-#include "app/gateway/http/call.hpp"
-#include "app/gateway/health_probe.hpp"
 #include "app/gateway/dashboard/fault_injector.hpp"
+#include "app/gateway/health_probe.hpp"
+#include "app/gateway/http/call.hpp"
 
 namespace breakwater::gateway {
 
 // What it refers to must outlive the handler's use.
 struct Site {
-  Chronicle& chronicle;
-  std::map<std::string, Lookout*> lookouts;  // by path; empty for a recording
-  Stage* stage;                              // null unless the harbor allows fault injection
+  EventBuffer& event_buffer;
+  std::map<std::string, HealthProbe*> health_probes;  // by path; empty for a recording
+  FaultInjector* stage;                               // null unless the cluster allows fault injection
   // A foreign page in the user's browser can reach loopback, too. It either shows its Origin, or comes under a name
   // that its owner points here. So callers may use any address, "localhost", and these names, but no other name.
   std::set<std::string> names;

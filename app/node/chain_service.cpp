@@ -19,9 +19,9 @@ ChainService::Taken ChainService::take(const FromClient& from, ByteView frame) {
     });
   }
   if (from.client > kLastClient) return refuse(RejectReason::not_permitted);
-  if (parts_.succession.duty() != Duty::leaves) return Taken::no;
-  const Chain& chain = parts_.succession.chain();
-  return take(from, ChainQuestion{chain.era_with(parts_.host.address()->curve_key)->name});
+  if (parts_.reconfigurator.duty() != Duty::leaves) return Taken::no;
+  const Chain& chain = parts_.reconfigurator.chain();
+  return take(from, ChainQuestion{chain.chain_entry_with(parts_.host.address()->curve_key)->name});
 }
 
 ChainService::Taken ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
@@ -30,11 +30,11 @@ ChainService::Taken ChainService::take(const FromClient& from, const ChainMessag
   }
   ChainMessage::Body answer;
   if (const auto* about_chain = std::get_if<ChainQuestion>(&body)) {
-    answer = parts_.succession.answer(*about_chain);
+    answer = parts_.reconfigurator.answer(*about_chain);
   } else if (const auto* question = std::get_if<GroupQuestion>(&body);
              question != nullptr && from.client <= kLastClient) {
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
-    answer = parts_.succession.answer(is_operator ? *question : GroupQuestion{question->with_clients});
+    answer = parts_.reconfigurator.answer(is_operator ? *question : GroupQuestion{question->with_clients});
   } else {
     return refuse(RejectReason::not_permitted);
   }
@@ -48,8 +48,8 @@ ChainService::Taken ChainService::take_from_learner(const FromClient& from,
   if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
       !parts_.host.has_role(from.client, ClientRole::operator_role))
     return refuse(RejectReason::not_permitted);
-  const ReplicaId as = parts_.host.outlet().learner_at(from);
-  Replica& replica = parts_.succession.replica();
+  const ReplicaId as = parts_.host.message_sender().learner_at(from);
+  Replica& replica = parts_.reconfigurator.replica();
   const auto admitted = replica.admit(message(as));
   if (!admitted) return refuse(admitted.error());
   const std::uint64_t& dropped = replica.counters().rejected[static_cast<std::size_t>(RejectReason::throttled)];
@@ -59,7 +59,7 @@ ChainService::Taken ChainService::take_from_learner(const FromClient& from,
 }
 
 ChainService::Taken ChainService::refuse(RejectReason reason) {
-  parts_.succession.replica().count_rejected(reason);
+  parts_.reconfigurator.replica().count_rejected(reason);
   return Taken::wasted;
 }
 
@@ -74,28 +74,28 @@ bool ChainService::tick() {
 }
 
 bool ChainService::inquire(Clock::time_point now) {
-  Succession& succession = parts_.succession;
-  const std::size_t reached = parts_.host.transport().open_links() + (succession.duty() == Duty::votes ? 1 : 0);
+  Reconfigurator& reconfigurator = parts_.reconfigurator;
+  const std::size_t reached = parts_.host.transport().open_links() + (reconfigurator.duty() == Duty::votes ? 1 : 0);
   // A liar may have given its end vote to only one member, who has crossed with it.
-  const bool waits_at_border = succession.duty() == Duty::votes && succession.replica().group().end();
-  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_border) forget_inquiries();
-  if (!anybody_ && now - reached_quorum_at_ >= Inquiry::kAfter) {
-    anybody_.emplace(succession.chain(), Inquiry::Asks::anybody, parts_.cluster.limits);
+  const bool waits_at_reconfiguration = reconfigurator.duty() == Duty::votes && reconfigurator.replica().group().end();
+  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_reconfiguration) forget_inquiries();
+  if (!anybody_ && now - reached_quorum_at_ >= Discovery::kAfter) {
+    anybody_.emplace(reconfigurator.chain(), Discovery::Asks::anybody, parts_.cluster.limits);
   }
-  if (!members_ && succession.duty() == Duty::leaves) {
-    members_.emplace(succession.chain(), Inquiry::Asks::members, parts_.cluster.limits);
+  if (!members_ && reconfigurator.duty() == Duty::leaves) {
+    members_.emplace(reconfigurator.chain(), Discovery::Asks::members, parts_.cluster.limits);
   }
   bool has_learned = false;
   if (anybody_)
-    anybody_->poll(now, {}, [&](ReplicaId, const ChainAnswer& answer) { has_learned |= succession.take(answer); });
+    anybody_->poll(now, {}, [&](ReplicaId, const ChainAnswer& answer) { has_learned |= reconfigurator.take(answer); });
   if (members_)
-    members_->poll(now, {}, [&](ReplicaId from, const ChainAnswer& answer) { succession.take(answer, from); });
+    members_->poll(now, {}, [&](ReplicaId from, const ChainAnswer& answer) { reconfigurator.take(answer, from); });
   return has_learned;
 }
 
 void ChainService::save() {
-  const Chain& chain = parts_.succession.chain();
-  const std::pair known(chain.borders().size(), parts_.succession.replica().group().changes());
+  const Chain& chain = parts_.reconfigurator.chain();
+  const std::pair known(chain.reconfigurations().size(), parts_.reconfigurator.replica().group().changes());
   if (std::exchange(saved_, known) == known) return;
   const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients());
   if (!saved) parts_.log.warn("{}; this replica goes on, because its store holds the chain", saved.error().message);

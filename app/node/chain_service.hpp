@@ -1,10 +1,10 @@
-// A replica process's dealings with the chain: it answers questions, looks for borders that it has missed, and keeps
-// cluster.toml up to date.
+// A replica process's dealings with the chain: it answers questions, looks for reconfigurations that it has missed, and
+// keeps cluster.toml up to date.
 #pragma once
 
-#include "net/discovery.hpp"
 #include "app/node/os/clocks.hpp"
 #include "app/node/process_host.hpp"
+#include "net/discovery.hpp"
 
 namespace breakwater {
 
@@ -12,7 +12,7 @@ namespace breakwater {
 class ChainService {
  public:
   struct Parts {
-    Succession& succession;
+    Reconfigurator& reconfigurator;
     ProcessHost& host;
     const ClusterConfig& cluster;
     std::filesystem::path cluster_file;
@@ -21,11 +21,11 @@ class ChainService {
   };
   explicit ChainService(Parts parts) : parts_(std::move(parts)) {}
 
-  // Returns true if the frame from the clients' door was for this class: about the chain, or from a learner or a guest.
-  // A replica that has left takes every frame, and answers it with the borders.
+  // Returns true if the frame from the clients' listener was for this class: about the chain, or from a learner or a
+  // guest. A replica that has left takes every frame, and answers it with the reconfigurations.
   enum class Taken : std::uint8_t { no, useful, wasted };
   Taken take(const FromClient& from, ByteView frame);
-  // Returns true if it has learned of a border.
+  // Returns true if it has learned of a reconfiguration.
   bool tick();
   // Call it when the station changes.
   void forget_inquiries() {
@@ -44,9 +44,9 @@ class ChainService {
   bool inquire(Clock::time_point now);
 
   Parts parts_;
-  std::optional<Inquiry> anybody_, members_;
+  std::optional<Discovery> anybody_, members_;
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
-  std::pair<std::size_t, std::uint64_t> saved_{};  // the borders, and the changes of the state
+  std::pair<std::size_t, std::uint64_t> saved_{};  // the reconfigurations, and the changes of the state
 };
 
 }  // namespace breakwater

@@ -46,7 +46,7 @@ std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber 
   for (const Recent& recent : known->second.recent) {
     if (!recent.wants_silence) routes.push_back(recent.route);
   }
-  if (bytes > kMostCopiedBytes && routes.size() > 1) return {routes.back()};
+  if (bytes > kMaxCopiedBytes && routes.size() > 1) return {routes.back()};
   return routes;
 }
 

@@ -14,51 +14,52 @@ void Node::on_client_link(const FromClient& from, ByteView frame) {
   };
   if (links.is_faulty(Links::Way::from_clients) && (decode_hint_frame(frame) || is_request()))
     return links.hold(Links::Way::from_clients, from, frame, parts_.clocks.steady());
-  on_arrival(Payer::of(from.client), frame, from.route);
+  on_arrival(Principal::of(from.client), frame, from.route);
 }
 
-// Hints skip the intake. An echo must not measure a queue, and a notice must be here before its proposal is checked.
-void Node::on_hint(const Payer& payer, const Hint& hint, const ClientRoute& route) {
-  constexpr std::size_t kLeastWastedBytes = 4096;
+// Hints skip the admission queue. An echo must not measure a queue, and a notice must be here before its proposal is
+// checked.
+void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route) {
+  constexpr std::size_t kMinWastedBytes = 4096;
   const Echo* const echo = std::get_if<Echo>(&hint);
-  if (payer.is_replica) {
-    const ReplicaId peer(payer.id);
+  if (principal.is_replica) {
+    const ReplicaId peer(principal.id);
     if (parts_.host.links().is_cut(peer)) return;
     if (echo == nullptr || !pace_meter_.take(peer, *echo, parts_.clocks.steady())) {
-      transport().wasted(peer, kLeastWastedBytes);
+      transport().wasted(peer, kMinWastedBytes);
       return replica_.count_rejected(RejectReason::throttled);
     }
-    if (!echo->is_answer) parts_.host.outlet().send_frame(peer, encode_frame(Echo{echo->sent, true}));
+    if (!echo->is_answer) parts_.host.message_sender().send_frame(peer, encode_frame(Echo{echo->sent, true}));
     return;
   }
   // The transport admits only the connections of the key that the host knows.
-  const auto client = parts_.host.clients().find(ClientId(payer.id));
+  const auto client = parts_.host.clients().find(ClientId(principal.id));
   if (client != parts_.host.clients().end()) {
     if (echo != nullptr) {
-      parts_.host.outlet().send_frame(route, encode_frame(Echo{echo->sent, true}));
+      parts_.host.message_sender().send_frame(route, encode_frame(Echo{echo->sent, true}));
     } else {
       const Notice& notice = std::get<Notice>(hint);
       parts_.host.routes().asked(client->first, notice.number, route);  // the client may have several processes
       if (replica_.notice(client->first, client->second.version, notice)) return;
     }
   }
-  transport().wasted(ClientId(payer.id));
+  transport().wasted(ClientId(principal.id));
 }
 
-void Node::on_arrival(const Payer& payer, ByteView frame, ClientRoute route) {
-  if (const std::optional<Hint> hint = decode_hint_frame(frame)) return on_hint(payer, *hint, route);
-  // The others cannot know that this member has not reached the border yet, so their votes are no waste.
-  if (payer.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
+void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute route) {
+  if (const std::optional<Hint> hint = decode_hint_frame(frame)) return on_hint(principal, *hint, route);
+  // The others cannot know that this member has not reached the reconfiguration yet, so their votes are no waste.
+  if (principal.is_replica && !votes() && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   const std::uint64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
-  auto reason = intake_.refusal(payer, frame.size(), now);
-  if (reason && !payer.is_replica) transport().wasted(ClientId(payer.id));
-  const std::size_t expected = intake_.bytes_of(payer) + frame.size();
+  auto reason = admission_queue_.refusal(principal, frame.size(), now);
+  if (reason && !principal.is_replica) transport().wasted(ClientId(principal.id));
+  const std::size_t expected = admission_queue_.bytes_of(principal) + frame.size();
   if (!reason) {
-    reason = intake_.push(payer, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
+    reason = admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
   }
   // A full queue may have dropped the input of another sender instead.
-  const std::size_t lost = expected - intake_.bytes_of(payer);
-  if (lost > 0 && payer.is_replica) transport().wasted(ReplicaId(payer.id), lost);
+  const std::size_t lost = expected - admission_queue_.bytes_of(principal);
+  if (lost > 0 && principal.is_replica) transport().wasted(ReplicaId(principal.id), lost);
   if (reason) replica_.count_rejected(*reason);
 }
 
@@ -67,7 +68,7 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
     return replica_.count_rejected(RejectReason::partitioned);
   }
   last_heard_[from] = parts_.clocks.steady();
-  const std::expected<MessagePtr, RejectReason> message = parts_.host.kit().decode(frame, from);
+  const std::expected<MessagePtr, RejectReason> message = parts_.host.adapter().decode(frame, from);
   if (!message) return replica_.count_rejected(message.error());
   // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
   const bool is_own = (*message)->sender() == parts_.self;
@@ -77,19 +78,19 @@ void Node::on_replica_frame(ReplicaId from, ByteView frame) {
     return;
   }
   if (take_about_chain(from, **message)) return;
-  parts_.vitals.note_vote(from, **message);  // the engine admits no vote that comes after the decision
+  parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return replica_.count_rejected(admitted.error());
   if ((*message)->sender() == from) {
-    parts_.vitals.note_proposal(**message);
-    diary_.narrator().heard(**message);
+    parts_.metrics.note_proposal(**message);
+    trace_buffer_.tracer().heard(**message);
   }
-  submit(Payer::of(from), *admitted, frame.size());
+  submit(Principal::of(from), *admitted, frame.size());
 }
 
 bool Node::take_about_chain(ReplicaId from, const Message& message) {
-  if (const auto* vote = chain_body<EndVote>(message)) was_submitted_ = parts_.succession.take(from, *vote);
-  else if (const auto* answer = chain_body<ChainAnswer>(message)) was_submitted_ = parts_.succession.take(*answer);
+  if (const auto* vote = chain_body<EndVote>(message)) was_submitted_ = parts_.reconfigurator.take(from, *vote);
+  else if (const auto* answer = chain_body<ChainAnswer>(message)) was_submitted_ = parts_.reconfigurator.take(*answer);
   else return false;
   peer_was_heard_ |= was_submitted_;
   return true;
@@ -106,7 +107,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
   if (!decoded) {
     transport().wasted(from.client);
     if (decoded.error() == RejectReason::client_window_full)
-      waste(Payer::of(from.client), std::chrono::nanoseconds(kWasteOfOverflow), frame.size());
+      waste(Principal::of(from.client), std::chrono::nanoseconds(kWasteOfOverflow), frame.size());
     return replica_.count_rejected(decoded.error());
   }
   if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
@@ -114,7 +115,7 @@ void Node::on_client_frame(const FromClient& from, ByteView frame) {
     return on_status_query(from, *query);
   }
   if (const auto* order = std::get_if<LinkOrder>(&*decoded)) return on_link_order(from, *order);
-  submit(Payer::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
+  submit(Principal::of(from.client), std::move(std::get<RequestPtr>(*decoded)), frame.size());
 }
 
 std::optional<RejectReason> Node::refusal_of(const FromClient& from, const RequestHead& request) {
@@ -127,15 +128,15 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
 
 // Threads check only requests and proposals, which have nearly all signatures. Any other message may come from several
 // peers at once. If it waited for a thread, its copies would be admitted too, and correct peers would be charged.
-void Node::submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
+void Node::submit(const Principal& principal, VerificationPool::Input input, std::size_t bytes) {
   was_submitted_ = true;
   const auto* message = std::get_if<MessagePtr>(&input);
   // A proposal takes only a free thread, so that a liar cannot pile up copies that were all admitted.
   const bool is_for_threads = message == nullptr ? pool_->has_threads()
                                                  : (*message)->name() == "pre-prepare" &&
                                                        pool_->pending() < parts_.host.latest().protocol.verify_threads;
-  if (!is_for_threads) return on_checked({payer, pool_->check(payer, std::move(input)), bytes, {}});
-  if (const auto reason = pool_->submit(payer, std::move(input), bytes)) replica_.count_rejected(*reason);
+  if (!is_for_threads) return on_checked({principal, pool_->check(principal, std::move(input)), bytes, {}});
+  if (const auto reason = pool_->submit(principal, std::move(input), bytes)) replica_.count_rejected(*reason);
 }
 
 void Node::on_checked(VerificationPool::Done done) {
@@ -144,33 +145,34 @@ void Node::on_checked(VerificationPool::Done done) {
   const auto* message = std::get_if<Authenticated>(&done.result);
   const bool is_late = pool_->has_threads() && message != nullptr && message->good && !replica_.admit(**message->good);
   const bool is_about_slots = message != nullptr && message->good && (**message->good)->passed_on() == nullptr;
-  const bool was_useful = step(done.payer, std::move(done.result)) && !is_late;
-  const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.payer);
-  if (!was_useful) waste(done.payer, cost, done.bytes);
+  const bool was_useful = step(done.principal, std::move(done.result)) && !is_late;
+  const Clock::duration cost = (is_late ? Clock::duration() : done.cost) + charge(done.principal);
+  if (!was_useful) waste(done.principal, cost, done.bytes);
   else if (is_about_slots) pace_meter_.slot_cost().worked_on_slots(cost);
 }
 
 // Returns whether the input was useful (core/admission/penalty_meter.hpp).
-bool Node::step(const Payer& payer, VerificationPool::Result result) {
+bool Node::step(const Principal& principal, VerificationPool::Result result) {
   if (auto* message = std::get_if<Authenticated>(&result)) {
-    if (message->dropped && proves_fault(*message->dropped)) on_fault(payer);
+    if (message->dropped && proves_fault(*message->dropped)) on_fault(principal);
     peer_was_heard_ |= message->good && (**message->good)->passed_on() == nullptr;
     return replica_.step(std::move(*message));
   }
   auto& request = std::get<VerificationPool::RequestResult>(result);
   if (request) {
-    const Pace pace = pace_meter_.pace(charged_to_);
+    const Timing pace = pace_meter_.pace(charged_to_);
     if (pace.is_far()) wake_at_ = std::min(wake_at_, charged_to_ + std::chrono::microseconds(pace.slot_gap));
     return replica_.request(std::move(*request));
   }
-  if (proves_fault(request.error())) on_fault(payer);
+  if (proves_fault(request.error())) on_fault(principal);
   replica_.count_rejected(request.error());
   return false;
 }
 
-void Node::on_fault(const Payer& payer) {
+void Node::on_fault(const Principal& principal) {
   const std::size_t dropped =
-      intake_.fault(payer, nanoseconds(parts_.clocks.steady().time_since_epoch())) + pool_->drop(payer);
+      admission_queue_.fault(principal, nanoseconds(parts_.clocks.steady().time_since_epoch())) +
+      pool_->drop(principal);
   count_throttled(dropped);
 }
 
@@ -201,7 +203,7 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   // Events show bookings, and a desk may not see those of the others.
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
-  report.events = query.events && may_watch ? diary_.read(*query.events, replica_.executed()) : "";
+  report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
   transport().reply(from.route, encode_frame(report));
 }
 
@@ -218,8 +220,8 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
   report_ = make_status_report(sources_, with_state_digest);
   report_->unheard = unheard();
-  report_->counters.emplace_back("first_event", diary_.first());
-  const Pace pace = pace_meter_.pace(parts_.clocks.steady());
+  report_->counters.emplace_back("first_event", trace_buffer_.first());
+  const Timing pace = pace_meter_.pace(parts_.clocks.steady());
   report_->counters.emplace_back("quorum_round_trip_us", pace.round_trip);
   report_->counters.emplace_back("slot_gap_us", pace.slot_gap);
   if (beginning_) {

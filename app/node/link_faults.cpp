@@ -35,7 +35,7 @@ std::set<ReplicaId> Links::peers(bool cut) const {
 
 void Links::hold(Line& line, const FromClient& client, ByteView frame, Clock::time_point now) {
   if (random_.below(LinkFault::kAllLost) < line.fault.loss_ppm) return;
-  if (!line.held.empty() && line.bytes + frame.size() > kMostHeldBytes) return;
+  if (!line.held.empty() && line.bytes + frame.size() > kMaxHeldBytes) return;
   const std::uint64_t us =
       1000 * std::uint64_t{line.fault.delay_ms} + random_.below(1000 * std::uint64_t{line.fault.jitter_ms} + 1);
   line.held.push_back({now + std::chrono::microseconds(us), client, Bytes(frame.begin(), frame.end())});

@@ -7,8 +7,8 @@
 #include <map>
 #include <set>
 
-#include "net/codec/codec.hpp"
 #include "core/random.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater {
 
@@ -20,7 +20,7 @@ class Links {
   using Send = std::function<void(ReplicaId to, ByteView frame)>;
   using ClientSend = std::function<void(const FromClient& client, ByteView frame)>;
   enum class Way : std::uint8_t { from_clients, to_clients };
-  static constexpr std::size_t kMostHeldBytes = std::size_t{32} << 20;  // for each peer or way; more is lost
+  static constexpr std::size_t kMaxHeldBytes = std::size_t{32} << 20;  // for each peer or way; more is lost
 
   explicit Links(std::uint64_t seed) : random_(seed) {}
 

@@ -12,13 +12,13 @@ constexpr ReplicaId kFirstLearner{64};
 constexpr std::size_t kLearnersPerKey = 4;
 }  // namespace
 
-void NetOutlet::connect(ReplicaTransport& transport, const EngineKit& kit, std::vector<ReplicaId> peers) {
+void NetSender::connect(ReplicaTransport& transport, const EngineAdapter& adapter, std::vector<ReplicaId> peers) {
   transport_ = &transport;
-  kit_ = &kit;
+  adapter_ = &adapter;
   peers_ = std::move(peers);
 }
 
-ReplicaId NetOutlet::learner_at(const FromClient& from) {
+ReplicaId NetSender::learner_at(const FromClient& from) {
   std::vector<ReplicaId>& ids = learners_[from.client];
   const auto route_of = [&](ReplicaId id) -> ClientRoute& { return learner_routes_[id.value - kFirstLearner.value]; };
   auto own = std::ranges::find_if(ids, [&](ReplicaId id) { return route_of(id).routing_id == from.route.routing_id; });
@@ -32,25 +32,25 @@ ReplicaId NetOutlet::learner_at(const FromClient& from) {
   return ids.back();
 }
 
-void NetOutlet::send(std::optional<ReplicaId> to, const MessagePtr& message) {
+void NetSender::send(std::optional<ReplicaId> to, const MessagePtr& message) {
   if (on_send) on_send(*message);
-  const Bytes frame = kit_->encode(*message);
+  const Bytes frame = adapter_->encode(*message);
   if (to) return send_frame(*to, frame);
   for (const ReplicaId peer : peers_) send_frame(peer, frame);
 }
 
-void NetOutlet::release(Links::Clock::time_point until) {
+void NetSender::release(Links::Clock::time_point until) {
   links_.release(until, [this](ReplicaId to, ByteView frame) { transport_->send(to, frame); });
   links_.release(Links::Way::to_clients, until,
                  [this](const FromClient& client, ByteView frame) { transport_->reply(client.route, frame); });
 }
 
-void NetOutlet::send_frame(const ClientRoute& route, ByteView frame) {
+void NetSender::send_frame(const ClientRoute& route, ByteView frame) {
   if (!links_.is_faulty(Links::Way::to_clients)) return transport_->reply(route, frame);
   links_.hold(Links::Way::to_clients, {{}, route}, frame, clocks_.steady());
 }
 
-void NetOutlet::send_frame(ReplicaId to, ByteView frame) {
+void NetSender::send_frame(ReplicaId to, ByteView frame) {
   bytes_sent_ += frame.size();
   if (links_.is_faulty(to)) return links_.hold(to, frame, clocks_.steady());
   if (to < kFirstLearner) return transport_->send(to, frame);
@@ -58,13 +58,13 @@ void NetOutlet::send_frame(ReplicaId to, ByteView frame) {
 }
 
 // A large reply takes milliseconds to build, so skip it for a client that does not read its replies.
-bool NetOutlet::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
+bool NetSender::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
   if (bytes < kLargeReply) return routes_.knows_way(client, number);
   return std::ranges::any_of(routes_.routes_of(client, number, bytes),
                              [&](const ClientRoute& route) { return transport_->takes(route, bytes); });
 }
 
-void NetOutlet::reply(const Reply& reply) {
+void NetSender::reply(const Reply& reply) {
   if (!routes_.knows_way(reply.client, reply.number)) return;
   const Bytes frame = encode_frame(reply);
   for (const ClientRoute& route : routes_.routes_of(reply.client, reply.number, frame.size())) {

@@ -3,28 +3,28 @@
 
 #include <vector>
 
-#include "net/transport/transport.hpp"
 #include "app/node/client_routes.hpp"
-#include "app/node/os/clocks.hpp"
 #include "app/node/engines/engine_adapter.hpp"
 #include "app/node/link_faults.hpp"
+#include "app/node/os/clocks.hpp"
+#include "net/transport/transport.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
 
 // Encodes each message once, however many peers it goes to. Faulty links get their frames late, or never. All arguments
 // except `peers` must outlive their use. One thread.
-class NetOutlet final : public Outlet {
+class NetSender final : public MessageSender {
  public:
-  NetOutlet(const ClientRoutes& routes, Links& links, Clocks clocks)
+  NetSender(const ClientRoutes& routes, Links& links, Clocks clocks)
       : routes_(routes), links_(links), clocks_(clocks) {}
   std::function<void(const Message&)> on_send;
-  // Call it before any other function, and for each new kit. `peers`: every other replica of the group.
-  void connect(ReplicaTransport& transport, const EngineKit& kit, std::vector<ReplicaId> peers);
-  // Returns an id that no member has. A message to it goes to this connection at the clients' door.
+  // Call it before any other function, and for each new adapter. `peers`: every other replica of the group.
+  void connect(ReplicaTransport& transport, const EngineAdapter& adapter, std::vector<ReplicaId> peers);
+  // Returns an id that no member has. A message to it goes to this connection at the clients' listener.
   ReplicaId learner_at(const FromClient& from);
 
-  // The caller guarantees that `message` belongs to the kit's engine.
+  // The caller guarantees that `message` belongs to the adapter's engine.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
   // A reply to a client that this replica never heard is dropped: the client asks again.
   void reply(const Reply& reply) override;
@@ -40,7 +40,7 @@ class NetOutlet final : public Outlet {
  private:
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
-  const EngineKit* kit_ = nullptr;
+  const EngineAdapter* adapter_ = nullptr;
   Links& links_;
   Clocks clocks_;
   std::vector<ReplicaId> peers_;

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "sdk/config/suggested_commands.hpp"
 #include "app/node/engines/engine_config.hpp"
-#include "app/node/startup/first_start.hpp"
 #include "app/node/monitoring/systemd.hpp"
+#include "app/node/startup/first_start.hpp"
+#include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater {
 
@@ -27,7 +27,7 @@ constexpr auto kSilence = std::chrono::seconds(3);
 constexpr auto kBetweenHealthChecks = std::chrono::milliseconds(100);
 constexpr std::uint64_t kWaitingReportMs = 10'000;  // between log lines while the replica waits to begin
 
-std::string mend_of_a_lost_store(const NodeParts& parts) {
+std::string fix_of_a_lost_store(const NodeParts& parts) {
   return "run: " + rejoin_command(parts.store.where(), parts.self);
 }
 
@@ -35,23 +35,24 @@ std::string mend_of_a_lost_store(const NodeParts& parts) {
 
 Node::Node(NodeParts parts)
     : parts_(std::move(parts)),
-      replica_(parts_.succession.replica()),
-      sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks, parts_.vitals},
-      chain_service_({parts_.succession, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
+      replica_(parts_.reconfigurator.replica()),
+      sources_{parts_.self, replica_, parts_.host, parts_.clocks.steady(), parts_.clocks, parts_.metrics},
+      chain_service_(
+          {parts_.reconfigurator, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
       events_(parts_.log),
-      diary_(parts_.self, parts_.clocks, parts_.machine) {
+      trace_buffer_(parts_.self, parts_.clocks, parts_.machine) {
   parts_.host.on_leaving = [this] {
     transport().watch(-1);
     pool_.reset();
     // An id may belong to other keys next.
-    for (ReplicaId id; id.value < kMostReplicas; id = id.next()) intake_.forget(Payer::of(id));
+    for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
   };
   parts_.host.on_equipped = [this] { take_station(); };
-  parts_.host.outlet().on_send = [this](const Message& message) {
-    parts_.vitals.note_proposal(message);
-    diary_.narrator().sent(message);
+  parts_.host.message_sender().on_send = [this](const Message& message) {
+    parts_.metrics.note_proposal(message);
+    trace_buffer_.tracer().sent(message);
   };
-  if (!health_door_.is_open())
+  if (!health_listener_.is_open())
     parts_.log.warn("another process has this one's health socket; 'breakwater health' gets no answer");
   take_station();
   watch_replica();
@@ -61,7 +62,7 @@ Node::Node(NodeParts parts)
 // Damaged evidence is not told. The check of the store has reported it.
 void Node::recall_evidence() {
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
-    diary_.narrator().convicted(evidence);
+    trace_buffer_.tracer().convicted(evidence);
     return true;
   });
 }
@@ -70,7 +71,7 @@ void Node::take_station() {
   const ProtocolSettings& protocol = parts_.host.latest().protocol;
   quorums_ = parts_.host.latest().quorums();
   tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
-  pool_.emplace(parts_.host.kit().authenticator(), protocol.verify_threads, parts_.clocks);
+  pool_.emplace(parts_.host.adapter().authenticator(), protocol.verify_threads, parts_.clocks);
   transport().watch(pool_->wake_fd());
   station_since_ = parts_.clocks.steady();
   last_heard_.clear();
@@ -78,28 +79,29 @@ void Node::take_station() {
   chain_service_.forget_inquiries();
   std::vector<ReplicaId> peers;
   std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
-  pace_meter_ = PaceMeter(quorums_, peers);
-  parts_.vitals.begin_configuration(std::move(peers), replica_.executed());
-  diary_.narrator().begin_configuration(replica_.executed());
+  pace_meter_ = TimingEstimator(quorums_, peers);
+  parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
+  trace_buffer_.tracer().begin_configuration(replica_.executed());
 }
 
 void Node::watch_replica() {
   replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
     for (const Application::Answer& a : answers) {
-      intake_.charge(Payer::of(a.request->client), a.work * kNanosecondsPerWork);
-      if (a.verdict == SessionVerdict::fresh) intake_.forgive_waste(Payer::of(a.request->client), kWastePerRequest);
+      admission_queue_.charge(Principal::of(a.request->client), a.work * kNanosecondsPerWork);
+      if (a.verdict == SessionVerdict::fresh)
+        admission_queue_.forgive_waste(Principal::of(a.request->client), kWastePerRequest);
     }
-    parts_.vitals.executed(slot.sequence);
+    parts_.metrics.executed(slot.sequence);
     pace_meter_.slot_cost().slot_executed();
-    diary_.narrator().executed(slot, answers);
+    trace_buffer_.tracer().executed(slot, answers);
     events_.executed(slot.sequence, answers, parts_.host.clients());
     const std::uint64_t of_peers = (slot.checkpoint_due ? kWastePerCheckpoint : 0) +
                                    (slot.batch != nullptr ? slot.batch->encoded.size() * kWastePerBatchByte : 0);
-    for (const ReplicaId id : quorums_.ids()) intake_.forgive_waste(Payer::of(id), of_peers);
-    if (parts_.host.kit().reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
+    for (const ReplicaId id : quorums_.ids()) admission_queue_.forgive_waste(Principal::of(id), of_peers);
+    if (parts_.host.adapter().reply_signer() != nullptr) serving_time_.slot_executed(answers.size());
   };
   replica_.on_read = [this](const Request& read, const Application::Done& done) {
-    intake_.charge(Payer::of(read.client), done.work * kNanosecondsPerWork);
+    admission_queue_.charge(Principal::of(read.client), done.work * kNanosecondsPerWork);
   };
   replica_.on_bad_hearsay = [this](const Message& proposal) {
     parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
@@ -107,7 +109,7 @@ void Node::watch_replica() {
   };
   replica_.on_evidence = [this](const EvidenceFound& found) {
     events_.evidence(found);
-    diary_.narrator().convicted(found.bytes);
+    trace_buffer_.tracer().convicted(found.bytes);
   };
 }
 
@@ -115,9 +117,10 @@ std::expected<int, ConfigError> Node::run() {
   const auto start = start_of(parts_.store);
   if (!start) return stop_after(start.error());
   if (*start != Start::begun && votes() && parts_.host.latest().number == 1) {
-    beginning_.emplace(Beginning::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store, parts_.host.kit(),
-                                        parts_.host.outlet(), mend_of_a_lost_store(parts_)},
-                       *start == Start::joined);
+    beginning_.emplace(
+        Bootstrap::Parts{parts_.self, quorums_, parts_.cluster.protocol, parts_.store, parts_.host.adapter(),
+                         parts_.host.message_sender(), fix_of_a_lost_store(parts_)},
+        *start == Start::joined);
     parts_.log.info("the store is new: asking the other replicas whether the group has a history");
   }
   tell_systemd("READY=1");  // not only when the group works: its hosts start one after the other
@@ -135,7 +138,7 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
       parts_.log.info("stopping on signal {} at slot {}", *signal, replica_.executed().value);
       return 0;
     }
-    if (parts_.succession.is_released()) {
+    if (parts_.reconfigurator.is_released()) {
       parts_.log.info("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
                       parts_.host.latest().number, replica_.executed().value);
       return 0;
@@ -164,25 +167,25 @@ bool Node::take_input() {
     serve();
     if (peer_was_heard_ || parts_.clocks.steady() >= end) break;
     taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
-    if (intake_.empty()) break;
+    if (admission_queue_.empty()) break;
   }
-  return taken < kMaxFramesAtOnce && intake_.empty() && pool_->pending() == 0;
+  return taken < kMaxFramesAtOnce && admission_queue_.empty() && pool_->pending() == 0;
 }
 
 // With `may_wait`, waits for input if there is nothing else to do before the next tick.
 std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
-  parts_.host.outlet().release(now);
+  parts_.host.message_sender().release(now);
   Links& links = parts_.host.links();
   links.release(Links::Way::from_clients, now, [this](const FromClient& from, ByteView frame) {
-    on_arrival(Payer::of(from.client), frame, from.route);
+    on_arrival(Principal::of(from.client), frame, from.route);
   });
   const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake_at_}) - now);
   const std::chrono::microseconds none(0);
-  const bool waits = may_wait && intake_.empty();
+  const bool waits = may_wait && admission_queue_.empty();
   const std::size_t frames = transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
-      [this](FromReplica from, ByteView frame) { on_arrival(Payer::of(from.replica), frame, {}); },
+      [this](FromReplica from, ByteView frame) { on_arrival(Principal::of(from.replica), frame, {}); },
       [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
   if (waits) pace_meter_.slot_cost().waited(parts_.clocks.steady() - now);
   return frames;
@@ -191,14 +194,14 @@ std::size_t Node::read_sockets(bool may_wait) {
 void Node::serve() {
   const Clock::time_point begun = charged_to_, end = begun + serving_time_.allowed();
   while (charged_to_ < end) {
-    const auto input = intake_.take();
+    const auto input = admission_queue_.take();
     if (!input) break;
-    const Payer& payer = input->key;
+    const Principal& principal = input->key;
     was_submitted_ = false;
-    if (payer.is_replica) on_replica_frame(ReplicaId(payer.id), input->item.frame);
-    else on_client_frame({ClientId(payer.id), input->item.route}, input->item.frame);
-    const Clock::duration cost = charge(payer);
-    if (!was_submitted_) waste(payer, cost, input->bytes);
+    if (principal.is_replica) on_replica_frame(ReplicaId(principal.id), input->item.frame);
+    else on_client_frame({ClientId(principal.id), input->item.route}, input->item.frame);
+    const Clock::duration cost = charge(principal);
+    if (!was_submitted_) waste(principal, cost, input->bytes);
   }
   serving_time_.served_for(charged_to_ - begun);
 }
@@ -206,21 +209,22 @@ void Node::serve() {
 // Charges the sender for the time that its input takes: first to receive it, and later to handle it once it is checked.
 // On a busy host this includes time used by other processes. That affects all senders alike, and reading the CPU clock
 // would take longer than receiving a vote.
-Node::Clock::duration Node::charge(const Payer& payer) {
+Node::Clock::duration Node::charge(const Principal& principal) {
   const Clock::time_point now = parts_.clocks.steady();
-  intake_.charge(payer, nanoseconds(now - charged_to_));
+  admission_queue_.charge(principal, nanoseconds(now - charged_to_));
   return now - std::exchange(charged_to_, now);
 }
 
-void Node::waste(const Payer& payer, Clock::duration cost, std::size_t bytes) {
+void Node::waste(const Principal& principal, Clock::duration cost, std::size_t bytes) {
   const std::uint64_t now = nanoseconds(charged_to_.time_since_epoch());
-  // Also charge the time to receive and decrypt the bytes. For clients, the door limits that cost.
-  const std::uint64_t per_byte = payer.is_replica ? kNanosecondsPerReceivedByte : 0;
-  const std::size_t waiting = intake_.bytes_of(payer);
-  const std::size_t dropped = intake_.waste(payer, nanoseconds(cost) + bytes * per_byte, bytes, now);
-  if (dropped > 0) intake_.waste(payer, waiting * per_byte, waiting, now);  // these were received in vain too
+  // Also charge the time to receive and decrypt the bytes. For clients, the listener limits that cost.
+  const std::uint64_t per_byte = principal.is_replica ? kNanosecondsPerReceivedByte : 0;
+  const std::size_t waiting = admission_queue_.bytes_of(principal);
+  const std::size_t dropped = admission_queue_.waste(principal, nanoseconds(cost) + bytes * per_byte, bytes, now);
+  if (dropped > 0)
+    admission_queue_.waste(principal, waiting * per_byte, waiting, now);  // these were received in vain too
   count_throttled(dropped);
-  if (intake_.refusal(payer, 0, now) == RejectReason::throttled) count_throttled(pool_->drop(payer));
+  if (admission_queue_.refusal(principal, 0, now) == RejectReason::throttled) count_throttled(pool_->drop(principal));
 }
 
 std::expected<void, StoreError> Node::perform() {
@@ -228,7 +232,7 @@ std::expected<void, StoreError> Node::perform() {
   const Clock::time_point begun = parts_.clocks.steady();
   if (begun >= wake_at_) wake_at_ = Clock::time_point::max();
   replica_.keep_pace(pace_meter_.pace(begun));
-  auto done = parts_.succession.run();
+  auto done = parts_.reconfigurator.run();
   const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
   const Clock::duration took = parts_.clocks.steady() - begun;
@@ -268,15 +272,15 @@ std::expected<void, StoreError> Node::tick() {
   }
   if (auto kept = keep_rules(); !kept) return kept;
   if (const auto echo = pace_meter_.tick(parts_.clocks.steady()); echo && votes())
-    parts_.host.outlet().send_frame(echo->first, encode_frame(echo->second));
-  replica_.check_late(parts_.host.kit().authenticator());
-  parts_.succession.tick(parts_.clocks.wall_time());
+    parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
+  replica_.check_late(parts_.host.adapter().authenticator());
+  parts_.reconfigurator.tick(parts_.clocks.wall_time());
   auto done = perform();
   if (!done) return done;
   const EngineStatus status = replica_.status();
   events_.observe(status, replica_.counters(), parts_.clocks.steady());
-  parts_.vitals.observe(status);
-  diary_.narrator().observe(status);
+  parts_.metrics.observe(status);
+  trace_buffer_.tracer().observe(status);
   return {};
 }
 
@@ -307,7 +311,7 @@ void Node::tell_health() {
   const std::set<ReplicaId> silent = parts_.host.latest().kind().needs_a_leader ? std::set<ReplicaId>() : unheard();
   events_.observe_silence(silent);
   const Health health = health_of(status, silent, quorums_);
-  health_door_.answer(health);
+  health_listener_.answer(health);
   if (now < next_notice_ || health.line == told_systemd_) return;
   next_notice_ = now + std::chrono::seconds(1);
   told_systemd_ = health.line;
@@ -340,7 +344,7 @@ std::optional<ConfigError> Node::judge_memory() const {
   if (!status.old_copy) return std::nullopt;
   refuse_for_good(parts_.store.where());
   return ConfigError{parts_.store.where() + " is an old copy (it needs " + status.waiting_for +
-                     "): a replica that forgot what it promised must not vote again; " + mend_of_a_lost_store(parts_)};
+                     "): a replica that forgot what it promised must not vote again; " + fix_of_a_lost_store(parts_)};
 }
 
 // With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with

@@ -1,4 +1,5 @@
-// app/node/ runs one replica (replica/) as a process, with sockets, clocks and a configuration. This file: its event loop.
+// app/node/ runs one replica (replica/) as a process, with sockets, clocks and a configuration. This file: its event
+// loop.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -7,14 +8,14 @@
 #include <map>
 #include <optional>
 
-#include "app/node/startup/bootstrap.hpp"
 #include "app/node/chain_service.hpp"
-#include "app/node/monitoring/trace_buffer.hpp"
 #include "app/node/monitoring/event_log.hpp"
 #include "app/node/monitoring/health.hpp"
-#include "app/node/timing_estimator.hpp"
-#include "app/node/serving_time.hpp"
 #include "app/node/monitoring/status_report.hpp"
+#include "app/node/monitoring/trace_buffer.hpp"
+#include "app/node/serving_time.hpp"
+#include "app/node/startup/bootstrap.hpp"
+#include "app/node/timing_estimator.hpp"
 #include "app/node/verification_pool.hpp"
 #include "core/admission/admission_queue.hpp"
 
@@ -27,20 +28,20 @@ struct NodeParts {
   std::filesystem::path cluster_file;
   Store& store;
   ProcessHost& host;
-  Succession& succession;
+  Reconfigurator& reconfigurator;
   Clocks clocks;
   std::function<std::optional<int>()> stop_signal;  // called once in each round
   spdlog::logger& log;
-  Vitals& vitals;
+  Metrics& metrics;
   const StateMachine& machine;
   bool is_the_service = true;  // false if the process has other work; systemd then hears nothing from this node
 };
 
-// Each round reads a bounded amount from the sockets into the intake. It takes inputs from there, starting with the
-// sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica. Then it
-// performs all effects of the round at once, so that a burst of requests forms one batch and one transaction. Last, it
-// ticks if a tick is due. A round ends soon after a peer's message, because others wait for this replica's response. A
-// round with only client input runs longer. One thread, apart from the verification pool's threads.
+// Each round reads a bounded amount from the sockets into the admission queue. It takes inputs from there, starting
+// with the sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica.
+// Then it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction.
+// Last, it ticks if a tick is due. A round ends soon after a peer's message, because others wait for this replica's
+// response. A round with only client input runs longer. One thread, apart from the verification pool's threads.
 class Node {
  public:
   static constexpr std::size_t kMaxFramesAtOnce = 128;           // read from each socket before any is served
@@ -49,7 +50,7 @@ class Node {
   explicit Node(NodeParts parts);
   ~Node() {
     parts_.host.on_leaving = parts_.host.on_equipped = nullptr;
-    parts_.host.outlet().on_send = nullptr;
+    parts_.host.message_sender().on_send = nullptr;
   }
 
   // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. Logs a durability failure
@@ -71,8 +72,8 @@ class Node {
 
   // The gate. A frame may be hostile, but the identity of its channel can be trusted.
   void on_client_link(const FromClient& from, ByteView frame);
-  void on_hint(const Payer& payer, const Hint& hint, const ClientRoute& route);
-  void on_arrival(const Payer& payer, ByteView frame, ClientRoute route);
+  void on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route);
+  void on_arrival(const Principal& principal, ByteView frame, ClientRoute route);
   void on_replica_frame(ReplicaId from, ByteView frame);
   bool take_about_chain(ReplicaId from, const Message& message);
   void on_client_frame(const FromClient& from, ByteView frame);
@@ -82,10 +83,10 @@ class Node {
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
   void on_checked(VerificationPool::Done done);
-  bool step(const Payer& payer, VerificationPool::Result result);
+  bool step(const Principal& principal, VerificationPool::Result result);
   void count_throttled(std::size_t dropped);
-  void on_fault(const Payer& payer);
-  void submit(const Payer& payer, VerificationPool::Input input, std::size_t bytes);
+  void on_fault(const Principal& principal);
+  void submit(const Principal& principal, VerificationPool::Input input, std::size_t bytes);
 
   std::set<ReplicaId> unheard() const;
   void tell_health();
@@ -95,14 +96,14 @@ class Node {
   void recall_evidence();
   void take_station();
   std::expected<int, ConfigError> run_until_stopped();
-  bool votes() const { return parts_.succession.duty() == Duty::votes; }
+  bool votes() const { return parts_.reconfigurator.duty() == Duty::votes; }
   ReplicaTransport& transport() const { return parts_.host.transport(); }
 
   bool take_input();
   std::size_t read_sockets(bool may_wait);
   void serve();
-  Clock::duration charge(const Payer& payer);
-  void waste(const Payer& payer, Clock::duration cost, std::size_t bytes);
+  Clock::duration charge(const Principal& principal);
+  void waste(const Principal& principal, Clock::duration cost, std::size_t bytes);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
   std::expected<void, StoreError> perform();
@@ -121,24 +122,24 @@ class Node {
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
-  std::optional<Beginning> beginning_;  // while the replica may not vote yet
+  std::optional<Bootstrap> beginning_;  // while the replica may not vote yet
   std::uint64_t ticks_waited_ = 0;      // spent waiting to begin
   EventLog events_;
-  Diary diary_;
-  HealthDoor health_door_;
+  TraceBuffer trace_buffer_;
+  HealthListener health_listener_;
   Clock::time_point next_health_, next_notice_;
   std::string told_systemd_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // for desks
   Clock::time_point next_digest_;
-  Intake<Input> intake_;
+  AdmissionQueue<Input> admission_queue_;
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
   std::set<ReplicaId> under_other_rules_;              // peers already reported in the log
   bool are_rules_kept_ = false;
   Clock::time_point charged_to_;    // the time before this is already charged, or is free
   Clock::duration effects_time_{};  // time spent on effects since inputs were last served
   ServingTime serving_time_;
-  PaceMeter pace_meter_;
+  TimingEstimator pace_meter_;
   Clock::time_point wake_at_ = Clock::time_point::max();  // when the next slot may be due
   bool peer_was_heard_ = false;                           // in this round, a peer sent something that may have effects
   bool was_submitted_ = false;                            // the input that is being served passed the cheap checks

@@ -1,10 +1,10 @@
 #include "app/node/process_host.hpp"
 
+#include "app/node/engines/engine_config.hpp"
+#include "app/node/os/ports.hpp"
+#include "app/node/startup/former_stores.hpp"
 #include "net/codec/codec.hpp"
 #include "net/discovery.hpp"
-#include "app/node/engines/engine_config.hpp"
-#include "app/node/startup/former_stores.hpp"
-#include "app/node/os/ports.hpp"
 
 namespace breakwater {
 
@@ -13,9 +13,9 @@ ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::
 
 std::expected<Equipment, std::string> ProcessHost::equip(const Station& station) {
   if (on_leaving) on_leaving();
-  outlet_.release(
+  sender_.release(
       Links::Clock::time_point::max());  // a frame of this configuration must not go out under the next keys
-  const Era& latest = station.chain.latest();
+  const ChainEntry& latest = station.chain.latest();
   const bool has_crossed = duty_ && latest_.name != latest.name;
   const Bytes farewell = has_crossed ? encode_chain_frame(answer_from(station.chain, latest_.name)) : Bytes();
   const std::optional<Duty> before = std::exchange(duty_, station.duty);
@@ -25,29 +25,29 @@ std::expected<Equipment, std::string> ProcessHost::equip(const Station& station)
   leavers_ = station.leavers;
   keys_ = station.keys.channel();
   changes_.reset();
-  if (const Era* const own = station.chain.era_with(keys_.public_key)) {
+  if (const ChainEntry* const own = station.chain.chain_entry_with(keys_.public_key)) {
     address_ = *own->configuration.member(options_.self);
   }
   if (auto connected = connect(farewell); !connected) return std::unexpected(connected.error());
 
-  kit_.reset();
-  roster_.emplace(station.era.roster(group_));
-  kit_ = make_engine_kit(cluster_, station.era, options_.self, station.keys.seed, *roster_);
+  adapter_.reset();
+  roster_.emplace(station.chain_entry.roster(group_));
+  adapter_ = make_engine_adapter(cluster_, station.chain_entry, options_.self, station.keys.seed, *roster_);
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
-  outlet_.connect(*transport_, *kit_, std::move(peers));
-  Equipment equipment{*roster_, kit_->factory(), kit_->reply_signer(), kit_->slot_checker()};
+  sender_.connect(*transport_, *adapter_, std::move(peers));
+  Equipment equipment{*roster_, adapter_->factory(), adapter_->reply_signer(), adapter_->slot_checker()};
   strategy_.reset();
   if (const auto strategy = parse_strategy(latest.configuration, options_.byzantine.value_or(""))) {
     strategy_ = *strategy;
     strategy_->tick_ms = latest.configuration.protocol.tick_ms;
     equipment.decorate = [this](std::unique_ptr<Engine> correct) {
-      return kit_->corrupt(std::move(correct), *strategy_);
+      return adapter_->corrupt(std::move(correct), *strategy_);
     };
   }
 
   const bool begins_restored =
-      before == Duty::learns && station.duty == Duty::votes && station.chain.borders().back().is_break;
+      before == Duty::learns && station.duty == Duty::votes && station.chain.reconfigurations().back().is_break;
   if (begins_restored) give_up_former_stores(options_.home, latest.base);
   announce(station, before, has_crossed);
   if (on_equipped) on_equipped();
@@ -139,7 +139,7 @@ bool ProcessHost::has_role(ClientId id, ClientRole role) const {
 std::string ProcessHost::why_not(const Member& self, const Configuration& next) const {
   if (std::string why = misfit(next, cluster_.limits); !why.empty()) return why;
   if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests)
-    return "this harbor was made for a measurement";
+    return "this cluster was made for a measurement";
   const bool stays_on_host = address_ && address_->host == self.host;
   for (const bool of_clients : {false, true}) {
     const std::uint16_t port = of_clients ? self.client_port : self.replica_port;

@@ -1,19 +1,19 @@
-// The parts of a replica process that change with its configuration: the engine's kit and the connections.
+// The parts of a replica process that change with its configuration: the engine's adapter and the connections.
 #pragma once
 
 #include <spdlog/logger.h>
 
 #include "app/node/client_routes.hpp"
 #include "app/node/net_sender.hpp"
-#include "replica/membership/reconfigurator.hpp"
 #include "net/transport/connection_table.hpp"
+#include "replica/membership/reconfigurator.hpp"
 
 namespace breakwater {
 
 // The transport knows learners that are no clients by these ids, plus the id of their replica.
-inline constexpr ClientId kFirstLateMember{Connections::kFirstLearner},
-    kFirstNewcomer{Connections::kFirstLearner + 256};
-inline bool is_learner_only(ClientId id) { return Connections::is_learner(id.value); }
+inline constexpr ClientId kFirstLateMember{ConnectionTable::kFirstLearner},
+    kFirstNewcomer{ConnectionTable::kFirstLearner + 256};
+inline bool is_learner_only(ClientId id) { return ConnectionTable::is_learner(id.value); }
 
 // One thread. `cluster` and `log` must outlive it.
 class ProcessHost final : public Host {
@@ -38,17 +38,17 @@ class ProcessHost final : public Host {
   const Clients& clients() const { return clients_; }
   bool has_role(ClientId id, ClientRole role) const;
 
-  // These are valid after the first equip(). The kit and the settings change with each one.
-  EngineKit& kit() { return *kit_; }
+  // These are valid after the first equip(). The adapter and the settings change with each one.
+  EngineAdapter& adapter() { return *adapter_; }
   const Configuration& latest() const { return latest_.configuration; }
   ReplicaTransport& transport() { return *transport_; }
-  NetOutlet& outlet() { return outlet_; }
+  NetSender& message_sender() { return sender_; }
   ClientRoutes& routes() { return routes_; }
   Links& links() { return links_; }
   const std::optional<Member>& address() const { return address_; }
   std::string byzantine() const { return strategy_ ? strategy_->text : ""; }
 
-  // Called before the kit is replaced, and after.
+  // Called before the adapter is replaced, and after.
   std::function<void()> on_leaving, on_equipped;
 
  private:
@@ -65,19 +65,19 @@ class ProcessHost final : public Host {
   std::optional<std::uint64_t> changes_;  // of the state, when it was last admitted
   std::map<ReplicaId, Member> newcomers_;
 
-  Era latest_;
+  ChainEntry latest_;
   std::vector<Member> leavers_;
   std::optional<Duty> duty_;
   CurveKeyPair keys_;
   std::optional<Member> address_;  // where it listens
   std::optional<Roster> roster_;
-  std::unique_ptr<EngineKit> kit_;
+  std::unique_ptr<EngineAdapter> adapter_;
   std::optional<adversary::Strategy> strategy_;
 
   std::unique_ptr<ReplicaTransport> transport_;
   ClientRoutes routes_;
   Links links_{random_u64()};
-  NetOutlet outlet_{routes_, links_, options_.clocks};
+  NetSender sender_{routes_, links_, options_.clocks};
 };
 
 }  // namespace breakwater

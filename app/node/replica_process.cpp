@@ -4,20 +4,20 @@
 
 #include <algorithm>
 
-#include "sdk/config/suggested_commands.hpp"
 #include "app/node/engines/engine_config.hpp"
-#include "app/node/startup/first_start.hpp"
-#include "sdk/config/key_files.hpp"
 #include "app/node/monitoring/log.hpp"
+#include "app/node/monitoring/systemd.hpp"
 #include "app/node/node.hpp"
 #include "app/node/os/pid_file.hpp"
 #include "app/node/os/process_table.hpp"
 #include "app/node/os/scheduling.hpp"
 #include "app/node/os/stop_signals.hpp"
-#include "store/lmdb/store_guard.hpp"
-#include "app/node/monitoring/systemd.hpp"
+#include "app/node/startup/first_start.hpp"
 #include "app/node/version.hpp"
+#include "sdk/config/key_files.hpp"
+#include "sdk/config/suggested_commands.hpp"
 #include "store/layout.hpp"
+#include "store/lmdb/store_guard.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater {
@@ -26,7 +26,7 @@ namespace {
 
 std::unexpected<ConfigError> fault(std::string line) { return std::unexpected(ConfigError{std::move(line)}); }
 
-// One replica's settings, read from the harbor's files.
+// One replica's settings, read from the cluster's files.
 struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
@@ -38,8 +38,8 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
                                                                              const ClusterConfig& cluster) {
   if (!options.byzantine) return std::nullopt;
   if (!cluster.fault_injection) {
-    return fault("--byzantine needs fault_injection = true in " + (options.harbor / "cluster.toml").string() +
-                 "; make such a harbor with 'breakwater init --fault-injection'");
+    return fault("--byzantine needs fault_injection = true in " + (options.cluster / "cluster.toml").string() +
+                 "; make such a cluster with 'breakwater init --fault-injection'");
   }
   auto strategy = parse_strategy(cluster, *options.byzantine);
   if (!strategy) return fault("--byzantine: " + strategy.error());
@@ -47,7 +47,7 @@ std::expected<std::optional<adversary::Strategy>, ConfigError> read_strategy(con
   return std::move(*strategy);
 }
 
-// The succession judges the keys. This refuses only what needs no store, so that none is made in vain.
+// The reconfigurator judges the keys. This refuses only what needs no store, so that none is made in vain.
 std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
                                         const std::filesystem::path& home) {
   std::error_code none;
@@ -58,7 +58,7 @@ std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const Clu
   }
   if (!KeyFiles(home).spares().empty()) return std::nullopt;
   if (cluster.member(options.id) == nullptr) {
-    return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.harbor / "cluster.toml").string() +
+    return ConfigError{"--id " + std::to_string(options.id.value) + ": " + (options.cluster / "cluster.toml").string() +
                        " has replicas " + ids_of(cluster) + "; name one of them"};
   }
   return ConfigError{(home / "key").string() +
@@ -66,9 +66,9 @@ std::optional<ConfigError> lack_of_keys(const ReplicaOptions& options, const Clu
 }
 
 std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
-  auto cluster = load_cluster_config(options.harbor / "cluster.toml");
+  auto cluster = load_cluster_config(options.cluster / "cluster.toml");
   if (!cluster) return std::unexpected(cluster.error());
-  const std::filesystem::path home = options.harbor / ("replica-" + std::to_string(options.id.value));
+  const std::filesystem::path home = options.cluster / ("replica-" + std::to_string(options.id.value));
   if (auto lack = lack_of_keys(options, *cluster, home)) return std::unexpected(std::move(*lack));
   auto strategy = read_strategy(options, *cluster);
   if (!strategy) return std::unexpected(strategy.error());
@@ -77,13 +77,13 @@ std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
   const std::optional<Member>& self = host.address();
-  const std::string doors = self ? "replicas at " + tcp_endpoint(self->host, self->replica_port) + ", clients at " +
-                                       tcp_endpoint(self->host, self->client_port)
-                                 : "not listening";
+  const std::string listeners = self ? "replicas at " + tcp_endpoint(self->host, self->replica_port) + ", clients at " +
+                                           tcp_endpoint(self->host, self->client_port)
+                                     : "not listening";
   log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
            kVersion, in.options.id.value, host.latest().engine, host.latest().replicas.size(),
-           to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, doors, replica.status().view.value,
-           replica.executed().value);
+           to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
+           replica.status().view.value, replica.executed().value);
   if (in.strategy) {
     log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", in.strategy->text);
   }
@@ -92,20 +92,22 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
 
 // Creates the parts in dependency order, owns them and runs them.
 std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSignals& signals, spdlog::logger& log,
-                                         Vitals& vitals) {
+                                         Metrics& metrics) {
   const ReplicaOptions& options = in.options;
   if (const auto fresh = refuse_old_copy(in.home / "store", store); !fresh) return fault(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service(random_u64());
   KeyFiles keys(in.home);
   ProcessHost host(in.cluster, {options.id, options.byzantine, options.program.latest_rules, in.home, options.clocks},
                    log);
-  const std::unique_ptr<Outlet> liar = in.strategy ? adversary::decorate_outlet(host.outlet(), *in.strategy) : nullptr;
+  const std::unique_ptr<MessageSender> liar =
+      in.strategy ? adversary::decorate_sender(host.message_sender(), *in.strategy) : nullptr;
   notify_systemd("STATUS=loading its state");
-  const auto succession = Succession::recover({options.id, store, *machine, liar ? *liar : host.outlet(), keys, host,
-                                               options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
-                                              in.cluster.chain());
-  if (!succession) return fault(succession.error().message);
-  if (const auto admitted = host.admit((*succession)->replica().group()); !admitted) return fault(admitted.error());
+  const auto reconfigurator =
+      Reconfigurator::recover({options.id, store, *machine, liar ? *liar : host.message_sender(), keys, host,
+                               options.reader, "run: " + rejoin_command(in.home / "store", options.id)},
+                              in.cluster.chain());
+  if (!reconfigurator) return fault(reconfigurator.error().message);
+  if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted) return fault(admitted.error());
   if (const auto error = host.transport().listen()) return fault(error->message);
   // Write the pid file only now: holding the store's lock and the ports proves that no other process runs this replica.
   const PidFile pid_file(in.home / "pid");
@@ -113,9 +115,9 @@ std::expected<int, ConfigError> run_over(const Inputs& in, Store& store, StopSig
     log.warn("{} cannot be written; the replica works without it. Check the disk's space and inodes (df -i)",
              (in.home / "pid").string());
   }
-  announce(log, in, host, (*succession)->replica());
-  return Node({options.id, in.cluster, options.harbor / "cluster.toml", store, host, **succession, options.clocks,
-               [&] { return signals.take(); }, log, vitals, *machine})
+  announce(log, in, host, (*reconfigurator)->replica());
+  return Node({options.id, in.cluster, options.cluster / "cluster.toml", store, host, **reconfigurator, options.clocks,
+               [&] { return signals.take(); }, log, metrics, *machine})
       .run();
 }
 
@@ -137,13 +139,13 @@ std::expected<int, ConfigError> run_on_disk(const Inputs& in, const ReplicaOptio
   const StoreIdentity identity = store_identity(in.cluster, options.id);
   const auto stop = [&] { return stopped = stopped || signals.take().has_value(); };
   announce_check(log, in.home / "store");
-  Vitals vitals(options.clocks);
+  Metrics metrics(options.clocks);
   auto opened = open_trusted(in.home / "store", identity, stop);
   if (stopped) return 0;
   if (!opened) return fault(opened.error().message);
-  for (const std::string& line : opened->mended) log.warn("{}", line);
-  opened->disk->on_commit = [&](std::chrono::nanoseconds time) { vitals.synced(time); };
-  return run_over(in, opened->store, signals, log, vitals);
+  for (const std::string& line : opened->fixed) log.warn("{}", line);
+  opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
+  return run_over(in, opened->store, signals, log, metrics);
 }
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
@@ -152,8 +154,8 @@ std::expected<int, ConfigError> run_in_memory(const Inputs& in, const ReplicaOpt
   MemoryDisk disk;
   auto store = Store::open(disk, store_identity(in.cluster, options.id));
   if (!store) return fault(store.error().message);
-  Vitals vitals(options.clocks);
-  return run_over(in, *store, signals, log, vitals);
+  Metrics metrics(options.clocks);
+  return run_over(in, *store, signals, log, metrics);
 }
 
 }  // namespace
@@ -166,7 +168,7 @@ std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
   if (!in) return std::unexpected(in.error());
   const std::shared_ptr<spdlog::logger> log = make_log(options.id, in->cluster.log);
 
-  wait_for_predecessor(options.harbor, options.id.value);
+  wait_for_predecessor(options.cluster, options.id.value);
   auto code = in->cluster.bench.in_memory ? run_in_memory(*in, options, signals, *log)
                                           : run_on_disk(*in, options, signals, *log);
   if (code || in->cluster.log.format != "json") return code;

@@ -6,13 +6,13 @@
 #include <string>
 
 #include "app/node/os/clocks.hpp"
-#include "sdk/config/cluster_config.hpp"
 #include "app/node/program.hpp"
+#include "sdk/config/cluster_config.hpp"
 
 namespace breakwater {
 
 struct ReplicaOptions {
-  std::filesystem::path harbor;  // holds cluster.toml and replica-N/
+  std::filesystem::path cluster;  // holds cluster.toml and replica-N/
   ReplicaId id;
   std::optional<std::string> byzantine;  // "STRATEGY[:key=value,...]"
   Clocks clocks;

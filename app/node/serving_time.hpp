@@ -19,11 +19,11 @@ class ServingTime {
   Duration allowed() const { return usual_ + earned_; }
   void served_for(Duration time) { earned_ -= std::clamp(time - usual_, Duration::zero(), earned_); }
   void slot_executed(std::size_t signed_requests) {
-    earned_ = std::min(earned_ + kPerRequest * static_cast<int>(signed_requests), kMostEarned);
+    earned_ = std::min(earned_ + kPerRequest * static_cast<int>(signed_requests), kMaxEarned);
   }
 
  private:
-  static constexpr Duration kLongestUsual = std::chrono::milliseconds(10), kMostEarned = std::chrono::milliseconds(30);
+  static constexpr Duration kLongestUsual = std::chrono::milliseconds(10), kMaxEarned = std::chrono::milliseconds(30);
   static constexpr Duration kPerRequest = std::chrono::microseconds(200);  // the time to check a request on a busy host
 
   Duration usual_ = kShortest, earned_{};

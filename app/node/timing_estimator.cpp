@@ -6,14 +6,14 @@ namespace {
 // Each echo wakes four threads, so a near group sends few. One slow answer may be a queue, so more echoes follow it.
 constexpr auto kBetweenEchoes = std::chrono::milliseconds(100), kBetweenHurriedEchoes = std::chrono::milliseconds(40);
 constexpr auto kEchoesHurry = std::chrono::seconds(1);
-constexpr std::size_t kMostEchoesInTick = 32;  // after a pause, many arrive at once
+constexpr std::size_t kMaxEchoesInTick = 32;  // after a pause, many arrive at once
 
-std::uint64_t in_microseconds(PaceMeter::Clock::duration time) {
+std::uint64_t in_microseconds(TimingEstimator::Clock::duration time) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
 }
 }  // namespace
 
-std::optional<std::pair<ReplicaId, Echo>> PaceMeter::tick(Clock::time_point now) {
+std::optional<std::pair<ReplicaId, Echo>> TimingEstimator::tick(Clock::time_point now) {
   taken_.clear();
   if (now < next_echo_ || peers_.empty()) return std::nullopt;
   next_echo_ = now + (now < hurries_until_ ? kBetweenHurriedEchoes : kBetweenEchoes);
@@ -22,15 +22,15 @@ std::optional<std::pair<ReplicaId, Echo>> PaceMeter::tick(Clock::time_point now)
   return std::pair(peers_[turn_++ % peers_.size()], Echo{us});
 }
 
-bool PaceMeter::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
-  if (++taken_[from] > kMostEchoesInTick) return false;
+bool TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
+  if (++taken_[from] > kMaxEchoesInTick) return false;
   if (!echo.is_answer || !quorums_.has(from)) return true;
   const std::uint64_t us = in_microseconds(now.time_since_epoch());
-  if (round_trips_.returned(from, echo.sent, us) >= Pace::kFar) hurries_until_ = now + kEchoesHurry;
+  if (round_trips_.returned(from, echo.sent, us) >= Timing::kFar) hurries_until_ = now + kEchoesHurry;
   return true;
 }
 
-Pace PaceMeter::pace(Clock::time_point now) {
+Timing TimingEstimator::pace(Clock::time_point now) {
   return {in_microseconds(now.time_since_epoch()), round_trip_, in_microseconds(slot_cost_.gap(now))};
 }
 

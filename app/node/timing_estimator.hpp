@@ -3,26 +3,26 @@
 
 #include <vector>
 
-#include "net/codec/codec.hpp"
 #include "app/node/slot_cost.hpp"
-#include "core/timing.hpp"
 #include "core/round_trip_estimator.hpp"
+#include "core/timing.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater {
 
 // For one configuration. One thread.
-class PaceMeter {
+class TimingEstimator {
  public:
   using Clock = std::chrono::steady_clock;
 
-  PaceMeter() = default;
-  PaceMeter(const Quorums& quorums, std::vector<ReplicaId> peers) : quorums_(quorums), peers_(std::move(peers)) {}
+  TimingEstimator() = default;
+  TimingEstimator(const Quorums& quorums, std::vector<ReplicaId> peers) : quorums_(quorums), peers_(std::move(peers)) {}
 
   // Call it at each tick. Returns the echo to send now, if any. The peers take turns.
   std::optional<std::pair<ReplicaId, Echo>> tick(Clock::time_point now);
   // Takes an echo from a peer. Returns false if the peer has sent too many in this tick.
   bool take(ReplicaId from, const Echo& echo, Clock::time_point now);
-  Pace pace(Clock::time_point now);
+  Timing pace(Clock::time_point now);
   SlotCost& slot_cost() { return slot_cost_; }
 
  private:
@@ -31,7 +31,7 @@ class PaceMeter {
   std::size_t turn_ = 0;
   Clock::time_point next_echo_, hurries_until_;
   std::map<ReplicaId, std::size_t> taken_;  // in this tick
-  RoundTrips round_trips_;
+  RoundTripEstimator round_trips_;
   std::uint64_t round_trip_ = 0;
   SlotCost slot_cost_;
 };

@@ -27,20 +27,20 @@ VerificationPool::~VerificationPool() {
   if (wake_fd_ >= 0) close(wake_fd_);
 }
 
-std::optional<RejectReason> VerificationPool::submit(const Payer& payer, Input input, std::size_t bytes) {
+std::optional<RejectReason> VerificationPool::submit(const Principal& principal, Input input, std::size_t bytes) {
   BW_ASSERT(has_threads());
   bool is_full = false;
   {
     const std::lock_guard lock(mutex_);
-    is_full = waiting_.push(payer, std::move(input), bytes).has_value();
+    is_full = waiting_.push(principal, std::move(input), bytes).has_value();
   }
   has_input_.notify_one();
   return is_full ? std::optional(RejectReason::overloaded) : std::nullopt;
 }
 
-std::size_t VerificationPool::drop(const Payer& payer) {
+std::size_t VerificationPool::drop(const Principal& principal) {
   const std::lock_guard lock(mutex_);
-  return waiting_.drop(payer);
+  return waiting_.drop(principal);
 }
 
 std::vector<VerificationPool::Done> VerificationPool::collect() {
@@ -62,9 +62,9 @@ std::size_t VerificationPool::pending() const {
   return waiting_.size() + under_way_ + done_.size();
 }
 
-VerificationPool::Result VerificationPool::check(const Payer& payer, Input input) const {
+VerificationPool::Result VerificationPool::check(const Principal& principal, Input input) const {
   if (auto* message = std::get_if<MessagePtr>(&input)) {
-    return authenticator_.authenticate(std::move(*message), ReplicaId(payer.id));
+    return authenticator_.authenticate(std::move(*message), ReplicaId(principal.id));
   }
   return authenticator_.authenticate(std::move(std::get<RequestPtr>(input)));
 }

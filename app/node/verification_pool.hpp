@@ -8,10 +8,10 @@
 #include <variant>
 #include <vector>
 
-#include "crypto/authenticator.hpp"
 #include "app/node/os/clocks.hpp"
 #include "core/admission/fair_queue.hpp"
 #include "core/admission/shares.hpp"
+#include "crypto/authenticator.hpp"
 
 namespace breakwater {
 
@@ -27,7 +27,7 @@ class VerificationPool {
   using RequestResult = std::expected<Verified<RequestPtr>, RejectReason>;
   using Result = std::variant<Authenticated, RequestResult>;
   struct Done {
-    Payer payer;  // whose channel the input came over
+    Principal principal;  // whose channel the input came over
     Result result;
     std::size_t bytes;
     std::chrono::nanoseconds cost;  // on a thread of the pool
@@ -41,12 +41,12 @@ class VerificationPool {
 
   bool has_threads() const { return !threads_.empty(); }
   // Checks at once, on the calling thread.
-  Result check(const Payer& payer, Input input) const;
+  Result check(const Principal& principal, Input input) const;
   // Needs threads. `bytes` is the frame's size. Returns `overloaded` if FairQueue dropped an input because of this one,
   // otherwise nothing.
-  std::optional<RejectReason> submit(const Payer& payer, Input input, std::size_t bytes);
-  // Drops the waiting inputs of `payer` and returns their number.
-  std::size_t drop(const Payer& payer);
+  std::optional<RejectReason> submit(const Principal& principal, Input input, std::size_t bytes);
+  // Drops the waiting inputs of `principal` and returns their number.
+  std::size_t drop(const Principal& principal);
 
   // Takes the finished results.
   std::vector<Done> collect();
@@ -65,7 +65,7 @@ class VerificationPool {
 
   mutable std::mutex mutex_;
   std::condition_variable has_input_;
-  FairQueue<Payer, Input> waiting_{{kMaxWaitingInputs, kMaxWaitingInputBytes}};
+  FairQueue<Principal, Input> waiting_{{kMaxWaitingInputs, kMaxWaitingInputBytes}};
   std::size_t under_way_ = 0;
   std::vector<Done> done_;
   bool stopping_ = false;

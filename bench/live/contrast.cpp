@@ -4,16 +4,16 @@
 #include <future>
 #include <sstream>
 
-#include "replica/audit/models/sales.hpp"
-#include "bench/live/contrast_load.hpp"
-#include "crypto/keys.hpp"
-#include "app/admin/reconfig/group_change.hpp"
-#include "app/admin/stores/cluster_audit.hpp"
 #include "app/admin/process/link_faults.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/admin/reconfig/group_change.hpp"
+#include "app/admin/stores/cluster_audit.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/node/os/process_table.hpp"
+#include "bench/live/contrast_load.hpp"
+#include "crypto/keys.hpp"
+#include "replica/audit/models/sales.hpp"
 
 namespace breakwater {
 
@@ -29,14 +29,14 @@ constexpr std::uint64_t kRacedVoyages = 3;
 constexpr const char* kVoyage = "HP";
 constexpr const char* kSuite = "S12";
 
-// One harbor, its load, and what is known so far.
+// One cluster, its load, and what is known so far.
 struct Trial {
   Trial(const std::filesystem::path& dir, const std::string& engine,
         const std::map<ReplicaId, std::string>& byzantine = {})
-      : group(dir, engine, byzantine), load(group.harbor()) {
+      : group(dir, engine, byzantine), load(group.cluster()) {
     result.engine = engine;
-    result.quorums = group.harbor().quorums();
-    result.harbor = dir;
+    result.quorums = group.cluster().quorums();
+    result.cluster = dir;
   }
   const Quorums& quorums() const { return result.quorums; }
 
@@ -62,13 +62,13 @@ struct Story {
   SequenceNumber length;  // as far as it can be replayed
   audit::Occupancy occupancy;
 };
-Story story_of(const Harbor& harbor, ReplicaId id) {
+Story story_of(const ClusterDir& cluster, ReplicaId id) {
   Story story;
-  const auto file = StoreFile::open(harbor, id);
+  const auto file = StoreFile::open(cluster, id);
   if (file == nullptr) return story;
   audit::Signatures signatures;
   audit::Findings findings;  // ignored here; the audit reports them
-  audit::walk_history(file->store(), audit_group(harbor.config, file->store()), signatures, findings,
+  audit::walk_history(file->store(), audit_group(cluster.config, file->store()), signatures, findings,
                       [&](const audit::HistorySlot& slot) {
                         if (slot.answers) story.length = slot.slot.sequence;
                         audit::note_sales(slot, story.occupancy);
@@ -76,31 +76,31 @@ Story story_of(const Harbor& harbor, ReplicaId id) {
                       });
   return story;
 }
-Story longest_story(const Harbor& harbor) {
+Story longest_story(const ClusterDir& cluster) {
   Story longest;
-  for (const auto& [id, replica] : harbor.config.replicas) {
-    Story story = story_of(harbor, id);
+  for (const auto& [id, replica] : cluster.config.replicas) {
+    Story story = story_of(cluster, id);
     if (story.length > longest.length) longest = std::move(story);
   }
   return longest;
 }
 
-SequenceNumber last_archived(const Harbor& harbor, ReplicaId id) {
-  const auto file = StoreFile::open(harbor, id);
+SequenceNumber last_archived(const ClusterDir& cluster, ReplicaId id) {
+  const auto file = StoreFile::open(cluster, id);
   if (file == nullptr) return {};
   const auto key = file->store().last_key(Table::archive);
   return key && *key ? sequence_of_key(**key).value_or(SequenceNumber()) : SequenceNumber();
 }
-SequenceNumber last_archived(const Harbor& harbor) {
+SequenceNumber last_archived(const ClusterDir& cluster) {
   SequenceNumber last;
-  for (const auto& [id, replica] : harbor.config.replicas) last = std::max(last, last_archived(harbor, id));
+  for (const auto& [id, replica] : cluster.config.replicas) last = std::max(last, last_archived(cluster, id));
   return last;
 }
 
 // Acknowledged bookings that the longest history does not hold, or holds in another suite.
-std::size_t forgotten(const ContrastLoad& load, const Harbor& harbor) {
+std::size_t forgotten(const ContrastLoad& load, const ClusterDir& cluster) {
   std::map<std::uint64_t, std::string> held;
-  const Story longest = longest_story(harbor);
+  const Story longest = longest_story(cluster);
   for (const auto& [suite, booking] : longest.occupancy.occupied()) held[booking] = suite.suite;
   return static_cast<std::size_t>(std::ranges::count_if(load.acknowledged(), [&](const auto& told) {
     const auto found = held.find(told.first);
@@ -111,12 +111,12 @@ std::size_t forgotten(const ContrastLoad& load, const Harbor& harbor) {
 // Stops the group and reads its stores.
 void conclude(Trial& trial) {
   trial.group.stop_all();
-  const audit::Report report = audit_stores(trial.group.harbor(), [](auto, auto) {});
+  const audit::Report report = audit_stores(trial.group.cluster(), [](auto, auto) {});
   ContrastResult& result = trial.result;
   result.double_sold = report.double_sold;
   result.accused = report.accused;
   for (const pbft::Evidence& evidence : report.evidence) result.proofs.emplace(pbft::name_of(evidence.kind));
-  const std::size_t lost = forgotten(trial.load, trial.group.harbor());
+  const std::size_t lost = forgotten(trial.load, trial.group.cluster());
   result.safe = report.verdict == audit::Verdict::safe && lost == 0;
   if (lost > 0) result.detail += " " + std::to_string(lost) + " acknowledged bookings are in NO log.";
 }
@@ -129,7 +129,7 @@ std::string sales_text(const ContrastResult& result) {
 
 void expect_work(Trial& trial) {
   if (!trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience)) {
-    throw ExperimentFailed("an answer to the load of " + trial.result.harbor.string() + " did not come in time");
+    throw ExperimentFailed("an answer to the load of " + trial.result.cluster.string() + " did not come in time");
   }
 }
 
@@ -139,7 +139,7 @@ void wait_until_archived(const Trial& trial) {
   trial.group.wait_until_level();
   SequenceNumber executed;
   for (const auto& [id, report] : trial.group.status().reports) executed = std::max(executed, report.executed);
-  wait_for([&] { return last_archived(trial.group.harbor()) >= executed; }, kRecoveryPatience,
+  wait_for([&] { return last_archived(trial.group.cluster()) >= executed; }, kRecoveryPatience,
            "the archive of what was executed");
 }
 
@@ -148,7 +148,7 @@ void wait_until_archived(const Trial& trial) {
 ContrastResult crash_stop(const std::filesystem::path& dir, const std::string& engine) {
   Trial trial(dir, engine);
   expect_work(trial);
-  const std::string role(trial.group.harbor().config.kind().leading_role);
+  const std::string role(trial.group.cluster().config.kind().leading_role);
   const auto since = ContrastLoad::Clock::now();
   for (std::uint32_t i = 0; i < trial.quorums().f; ++i) {
     trial.group.kill(i == 0 ? trial.group.leader() : *trial.group.running().rbegin());
@@ -212,9 +212,9 @@ ContrastResult crash_recovery(const std::filesystem::path& dir, const std::strin
 // A client that reaches only one replica, and asks it for a suite. `told` holds the answer (accepted or refused), and
 // is empty if no answer arrived.
 struct LoneClient {
-  LoneClient(const Harbor& harbor, ReplicaId only, const std::string& voyage, std::uint64_t booking)
-      : client(harbor, "desk-" + std::to_string(ContrastLoad::kDesks + 1)) {
-    if (const auto error = client.transport().renew({{only, servers_of(harbor.config).at(only)}}, 0))
+  LoneClient(const ClusterDir& cluster, ReplicaId only, const std::string& voyage, std::uint64_t booking)
+      : client(cluster, "desk-" + std::to_string(ContrastLoad::kDesks + 1)) {
+    if (const auto error = client.transport().renew({{only, servers_of(cluster.config).at(only)}}, 0))
       throw UserError(error->message);
     const booking::Reserve command{{voyage, kSuite, std::nullopt}, booking};
     client.submit({booking::encode(command)}, kHopeless, [this](const Outcome& outcome) {
@@ -224,7 +224,7 @@ struct LoneClient {
       told = result && result->accepted;
     });
   }
-  HarborClient client;
+  ClusterClient client;
   bool done = false;
   std::optional<bool> told;
 };
@@ -239,7 +239,7 @@ ViewNumber view_of(const Trial& trial, ReplicaId id) {
 ContrastResult partition(const std::filesystem::path& dir, const std::string& engine) {
   Trial trial(dir, engine);
   expect_work(trial);
-  const Harbor& harbor = trial.group.harbor();
+  const ClusterDir& cluster = trial.group.cluster();
   if (!trial.load.open(kVoyage, {kSuite})) throw ExperimentFailed("an answer to an opening did not come in time");
   const ReplicaId stale = trial.group.leader();
   const ViewNumber old_view = view_of(trial, stale);
@@ -247,8 +247,9 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   others.erase(stale);
 
   const auto since = ContrastLoad::Clock::now();
-  if (!set_links(harbor, {stale}, others, kCut, 5s).empty()) throw ExperimentFailed("a partition did not come in time");
-  LoneClient lone(harbor, stale, kVoyage, kRival);
+  if (!set_links(cluster, {stale}, others, kCut, 5s).empty())
+    throw ExperimentFailed("a partition did not come in time");
+  LoneClient lone(cluster, stale, kVoyage, kRival);
   trial.load.accompany(&lone.client);
   trial.result.recovery = trial.load.run_until_back(since, kRecoveryPatience);
   trial.load.run_until([&] { return lone.done; }, kHopeless + 2s);
@@ -256,17 +257,17 @@ ContrastResult partition(const std::filesystem::path& dir, const std::string& en
   const std::optional<bool> sold = trial.load.reserve(kVoyage, kSuite, kBooking);
   trial.result.live = trial.result.recovery && sold == true;
 
-  if (!set_links(harbor, {}, 5s).empty()) throw ExperimentFailed("the replicas did not reconnect in time");
+  if (!set_links(cluster, {}, 5s).empty()) throw ExperimentFailed("the replicas did not reconnect in time");
   trial.group.wait_until_level();
   const bool is_fenced = view_of(trial, stale) > old_view;
   conclude(trial);
   const auto holders = [&](ReplicaId id) {
-    const Story story = story_of(harbor, id);
+    const Story story = story_of(cluster, id);
     const auto holder = story.occupancy.occupied().find({kVoyage, kSuite});
     return holder == story.occupancy.occupied().end() ? 0 : holder->second;
   };
   const bool is_one_story =
-      std::ranges::all_of(harbor.config.replicas, [&](const auto& r) { return holders(r.first) == kBooking; });
+      std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return holders(r.first) == kBooking; });
   const bool minority_sold = lone.told == true;
   trial.result.safe = trial.result.safe && !minority_sold && is_one_story;
   trial.result.detail = name(stale) + ", the leader, was cut off from the others, who replaced it and " +
@@ -316,7 +317,7 @@ std::string first_sale(const ContrastResult& result) {
 ContrastResult byzantine(const std::filesystem::path& dir, const std::string& engine) {
   const ReplicaId liar(0);
   Trial trial(dir, engine, {{liar, "equivocate"}});
-  const bool signs = trial.group.harbor().config.kind().signs;
+  const bool signs = trial.group.cluster().config.kind().signs;
   trial.load.reset_gap();
   const bool raced = race_for_suites(trial);
   trial.result.live = raced && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
@@ -355,8 +356,8 @@ ContrastResult byzantine(const std::filesystem::path& dir, const std::string& en
 // starts the newcomer, so LiveGroup does not know it. This class stops it.
 class ChangeToPbft {
  public:
-  ChangeToPbft(const Harbor& harbor, ReplicaId primary)
-      : harbor_(harbor), changed_(std::async(std::launch::async, [this, primary] { return change(primary); })) {}
+  ChangeToPbft(const ClusterDir& cluster, ReplicaId primary)
+      : cluster_(cluster), changed_(std::async(std::launch::async, [this, primary] { return change(primary); })) {}
   ~ChangeToPbft() {
     if (changed_.valid()) changed_.wait();
     stop_newcomer();
@@ -374,31 +375,31 @@ class ChangeToPbft {
     }
   }
   void stop_newcomer() const {
-    for (const ReplicaId id : harbor_.homes()) {
-      const auto pid = harbor_.config.member(id) == nullptr ? running_replica(harbor_.dir, id.value) : std::nullopt;
+    for (const ReplicaId id : cluster_.homes()) {
+      const auto pid = cluster_.config.member(id) == nullptr ? running_replica(cluster_.dir, id.value) : std::nullopt;
       if (pid) stop_processes({*pid}, 10s);
     }
   }
 
  private:
   Changed change(ReplicaId primary) const {
-    Wishes wishes;
-    wishes.add = {harbor_.config.member(primary)->host};
+    ChangeOptions wishes;
+    wishes.add = {cluster_.config.member(primary)->host};
     wishes.engine = "pbft";
     wishes.lead = primary.value;
     std::ostringstream progress;  // not shown
-    Console console(harbor_, "operator", kRecoveryPatience, progress);
+    OperatorSession console(cluster_, "operator", kRecoveryPatience, progress);
     return *change_group(console, wishes, [](const PlannedChange&) { return true; });
   }
 
-  const Harbor harbor_;
+  const ClusterDir cluster_;
   std::future<Changed> changed_;
 };
 
 // The audit compares only the slots that all stores have.
-void wait_until_all_archive(const Harbor& harbor, ReplicaId but, SequenceNumber slot) {
-  const auto has_it = [&](ReplicaId id) { return id == but || last_archived(harbor, id) >= slot; };
-  wait_for([&] { return std::ranges::all_of(harbor.quorums().ids(), has_it); }, kRecoveryPatience,
+void wait_until_all_archive(const ClusterDir& cluster, ReplicaId but, SequenceNumber slot) {
+  const auto has_it = [&](ReplicaId id) { return id == but || last_archived(cluster, id) >= slot; };
+  wait_for([&] { return std::ranges::all_of(cluster.quorums().ids(), has_it); }, kRecoveryPatience,
            "slot " + std::to_string(slot.value) + " at all replicas");
 }
 
@@ -433,27 +434,27 @@ ContrastRow try_raft_to_pbft(const std::filesystem::path& place, const std::stri
 
   trial.load.reset_gap();
   const std::uint64_t before = trial.load.accepted();
-  ChangeToPbft change(trial.group.harbor(), liar);
+  ChangeToPbft change(trial.group.cluster(), liar);
   trial.load.run_until([&] { return change.has_ended(); }, 2 * kRecoveryPatience);
-  const Era era = change.result().era;
+  const ChainEntry chain_entry = change.result().chain_entry;
   const std::uint64_t meanwhile = trial.load.accepted() - before;
   pbft.live = race_for_suites(trial, 1 + kRacedVoyages) && trial.load.run_for_accepted(kSomeWrites, kRecoveryPatience);
   pbft.recovery = trial.load.longest_gap();
 
-  const Harbor harbor = open_harbor(trial.result.harbor.string());
+  const ClusterDir cluster = open_cluster(trial.result.cluster.string());
   SequenceNumber executed;
-  for (const auto& [id, report] : ask_group(harbor, 2s, false).reports) executed = std::max(executed, report.executed);
-  wait_until_all_archive(harbor, liar, executed);
+  for (const auto& [id, report] : ask_group(cluster, 2s, false).reports) executed = std::max(executed, report.executed);
+  wait_until_all_archive(cluster, liar, executed);
   change.stop_newcomer();
   trial.group.stop_all();
-  const audit::Report report = audit_stores(harbor, [](auto, auto) {});
-  pbft.engine = era.configuration.engine;
-  pbft.quorums = era.configuration.quorums();
-  raft.slots = {SequenceNumber(1), era.base};
-  pbft.slots = {era.base.next(), SequenceNumber(report.slots)};
+  const audit::Report report = audit_stores(cluster, [](auto, auto) {});
+  pbft.engine = chain_entry.configuration.engine;
+  pbft.quorums = chain_entry.configuration.quorums();
+  raft.slots = {SequenceNumber(1), chain_entry.base};
+  pbft.slots = {chain_entry.base.next(), SequenceNumber(report.slots)};
   judge_slots(raft, report);
   judge_slots(pbft, report);
-  const std::size_t lost = forgotten(trial.load, harbor);
+  const std::size_t lost = forgotten(trial.load, cluster);
   pbft.safe = pbft.safe && lost == 0;
 
   raft.as_expected = !raft.safe && raft.live && !raft.double_sold.empty();
@@ -491,7 +492,7 @@ ContrastResult collusion(const std::filesystem::path& dir, const std::string& en
   const std::set<ReplicaId> liars = {ReplicaId(0), ReplicaId(1)};
   Trial trial(dir, engine, {{ReplicaId(0), "collude:with=1"}, {ReplicaId(1), "collude:with=0"}});
   // Each correct replica can reach only the liars.
-  if (!set_links(trial.group.harbor(), {ReplicaId(2)}, {ReplicaId(3)}, kCut, 5s).empty()) {
+  if (!set_links(trial.group.cluster(), {ReplicaId(2)}, {ReplicaId(3)}, kCut, 5s).empty()) {
     throw ExperimentFailed("a partition did not come in time");
   }
   trial.load.reset_gap();
@@ -528,7 +529,7 @@ ContrastResult any_lie(const std::filesystem::path& dir, const std::string& engi
   trial.result.recovery = trial.load.longest_gap();
   conclude(trial);
   trial.result.detail = "Desks raced for the same suites." + sales_text(trial.result) + trial.result.detail;
-  trial.result.as_expected = !trial.group.harbor().config.kind().signs || (trial.result.safe && trial.result.live);
+  trial.result.as_expected = !trial.group.cluster().config.kind().signs || (trial.result.safe && trial.result.live);
   return trial.result;
 }
 
@@ -544,7 +545,7 @@ const std::vector<FaultModel>& fault_models() {
       {"crash-recovery", "kill -9 under load, then all at once; all come back", under_both<crash_recovery>},
       {"partition", "the leader is cut off with the minority; then the network heals", under_both<partition>},
       {"byzantine", "the leader tells one replica \"S12 to 8841\", another \"S12 to 8849\"", under_both<byzantine>},
-      {"raft-to-pbft", "one harbor and one liar; the engine changes while bookings go on", raft_to_pbft},
+      {"raft-to-pbft", "one cluster and one liar; the engine changes while bookings go on", raft_to_pbft},
   };
   return kFaults;
 }

@@ -15,15 +15,15 @@ constexpr auto kRacePatience = std::chrono::seconds(20);  // for all answers of 
 constexpr const char* kLoadVoyage = "LOAD";
 constexpr const char* kClass = "A";
 
-std::chrono::milliseconds ms(Client::Clock::duration d) {
+std::chrono::milliseconds ms(ClientProxy::Clock::duration d) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(d);
 }
 
 }  // namespace
 
-ContrastLoad::ContrastLoad(const Harbor& harbor) : io_(make_client_io()), operator_(harbor, "operator", io_) {
+ContrastLoad::ContrastLoad(const ClusterDir& cluster) : io_(make_client_io()), operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < kDesks; ++d) {
-    desks_.push_back(std::make_unique<HarborClient>(harbor, "desk-" + std::to_string(d + 1), io_));
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(d + 1), io_));
     clients_.push_back(desks_.back().get());
   }
   clients_.push_back(&operator_);
@@ -36,7 +36,7 @@ ContrastLoad::ContrastLoad(const Harbor& harbor) : io_(make_client_io()), operat
 
 void ContrastLoad::serve() {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
-  std::vector<HarborClient*> clients = clients_;
+  std::vector<ClusterClient*> clients = clients_;
   if (companion_ != nullptr) clients.push_back(companion_);
   pump(clients);
 }
@@ -79,7 +79,7 @@ std::optional<std::chrono::milliseconds> ContrastLoad::run_until_back(Clock::tim
 }
 
 void ContrastLoad::submit(std::size_t desk, const booking::Reserve& command, Clock::duration timeout,
-                          Client::Done done) {
+                          ClientProxy::Done done) {
   desks_[desk % desks_.size()]->submit({booking::encode(command)}, timeout, std::move(done));
 }
 

@@ -12,11 +12,11 @@ namespace breakwater {
 // carry the same load. One thread.
 class ContrastLoad {
  public:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
   static constexpr std::uint32_t kDesks = 8;
 
   // Opens the voyage that the desks book. Throws ExperimentFailed when that is not answered.
-  explicit ContrastLoad(const Harbor& harbor);
+  explicit ContrastLoad(const ClusterDir& cluster);
 
   // Runs until `condition` holds. Returns false on timeout. Throws ExperimentFailed when interrupted.
   bool run_until(const std::function<bool()>& condition, std::chrono::milliseconds timeout);
@@ -34,7 +34,7 @@ class ContrastLoad {
   bool race(const std::string& voyage, const std::vector<std::string>& suites,
             const std::function<std::pair<std::uint64_t, std::uint64_t>(std::size_t)>& bookings_of);
   // Also serves `other` while the load runs; null means no client. `other` must stay alive until it is replaced.
-  void accompany(HarborClient* other) { companion_ = other; }
+  void accompany(ClusterClient* other) { companion_ = other; }
 
   std::uint64_t accepted() const { return accepted_; }
   // The longest time between two accepted writes since the last reset.
@@ -46,15 +46,15 @@ class ContrastLoad {
  private:
   [[nodiscard]] bool open(const booking::Open& command);
   void serve();
-  void submit(std::size_t desk, const booking::Reserve& command, Clock::duration timeout, Client::Done done);
+  void submit(std::size_t desk, const booking::Reserve& command, Clock::duration timeout, ClientProxy::Done done);
   void send_next(std::size_t desk);
   bool note(const Outcome& outcome, std::uint64_t booking);
 
   std::shared_ptr<ClientIo> io_;
-  HarborClient operator_;
-  std::vector<std::unique_ptr<HarborClient>> desks_;
-  std::vector<HarborClient*> clients_;
-  HarborClient* companion_ = nullptr;
+  ClusterClient operator_;
+  std::vector<std::unique_ptr<ClusterClient>> desks_;
+  std::vector<ClusterClient*> clients_;
+  ClusterClient* companion_ = nullptr;
   std::vector<Clock::time_point> next_send_;
   std::uint64_t next_booking_ = 1'000'000;
   std::uint64_t accepted_ = 0;

@@ -18,30 +18,31 @@ constexpr booking::BookingNumber kBookingsPerClient = std::uint64_t{1} << 40;
 }  // namespace
 
 // An open loop has no fixed number of requests in flight. Allow for a group that answers one second late.
-std::uint32_t BenchLoad::clients_of(const bench::Rung& rung, std::optional<double> open_loop_per_s) {
-  const double requests = open_loop_per_s ? *open_loop_per_s / rung.bundle : rung.requests_in_flight();
-  const auto wanted = static_cast<std::uint32_t>(std::min(std::ceil(requests), 32.0 * kMostPerClient));
-  const std::uint32_t least = (wanted + kMostPerClient - 1) / kMostPerClient;
-  return std::max(least, std::min(kClients, wanted));
+std::uint32_t BenchLoad::clients_of(const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s) {
+  const double requests = open_loop_per_s ? *open_loop_per_s / bench_case.bundle : bench_case.requests_in_flight();
+  const auto wanted = static_cast<std::uint32_t>(std::min(std::ceil(requests), 32.0 * kMaxPerClient));
+  const std::uint32_t minimum = (wanted + kMaxPerClient - 1) / kMaxPerClient;
+  return std::max(minimum, std::min(kClients, wanted));
 }
 
-BenchLoad::BenchLoad(const Harbor& harbor, const bench::Rung& rung, std::optional<double> open_loop_per_s)
-    : rung_(rung), io_(make_client_io()) {
-  if (open_loop_per_s) requests_per_s_ = *open_loop_per_s / rung.bundle;
-  for (std::uint32_t i = 0; i < clients_of(rung, open_loop_per_s); ++i) {
+BenchLoad::BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_case,
+                     std::optional<double> open_loop_per_s)
+    : case_(bench_case), io_(make_client_io()) {
+  if (open_loop_per_s) requests_per_s_ = *open_loop_per_s / bench_case.bundle;
+  for (std::uint32_t i = 0; i < clients_of(bench_case, open_loop_per_s); ++i) {
     const booking::BookingNumber first = 1 + i * kBookingsPerClient;
-    auto client = std::make_unique<HarborClient>(harbor, "desk-" + std::to_string(i + 1), io_);
+    auto client = std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(i + 1), io_);
     client->client().greet();
     clients_.push_back(client.get());
-    senders_.push_back(std::make_unique<Sender>(std::move(client), bench::Workload(rung.payload_bytes, first)));
+    senders_.push_back(std::make_unique<Sender>(std::move(client), bench::Workload(bench_case.payload_bytes, first)));
   }
-  open_voyage(harbor);
+  open_voyage(cluster);
   started_ = window_begun_ = Clock::now();
-  gauge_.begin(started_, requests_per_s_ ? 0 : rung_.requests_in_flight(), 0);
+  gauge_.begin(started_, requests_per_s_ ? 0 : case_.requests_in_flight(), 0);
 }
 
-void BenchLoad::open_voyage(const Harbor& harbor) {
-  HarborClient first(harbor, "operator", io_);
+void BenchLoad::open_voyage(const ClusterDir& cluster) {
+  ClusterClient first(cluster, "operator", io_);
   bool is_open = false;
   first.submit({booking::encode(senders_.front()->workload.preparation())}, kLoadPatience,
                [&](const Outcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
@@ -52,7 +53,7 @@ void BenchLoad::open_voyage(const Harbor& harbor) {
   if (!is_open) throw ExperimentFailed("an answer to the opening of a voyage did not come in time");
 }
 
-void BenchLoad::run_until(Clock::time_point until, BenchWatch& watch) {
+void BenchLoad::run_until(Clock::time_point until, StatusSampler& watch) {
   for (Clock::time_point now = Clock::now(); now < until; now = Clock::now()) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     send_what_is_due();
@@ -68,8 +69,8 @@ void BenchLoad::send_what_is_due() {
   if (!requests_per_s_) {
     // Over distance, requests that begin together stay together, and queue at every step. Real desks do not.
     const std::chrono::duration<double, std::milli> passed = Clock::now() - started_;
-    const double begun = std::min(1.0, passed.count() / std::max(1e-9, 8.0 * rung_.round_trip_ms));
-    while (static_cast<double>(in_flight_) < begun * rung_.requests_in_flight() && send(Clock::now())) {
+    const double begun = std::min(1.0, passed.count() / std::max(1e-9, 8.0 * case_.round_trip_ms));
+    while (static_cast<double>(in_flight_) < begun * case_.requests_in_flight() && send(Clock::now())) {
     }
     return;
   }
@@ -95,11 +96,11 @@ bool BenchLoad::send(Clock::time_point due) {
   return false;
 }
 
-// Request numbers are kept in memory. The harbor does not outlive this load, so they need not be durable.
+// Request numbers are kept in memory. The cluster does not outlive this load, so they need not be durable.
 void BenchLoad::submit(Sender& sender, Clock::time_point due) {
   std::vector<Bytes> commands;
   std::vector<std::optional<booking::BookingNumber>> reserves;
-  for (std::uint32_t i = 0; i < rung_.bundle; ++i) {
+  for (std::uint32_t i = 0; i < case_.bundle; ++i) {
     bench::Workload::Issued issued = sender.workload.next();
     commands.push_back(std::move(issued.command));
     reserves.push_back(issued.reserves);
@@ -138,7 +139,7 @@ bench::Histogram BenchLoad::waiting_us(Clock::time_point now) const {
   for (const auto& sender : senders_) {
     for (const auto& [number, due] : sender->in_flight) {
       const auto waited = std::chrono::duration_cast<std::chrono::microseconds>(now - due);
-      waiting.add(static_cast<std::uint64_t>(waited.count()), rung_.bundle);
+      waiting.add(static_cast<std::uint64_t>(waited.count()), case_.bundle);
     }
   }
   return waiting;
@@ -148,9 +149,9 @@ bench::Window BenchLoad::take_window(Clock::time_point now) {
   bench::Window taken = std::exchange(window_, {});
   taken.seconds = std::chrono::duration<double>(now - window_begun_).count();
   taken.missing_share = gauge_.missing_share(now);
-  if (requests_per_s_) taken.intended_commands = taken.seconds * *requests_per_s_ * rung_.bundle;
+  if (requests_per_s_) taken.intended_commands = taken.seconds * *requests_per_s_ * case_.bundle;
   window_begun_ = now;
-  gauge_.begin(now, requests_per_s_ ? 0 : rung_.requests_in_flight(), in_flight_);
+  gauge_.begin(now, requests_per_s_ ? 0 : case_.requests_in_flight(), in_flight_);
   return taken;
 }
 

@@ -1,32 +1,32 @@
 // The load of a measurement: a few clients in one thread, over real sockets.
 #pragma once
 
-#include "bench/live/status_sampler.hpp"
 #include "bench/bench_case.hpp"
+#include "bench/live/status_sampler.hpp"
 #include "bench/window.hpp"
 #include "bench/workload.hpp"
 
 namespace breakwater {
 
-// In a closed loop, the rung sets the number of requests in flight, and each answer triggers a new request. In an open
+// In a closed loop, the case sets the number of requests in flight, and each answer triggers a new request. In an open
 // loop, requests are due at a fixed rate, whether or not earlier requests were answered. Latency then counts from the
 // due time, so a group that stalls does not get less load. One thread.
 class BenchLoad {
  public:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
   // Limits a client's requests in flight, and the distance between their oldest and newest number. The group remembers
   // a window of twice this size per client (core/sessions.hpp, app/node/client_routes.hpp).
-  static constexpr std::uint32_t kMostPerClient = 128;
+  static constexpr std::uint32_t kMaxPerClient = 128;
   static constexpr std::uint32_t kClients = 4;  // more are used if needed
 
-  static std::uint32_t clients_of(const bench::Rung& rung, std::optional<double> open_loop_per_s);
+  static std::uint32_t clients_of(const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s);
 
-  // Opens the voyage. `harbor` must have clients_of() desks that may send the commands for the rung's payload. Throws
+  // Opens the voyage. `cluster` must have clients_of() desks that may send the commands for the case's payload. Throws
   // UserError, ExperimentFailed.
-  BenchLoad(const Harbor& harbor, const bench::Rung& rung, std::optional<double> open_loop_per_s);
+  BenchLoad(const ClusterDir& cluster, const bench::BenchCase& bench_case, std::optional<double> open_loop_per_s);
 
   // Runs the load until `until`, and lets `watch` receive meanwhile. Throws ExperimentFailed when interrupted.
-  void run_until(Clock::time_point until, BenchWatch& watch);
+  void run_until(Clock::time_point until, StatusSampler& watch);
 
   // A request that was answered.
   struct Answer {
@@ -46,17 +46,17 @@ class BenchLoad {
 
  private:
   struct Sender {
-    std::unique_ptr<HarborClient> client;
+    std::unique_ptr<ClusterClient> client;
     bench::Workload workload;
     RequestNumber next_number{1};
     std::map<RequestNumber, Clock::time_point> in_flight;  // when each request was due
 
     bool may_send() const {
-      return in_flight.size() < kMostPerClient &&
-             (in_flight.empty() || next_number.value - in_flight.begin()->first.value < kMostPerClient);
+      return in_flight.size() < kMaxPerClient &&
+             (in_flight.empty() || next_number.value - in_flight.begin()->first.value < kMaxPerClient);
     }
   };
-  void open_voyage(const Harbor& harbor);
+  void open_voyage(const ClusterDir& cluster);
   void send_what_is_due();
   bool send(Clock::time_point due);
   void submit(Sender& sender, Clock::time_point due);
@@ -64,11 +64,11 @@ class BenchLoad {
                 const std::vector<std::optional<booking::BookingNumber>>& reserves);
   Clock::time_point next_due() const;
 
-  bench::Rung rung_;
+  bench::BenchCase case_;
   std::optional<double> requests_per_s_;  // open loop
   std::shared_ptr<ClientIo> io_;
   std::vector<std::unique_ptr<Sender>> senders_;
-  std::vector<HarborClient*> clients_;
+  std::vector<ClusterClient*> clients_;
   std::size_t turn_ = 0;  // the client that sends next
   std::uint64_t in_flight_ = 0;
   Clock::time_point started_;

@@ -53,10 +53,10 @@ void ReplayTally::add(const Outcome& outcome, std::size_t sent) {
   }
 }
 
-TraceReplay::TraceReplay(const Harbor& harbor, std::chrono::milliseconds timeout, const ReplayArguments& arguments)
-    : timeout_(timeout), arguments_(arguments), io_(make_client_io()), operator_(harbor, "operator", io_) {
+TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments)
+    : timeout_(timeout), arguments_(arguments), io_(make_client_io()), operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(std::make_unique<HarborClient>(harbor, "desk-" + std::to_string(d + 1), io_));
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, "desk-" + std::to_string(d + 1), io_));
     clients_.push_back(desks_.back().get());
   }
 }
@@ -76,7 +76,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   std::map<booking::Reason, std::size_t> refused;
   std::size_t existed = 0;
   bool known = true;
-  const std::vector<HarborClient*> clients = {&operator_};
+  const std::vector<ClusterClient*> clients = {&operator_};
   for (std::size_t at = 0; at < commands.size() && !was_interrupted();) {
     std::size_t end = at;
     for (std::uint64_t left = kMaxExtraWork; end < std::min(at + kOpensPerRequest, commands.size()); ++end) {
@@ -112,7 +112,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
 void TraceReplay::run(const std::vector<TraceEvent>& events) {
   std::vector<TraceQueue> queues(desks_.size());
   for (const TraceEvent& event : events) queues[event.booking % desks_.size()].push(event);
-  started_ = finished_ = Client::Clock::now();
+  started_ = finished_ = ClientProxy::Clock::now();
   std::size_t left = events.size();
   ProgressLine progress("commands", left);
   // Give up when as many requests time out in a row as can be in flight: later ones would time out too.
@@ -123,7 +123,7 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
       }
     }
     pump(clients_);
-    finished_ = Client::Clock::now();
+    finished_ = ClientProxy::Clock::now();
     progress.show(tally_.commands);
   }
 }
@@ -133,7 +133,7 @@ const ReplayTally& TraceReplay::settle() {
   return tally_;
 }
 
-bool TraceReplay::send_bundle(HarborClient& desk, TraceQueue& queue, std::size_t& left) {
+bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left) {
   TraceQueue::Bundle bundle = queue.take(arguments_.bundle);
   const std::size_t size = bundle.commands.size();
   if (size == 0) return false;

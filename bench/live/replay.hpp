@@ -26,7 +26,7 @@ struct ReplayTally {
 
 class TraceReplay {
  public:
-  TraceReplay(const Harbor& harbor, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
+  TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
 
   // Opens every (voyage, class) of the trace. False when an outcome stayed unknown.
   bool open_voyages(const std::vector<TraceEvent>& events);
@@ -41,18 +41,18 @@ class TraceReplay {
   static constexpr std::size_t kOpensPerRequest = 64;
 
   // Returns false if nothing may be sent now.
-  bool send_bundle(HarborClient& desk, TraceQueue& queue, std::size_t& left);
+  bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
 
   std::chrono::milliseconds timeout_;
   const ReplayArguments& arguments_;
   std::shared_ptr<ClientIo> io_;
-  HarborClient operator_;
-  std::vector<std::unique_ptr<HarborClient>> desks_;
-  std::vector<HarborClient*> clients_;
+  ClusterClient operator_;
+  std::vector<std::unique_ptr<ClusterClient>> desks_;
+  std::vector<ClusterClient*> clients_;
   ReplayTally tally_;
   std::uint64_t unanswered_ = 0;  // requests in a row
   std::size_t under_way_ = 0;     // commands
-  Client::Clock::time_point started_{}, finished_{};
+  ClientProxy::Clock::time_point started_{}, finished_{};
 };
 
 }  // namespace breakwater

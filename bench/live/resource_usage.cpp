@@ -6,10 +6,10 @@
 
 namespace breakwater {
 
-Consumption::Consumption(const LiveGroup& group, pid_t attacker)
-    : group_(group), attacker_(attacker), before_(look()), since_(Client::Clock::now()) {}
+ResourceUsage::ResourceUsage(const LiveGroup& group, pid_t attacker)
+    : group_(group), attacker_(attacker), before_(look()), since_(ClientProxy::Clock::now()) {}
 
-Consumption::Look Consumption::look() const {
+ResourceUsage::Look ResourceUsage::look() const {
   Look seen;
   for (const auto& [id, pid] : group_.processes()) {
     seen.cpu_us[pid] = cpu_time_of(pid).all_us;
@@ -22,9 +22,9 @@ Consumption::Look Consumption::look() const {
   return seen;
 }
 
-Consumption::Figures Consumption::until_now() const {
+ResourceUsage::Figures ResourceUsage::until_now() const {
   const Look now = look();
-  const double seconds = std::chrono::duration<double>(Client::Clock::now() - since_).count();
+  const double seconds = std::chrono::duration<double>(ClientProxy::Clock::now() - since_).count();
   Figures figures;
   double all_us = 0;
   for (const auto& [pid, us] : now.cpu_us) {

@@ -3,16 +3,16 @@
 
 #include <map>
 
-#include "bench/live/cpu_times.hpp"
 #include "app/admin/process/live_group.hpp"
+#include "bench/live/cpu_times.hpp"
 
 namespace breakwater {
 
 // Measures from the time of construction. `group` must outlive this object. One thread.
-class Consumption {
+class ResourceUsage {
  public:
   // `attacker`: a replica of the group, or another process; -1 for none.
-  explicit Consumption(const LiveGroup& group, pid_t attacker = -1);
+  explicit ResourceUsage(const LiveGroup& group, pid_t attacker = -1);
 
   struct Figures {
     double replica_cpus = 0;                // seconds of processor time per second, for all replicas
@@ -34,7 +34,7 @@ class Consumption {
   const LiveGroup& group_;
   const pid_t attacker_;
   const Look before_;
-  const Client::Clock::time_point since_;
+  const ClientProxy::Clock::time_point since_;
 };
 
 }  // namespace breakwater

@@ -6,19 +6,19 @@
 
 #include <algorithm>
 
-#include "bench/live/cpu_times.hpp"
-#include "bench/live/load.hpp"
-#include "bench/live/case_cluster.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/temporary_directory.hpp"
+#include "bench/live/case_cluster.hpp"
+#include "bench/live/cpu_times.hpp"
+#include "bench/live/load.hpp"
 
 namespace breakwater {
 
 namespace {
 
-using Clock = Client::Clock;
+using Clock = ClientProxy::Clock;
 
 constexpr auto kReportPatience = std::chrono::seconds(2);  // for the last window's reports, still under load
 
@@ -29,7 +29,7 @@ struct Boundary {
   std::size_t question = 0;  // to the replicas; answered a little later
 };
 
-Boundary look(const LiveGroup& group, BenchWatch& watch) {
+Boundary look(const LiveGroup& group, StatusSampler& watch) {
   Boundary boundary;
   boundary.question = watch.ask();
   for (const auto& [id, pid] : group.processes()) boundary.replicas += cpu_time_of(pid);
@@ -44,14 +44,14 @@ std::uint64_t counted(const StatusReport& before, const StatusReport& after, std
 }
 
 // Adds what the replicas counted between two reports.
-void add_reports(bench::Window& window, const BenchWatch::Reports& before, const BenchWatch::Reports& after,
+void add_reports(bench::Window& window, const StatusSampler::Reports& before, const StatusSampler::Reports& after,
                  std::size_t replicas) {
   window.silent_replicas = static_cast<std::uint32_t>(replicas - std::min(before.size(), after.size()));
-  std::uint64_t least = UINT64_MAX, most = 0;
+  std::uint64_t minimum = UINT64_MAX, limit = 0;
   for (const auto& [id, report] : after) {
     window.last_view = std::max(window.last_view, report.view.value);
-    least = std::min(least, report.executed.value);
-    most = std::max(most, report.executed.value);
+    minimum = std::min(minimum, report.executed.value);
+    limit = std::max(limit, report.executed.value);
     const auto earlier = before.find(id);
     if (earlier == before.end()) continue;
     const StatusReport& then = earlier->second;
@@ -63,7 +63,7 @@ void add_reports(bench::Window& window, const BenchWatch::Reports& before, const
     window.transactions += counted(then, report, "transactions");
     window.bytes_sent += counted(then, report, "bytes_out");
   }
-  window.lag_slots = after.empty() ? 0 : most - least;
+  window.lag_slots = after.empty() ? 0 : limit - minimum;
 }
 
 void add_times(bench::Window& window, const Boundary& before, const Boundary& after) {
@@ -82,7 +82,7 @@ void add_times(bench::Window& window, const Boundary& before, const Boundary& af
 
 // The load runs from the warm-up until the last report arrives, so that no window includes the load's start or end.
 std::vector<bench::Window> measure(const LiveGroup& group, BenchLoad& load, const BenchTiming& timing) {
-  BenchWatch watch(group.harbor());
+  StatusSampler watch(group.cluster());
   load.run_until(Clock::now() + timing.warm_up, watch);
   std::vector<bench::Window> windows;
   std::vector<Boundary> boundaries = {look(group, watch)};
@@ -113,21 +113,23 @@ bool is_on_a_disk(const std::filesystem::path& dir) {
   return ::statfs(dir.c_str(), &where) == 0 && where.f_type != TMPFS_MAGIC && where.f_type != RAMFS_MAGIC;
 }
 
-bench::Measurement measure_rung(const bench::Rung& rung, const BenchTiming& timing, const std::filesystem::path& dir) {
+bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
+                                const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
-  const Harbor harbor = make_bench_harbor(rung, {BenchLoad::clients_of(rung, timing.open_loop_per_s)}, dir);
-  const ProtocolSettings& protocol = harbor.config.protocol;
+  const ClusterDir cluster =
+      make_bench_cluster(bench_case, {BenchLoad::clients_of(bench_case, timing.open_loop_per_s)}, dir);
+  const ProtocolSettings& protocol = cluster.config.protocol;
   bench::ValidityLimits limits;
   limits.lag_slots = protocol.log_window;
   limits.open_loop = timing.open_loop_per_s.has_value();
-  limits.is_synced = !rung.durable || is_on_a_disk(dir);
-  bench::Measurement measured{rung, {}, {}, timing.open_loop_per_s.value_or(0), {}};
+  limits.is_synced = !bench_case.durable || is_on_a_disk(dir);
+  bench::Measurement measured{bench_case, {}, {}, timing.open_loop_per_s.value_or(0), {}};
   measured.checkpoint_interval = static_cast<double>(protocol.checkpoint_interval);
   try {
-    const LiveGroup group(harbor);
-    slow_down_links(harbor, rung);
-    BenchLoad load(harbor, rung, timing.open_loop_per_s);
-    for (bench::Window& window : measure(group, load, timing.at(rung))) {
+    const LiveGroup group(cluster);
+    slow_down_links(cluster, bench_case);
+    BenchLoad load(cluster, bench_case, timing.open_loop_per_s);
+    for (bench::Window& window : measure(group, load, timing.at(bench_case))) {
       auto invalid = why_invalid(window, limits);
       measured.windows.push_back({std::move(window), std::move(invalid)});
     }

@@ -1,4 +1,4 @@
-// One rung of the cost ladder, measured on real processes.
+// One case of the cost suite, measured on real processes.
 #pragma once
 
 #include "bench/result.hpp"
@@ -13,17 +13,18 @@ struct BenchTiming {
   std::optional<double> open_loop_per_s;  // commands; absent: closed loop
 
   // Over distance, a load needs several requests in a row to settle.
-  BenchTiming at(const bench::Rung& rung) const {
+  BenchTiming at(const bench::BenchCase& bench_case) const {
     BenchTiming longer = *this;
-    longer.warm_up += std::chrono::milliseconds(10 * rung.round_trip_ms);
+    longer.warm_up += std::chrono::milliseconds(10 * bench_case.round_trip_ms);
     return longer;
   }
 };
 
-// Creates a new harbor in `dir`, starts the group, and measures it under load. Removes `dir` and its contents at the
+// Creates a new cluster in `dir`, starts the group, and measures it under load. Removes `dir` and its contents at the
 // end. If the group does not answer, the measurement has `failure` set. Throws UserError, and ExperimentFailed when
 // interrupted.
-bench::Measurement measure_rung(const bench::Rung& rung, const BenchTiming& timing, const std::filesystem::path& dir);
+bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
+                                const std::filesystem::path& dir);
 
 // Whether files in `dir` survive a reboot. False for an in-memory file system.
 bool is_on_a_disk(const std::filesystem::path& dir);

@@ -18,15 +18,15 @@ class PlanRun {
   BenchFindings run() {
     findings_.calibration = calibrated(1);
     try {
-      measure_rungs();
+      measure_cases();
       measure_attacks();
     } catch (const ExperimentFailed& failed) {
       findings_.ended_early = failed.what();
     }
     if (was_interrupted()) findings_.ended_early = "interrupted";
     // Attacks have no floors, so they do not need a second calibration.
-    if (findings_.ended_early.empty() && !plan_.rungs.empty()) findings_.calibration.improve(calibrated(2));
-    for (bench::Measurement& m : measured_) findings_.rungs.push_back(summarize(std::move(m), findings_.calibration));
+    if (findings_.ended_early.empty() && !plan_.cases.empty()) findings_.calibration.improve(calibrated(2));
+    for (bench::Measurement& m : measured_) findings_.cases.push_back(summarize(std::move(m), findings_.calibration));
     return std::move(findings_);
   }
 
@@ -36,8 +36,8 @@ class PlanRun {
   bench::Calibration calibrated(int time) const {
     progress_("calibrating, " + std::to_string(time) + " of 2 ...");
     std::vector<std::uint32_t> sizes;
-    sizes.reserve(plan_.rungs.size() + 1);
-    for (const bench::Rung& rung : plan_.rungs) sizes.push_back(rung.kind.replicas);
+    sizes.reserve(plan_.cases.size() + 1);
+    for (const bench::BenchCase& bench_case : plan_.cases) sizes.push_back(bench_case.kind.replicas);
     if (!plan_.attacks.empty()) sizes.push_back(plan_.attacked.kind.replicas);
     prefer_response();
     auto calibration = bench::calibrate(place_.path(), sizes);
@@ -46,12 +46,12 @@ class PlanRun {
     return std::move(*calibration);
   }
 
-  void measure_rungs() {
+  void measure_cases() {
     const auto begun = std::chrono::steady_clock::now();
-    for (std::size_t i = 0; i < plan_.rungs.size() && !was_interrupted(); ++i) {
-      progress_(progress_text(i, plan_.rungs.size(), "rungs", std::chrono::steady_clock::now() - begun) + "; " +
-                plan_.rungs[i].name(timing_.open_loop_per_s.value_or(0)) + " ...");
-      measured_.push_back(measure_rung(plan_.rungs[i], timing_, place_.path() / std::to_string(i)));
+    for (std::size_t i = 0; i < plan_.cases.size() && !was_interrupted(); ++i) {
+      progress_(progress_text(i, plan_.cases.size(), "cases", std::chrono::steady_clock::now() - begun) + "; " +
+                plan_.cases[i].name(timing_.open_loop_per_s.value_or(0)) + " ...");
+      measured_.push_back(measure_case(plan_.cases[i], timing_, place_.path() / std::to_string(i)));
     }
   }
 
@@ -61,7 +61,7 @@ class PlanRun {
     const auto begun = std::chrono::steady_clock::now();
     for (std::size_t i = 0; i < plan_.attacks.size() && !was_interrupted(); ++i) {
       const bench::Attack& attack = plan_.attacks[i];
-      const bench::Rung group = bench::group_under(attack, plan_.attacked);
+      const bench::BenchCase group = bench::group_under(attack, plan_.attacked);
       const std::string name(attack.name);
       progress_(progress_text(i, plan_.attacks.size(), "attacks", std::chrono::steady_clock::now() - begun) + "; " +
                 name + " ...");
@@ -75,7 +75,7 @@ class PlanRun {
   const BenchPlan& plan_;
   const BenchTiming& timing_;
   const std::function<void(const std::string&)>& progress_;
-  const TemporaryDirectory place_{make_temporary_directory("bench")};  // holds the harbors, one at a time
+  const TemporaryDirectory place_{make_temporary_directory("bench")};  // holds the clusters, one at a time
   std::vector<bench::Measurement> measured_;
   BenchFindings findings_;
 };

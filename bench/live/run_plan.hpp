@@ -1,4 +1,4 @@
-// Measures a whole plan: first its rungs, then its attacks, one live group at a time.
+// Measures a whole plan: first its cases, then its attacks, one live group at a time.
 #pragma once
 
 #include <functional>
@@ -9,14 +9,14 @@
 namespace breakwater {
 
 struct BenchPlan {
-  std::vector<bench::Rung> rungs;
+  std::vector<bench::BenchCase> cases;
   std::vector<bench::Attack> attacks;
-  bench::Rung attacked;  // the group that every attack runs against
+  bench::BenchCase attacked;  // the group that every attack runs against
 };
 
 struct BenchFindings {
   bench::Calibration calibration;
-  std::vector<bench::RungResult> rungs;
+  std::vector<bench::CaseResult> cases;
   std::optional<bench::AttackReport> attacks;
   std::string ended_early;  // why, in one line; empty if the plan was finished
 };

@@ -2,7 +2,7 @@
 
 namespace breakwater {
 
-std::size_t BenchWatch::ask() {
+std::size_t StatusSampler::ask() {
   answers_.emplace_back();
   const Bytes question = encode_frame(StatusQuery{false});
   for (std::size_t id = 0; id < replicas_; ++id) {
@@ -11,7 +11,7 @@ std::size_t BenchWatch::ask() {
   return answers_.size() - 1;
 }
 
-void BenchWatch::receive() {
+void StatusSampler::receive() {
   if (answers_.empty() || has_all(answers_.size() - 1)) return;
   constexpr auto kNoWait = std::chrono::milliseconds(0);
   if (ClientTransport::wait_any({&client_.transport()}, kNoWait).empty()) return;

@@ -6,12 +6,13 @@
 namespace breakwater {
 
 // Never waits. One thread.
-class BenchWatch {
+class StatusSampler {
  public:
   using Reports = std::map<ReplicaId, StatusReport>;
 
-  // Asks as the harbor's operator.
-  explicit BenchWatch(const Harbor& harbor) : replicas_(harbor.config.replicas.size()), client_(harbor, "operator") {}
+  // Asks as the cluster's operator.
+  explicit StatusSampler(const ClusterDir& cluster)
+      : replicas_(cluster.config.replicas.size()), client_(cluster, "operator") {}
 
   // Asks all replicas again. Returns the number of the question, starting at 0.
   std::size_t ask();
@@ -23,7 +24,7 @@ class BenchWatch {
 
  private:
   std::size_t replicas_;
-  HarborClient client_;
+  ClusterClient client_;
   std::vector<Reports> answers_;
 };
 

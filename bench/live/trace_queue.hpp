@@ -20,10 +20,10 @@ class TraceQueue {
 
   void push(const TraceEvent& event) { waiting_.push_back({event.booking, booking::encode(event.command)}); }
   // Returns up to `most` commands that may be sent now, in trace order. The bundle is empty if all must wait.
-  Bundle take(std::size_t most) {
+  Bundle take(std::size_t limit) {
     Bundle bundle;
     std::size_t looks = kLookAhead;
-    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.commands.size() < most && looks > 0;) {
+    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.commands.size() < limit && looks > 0;) {
       if (in_flight_.contains(next->booking)) {
         ++next, --looks;
         continue;

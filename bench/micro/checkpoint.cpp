@@ -6,9 +6,9 @@
 #include "bench/micro/scratch.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
+#include "core/assert.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
-#include "core/assert.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
 

@@ -2,8 +2,8 @@
 #include <benchmark/benchmark.h>
 
 #include "bench/micro/samples.hpp"
-#include "net/codec/codec.hpp"
 #include "core/assert.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater::bench {
 namespace {

@@ -1,9 +1,9 @@
 // The cost of signatures and digests. They are most of the work of a group that signs.
 #include <benchmark/benchmark.h>
 
+#include "core/assert.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
-#include "core/assert.hpp"
 
 namespace breakwater::bench {
 namespace {

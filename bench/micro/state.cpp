@@ -2,9 +2,9 @@
 #include <benchmark/benchmark.h>
 
 #include "booking/booking_machine.hpp"
-#include "crypto/merkle.hpp"
 #include "core/assert.hpp"
 #include "core/sessions.hpp"
+#include "crypto/merkle.hpp"
 
 namespace breakwater::bench {
 namespace {

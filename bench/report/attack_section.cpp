@@ -107,7 +107,7 @@ std::string attack_section(const AttackReport& report) {
   }
   return section(
       "Throughput under attack",
-      "Measured on " + escaped(report.rung.name(report.open_loop_per_s)) +
+      "Measured on " + escaped(report.bench_case.name(report.open_loop_per_s)) +
           ". Each attack runs on a new group until the end of the run. Only the honest clients’ commands count. The "
           "group has recovered at the start of the first window with half of the fault-free throughput. The “once "
           "recovered” figures start one window later. The charts show each tenth of a second. The horizontal line is "

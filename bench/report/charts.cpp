@@ -14,7 +14,7 @@ using Anchor = Svg::Anchor;
 
 constexpr double kWidth = 900;
 constexpr double kLabels = 300, kNotes = 190;  // beside the bars
-constexpr double kMostBeyond = 4;              // the farthest mark that is drawn, as a multiple of the longest bar
+constexpr double kMaxBeyond = 4;               // the farthest mark that is drawn, as a multiple of the longest bar
 constexpr double kRow = 26, kBarHeight = 16;
 constexpr double kPlotTop = 28, kPlotHeight = 320, kPlotLeft = 64, kPlotRight = 640;
 
@@ -72,12 +72,12 @@ void draw_axes(Svg& svg, const Axis& x, const Axis& y, const std::string& x_name
 std::string bar_chart(const std::string& title, const std::vector<Bar>& bars) {
   double longest = 0;
   for (const Bar& bar : bars) longest = std::max(longest, length_of(bar));
-  double most = longest;
+  double limit = longest;
   for (const Bar& bar : bars) {
-    if (bar.mark && *bar.mark <= kMostBeyond * longest) most = std::max(most, *bar.mark);
+    if (bar.mark && *bar.mark <= kMaxBeyond * longest) limit = std::max(limit, *bar.mark);
   }
   const double room = kWidth - kLabels - kNotes;
-  const auto scaled = [&](double value) { return most > 0 ? value / most * room : 0; };
+  const auto scaled = [&](double value) { return limit > 0 ? value / limit * room : 0; };
   Svg svg(kWidth, kRow * static_cast<double>(bars.size()) + 8, title);
   double y = 4;
   for (const Bar& bar : bars) {
@@ -88,7 +88,7 @@ std::string bar_chart(const std::string& title, const std::vector<Bar>& bars) {
       svg.rect(x, y, width, kBarHeight, part.css + (bar.is_doubtful ? " pale" : ""), part.hint);
       x += width;
     }
-    if (bar.mark && *bar.mark <= most) {
+    if (bar.mark && *bar.mark <= limit) {
       const double at = kLabels + scaled(*bar.mark);
       svg.line(at, y - 3, at, y + kBarHeight + 3, "mark");
     }
@@ -130,10 +130,10 @@ std::string curve_chart(const std::string& title, const std::string& x_axis, con
 std::string timeline_chart(const std::string& title, const TimelineChart& chart) {
   constexpr double kTop = 16, kHeight = 110, kLeft = 64, kRight = kWidth - 10, kBottom = kTop + kHeight;
   if (chart.values.empty()) return "";
-  const double most = std::max(chart.level, *std::ranges::max_element(chart.values));
+  const double limit = std::max(chart.level, *std::ranges::max_element(chart.values));
   const double step = (kRight - kLeft) / static_cast<double>(chart.values.size());
   const auto x_at = [&](double steps) { return kLeft + steps * step; };
-  const auto y_at = [&](double value) { return most > 0 ? kBottom - value / most * kHeight : kBottom; };
+  const auto y_at = [&](double value) { return limit > 0 ? kBottom - value / limit * kHeight : kBottom; };
   Svg svg(kWidth, kBottom + 24, title);
   for (std::size_t i = 0; i < chart.values.size(); ++i) {
     const bool is_low = std::ranges::any_of(chart.dips, [&](const auto& d) { return d.first <= i && i < d.second; });

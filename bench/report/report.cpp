@@ -8,8 +8,8 @@
 #include "bench/report/figure.hpp"
 #include "bench/report/page.hpp"
 #include "bench/report/report_style.hpp"
-#include "bench/steps.hpp"
 #include "bench/report/svg.hpp"
+#include "bench/steps.hpp"
 
 namespace breakwater::bench {
 
@@ -17,48 +17,48 @@ namespace {
 
 std::string signed_figure(double value) { return (value < 0 ? "" : "+") + figure(value); }
 
-bool is_measured(const RungResult& r) { return r.throughput_per_s.median > 0; }
+bool is_measured(const CaseResult& r) { return r.throughput_per_s.median > 0; }
 
-// The ladder consists of the rungs that differ from the product only in the kind of group. If there are none, the first
-// measured rung takes the product's place.
-std::vector<const RungResult*> ladder(const std::vector<RungResult>& results) {
-  const auto with_figures_of = [&](const Rung& model) {
-    std::vector<const RungResult*> found;
-    for (const RungResult& r : results) {
-      Rung plain = r.rung;
+// The suite consists of the cases that differ from the product only in the kind of group. If there are none, the first
+// measured case takes the product's place.
+std::vector<const CaseResult*> suite(const std::vector<CaseResult>& results) {
+  const auto with_figures_of = [&](const BenchCase& model) {
+    std::vector<const CaseResult*> found;
+    for (const CaseResult& r : results) {
+      BenchCase plain = r.bench_case;
       plain.kind = model.kind;
       if (plain == model && is_measured(r)) found.push_back(&r);
     }
     return found;
   };
-  std::vector<const RungResult*> found = with_figures_of(product());
+  std::vector<const CaseResult*> found = with_figures_of(product());
   const auto first = std::ranges::find_if(results, is_measured);
-  if (found.empty() && first != results.end()) found = with_figures_of(first->rung);
+  if (found.empty() && first != results.end()) found = with_figures_of(first->bench_case);
   return found;
 }
 
-std::string doubt(const RungResult& r) {
+std::string doubt(const CaseResult& r) {
   std::string text;
-  if (r.rung.kind.is_insecure()) text += " · insecure";
+  if (r.bench_case.kind.is_insecure()) text += " · insecure";
   if (r.invalid_reason()) text += " · INVALID";
   return text;
 }
 
-std::string ladder_chart(const std::vector<const RungResult*>& rungs) {
+std::string suite_chart(const std::vector<const CaseResult*>& cases) {
   std::vector<Bar> bars;
-  for (const RungResult* r : rungs) {
+  for (const CaseResult* r : cases) {
     const Spread& t = r->throughput_per_s;
-    bars.push_back({r->rung.kind.title(),
-                    {{t.median, r->rung.kind.protocol == Protocol::raft ? "c1" : "c0",
+    bars.push_back({r->bench_case.kind.title(),
+                    {{t.median, r->bench_case.kind.protocol == Protocol::raft ? "c1" : "c0",
                       whole(t.low) + " to " + whole(t.high) + " commands per second in the windows"}},
                     whole(t.median) + "/s" + doubt(*r),
                     r->floor.throughput_per_s,
-                    r->rung.kind.is_insecure() || r->invalid_reason()});
+                    r->bench_case.kind.is_insecure() || r->invalid_reason()});
   }
-  return bars.empty() ? "" : bar_chart("Commands per second of each rung", bars);
+  return bars.empty() ? "" : bar_chart("Commands per second of each case", bars);
 }
 
-std::string step_table(const std::vector<RungResult>& results) {
+std::string step_table(const std::vector<CaseResult>& results) {
   std::vector<Cells> rows;
   for (const Step& step : steps_of(results)) {
     rows.push_back({step.what, step.from->name(), step.to->name(),
@@ -71,13 +71,13 @@ std::string step_table(const std::vector<RungResult>& results) {
 
 // Draws a curve for each kind, durability, bundle and payload that was measured at several numbers of outstanding
 // commands: either on loopback, or over distance.
-std::vector<Curve> latency_curves(const std::vector<RungResult>& results, bool is_far) {
-  std::vector<std::pair<Rung, Curve>> curves;
-  for (const RungResult& r : results) {
-    if (!is_measured(r) || r.p50_us.median <= 0 || is_far != (r.rung.round_trip_ms > 0)) continue;
-    Rung key = r.rung;
+std::vector<Curve> latency_curves(const std::vector<CaseResult>& results, bool is_far) {
+  std::vector<std::pair<BenchCase, Curve>> curves;
+  for (const CaseResult& r : results) {
+    if (!is_measured(r) || r.p50_us.median <= 0 || is_far != (r.bench_case.round_trip_ms > 0)) continue;
+    BenchCase key = r.bench_case;
     key.outstanding = 0;
-    auto found = std::ranges::find(curves, key, &std::pair<Rung, Curve>::first);
+    auto found = std::ranges::find(curves, key, &std::pair<BenchCase, Curve>::first);
     if (found == curves.end()) {
       const std::string way = is_far ? ", " + std::to_string(key.round_trip_ms) + " ms" : "";
       const std::string extra = way + (key.durable ? "" : ", memory") + std::string(", bundle ") +
@@ -90,7 +90,7 @@ std::vector<Curve> latency_curves(const std::vector<RungResult>& results, bool i
     std::ranges::sort(found->second.points, {}, &Point::x);
   }
   std::vector<Curve> several;
-  for (const Protocol protocol : {Protocol::pbft, Protocol::raft}) {  // in the colours of the ladder
+  for (const Protocol protocol : {Protocol::pbft, Protocol::raft}) {  // in the colours of the suite
     for (const auto& [key, curve] : curves) {
       if (key.kind.protocol != protocol || curve.points.size() < (is_far ? 1 : 2) || several.size() == kCurveColours)
         continue;
@@ -107,10 +107,11 @@ constexpr struct {
               {"store", &CpuParts::store},   {"network", &CpuParts::network}, {"client", &CpuParts::client},
               {"the rest", &CpuParts::rest}};
 
-std::string cpu_chart(const std::vector<const RungResult*>& rungs) {
+std::string cpu_chart(const std::vector<const CaseResult*>& cases) {
   std::vector<Bar> bars;
-  for (const RungResult* r : rungs) {
-    Bar bar{r->rung.kind.title(), {}, figure(r->cpu_us_per_command.median) + " µs" + doubt(*r), std::nullopt, false};
+  for (const CaseResult* r : cases) {
+    Bar bar{
+        r->bench_case.kind.title(), {}, figure(r->cpu_us_per_command.median) + " µs" + doubt(*r), std::nullopt, false};
     for (std::size_t i = 0; i < std::size(kParts); ++i) {
       const double us = r->cpu.*kParts[i].value;
       bar.parts.push_back({us, "c" + std::to_string(i), std::string(kParts[i].name) + ": " + figure(us) + " µs"});
@@ -125,26 +126,26 @@ std::string cpu_chart(const std::vector<const RungResult*>& rungs) {
   return bar_chart("Processor time of a command by where it goes", bars) + legend + "</p>";
 }
 
-std::string scaling_chart(const std::vector<const RungResult*>& rungs) {
+std::string scaling_chart(const std::vector<const CaseResult*>& cases) {
   std::vector<Bar> bars;
-  for (const RungResult* r : rungs) {
-    if (r->rung.kind.protocol != Protocol::pbft || r->rung.kind.is_insecure()) continue;
+  for (const CaseResult* r : cases) {
+    if (r->bench_case.kind.protocol != Protocol::pbft || r->bench_case.kind.is_insecure()) continue;
     const auto share = r->share_of_floor();
-    bars.push_back(
-        {"n=" + std::to_string(r->rung.kind.replicas) + ", " + std::to_string(r->rung.kind.quorums().f) + " may lie",
-         {{r->throughput_per_s.median, "c0", ""}},
-         whole(r->throughput_per_s.median) + "/s" + (share ? ", " + percent(*share) + " of the floor" : ""),
-         r->floor.throughput_per_s,
-         r->invalid_reason().has_value()});
+    bars.push_back({"n=" + std::to_string(r->bench_case.kind.replicas) + ", " +
+                        std::to_string(r->bench_case.kind.quorums().f) + " may lie",
+                    {{r->throughput_per_s.median, "c0", ""}},
+                    whole(r->throughput_per_s.median) + "/s" + (share ? ", " + percent(*share) + " of the floor" : ""),
+                    r->floor.throughput_per_s,
+                    r->invalid_reason().has_value()});
   }
   return bars.size() < 2 ? "" : bar_chart("Commands per second by the size of the group", bars);
 }
 
-std::string rung_table(const std::vector<RungResult>& results) {
+std::string case_table(const std::vector<CaseResult>& results) {
   std::vector<Cells> rows;
-  for (const RungResult& r : results) {
+  for (const CaseResult& r : results) {
     const auto reason = r.invalid_reason();
-    const std::string name = r.name() + (r.rung.kind.is_insecure() ? " (insecure)" : "");
+    const std::string name = r.name() + (r.bench_case.kind.is_insecure() ? " (insecure)" : "");
     if (r.windows.empty()) {
       rows.push_back({name, "not measured: " + reason.value_or("")});
       continue;
@@ -158,7 +159,7 @@ std::string rung_table(const std::vector<RungResult>& results) {
                     percent(r.stolen_share) + " / " + percent(r.others_share),
                     std::to_string(r.valid_windows()) + "/" + std::to_string(r.windows.size()), reason.value_or("")});
   }
-  return table({"rung", "commands/s", "spread", "p50 ms", "p95 ms", "p99 ms", "max ms", "latency floor ms", "CPU µs",
+  return table({"case", "commands/s", "spread", "p50 ms", "p95 ms", "p99 ms", "max ms", "latency floor ms", "CPU µs",
                 "signature floor µs", "of the floor", "batch", "idle", "stolen / others", "windows", "invalid because"},
                rows);
 }
@@ -178,13 +179,13 @@ std::string machine_table(const Calibration& c) {
 }
 
 constexpr const char* kNotesHtml =
-    "<ul><li>Each rung is a group of real replica processes over loopback with CURVE (for a round trip, the replicas "
-    "hold frames back), a fresh harbor in a temporary "
+    "<ul><li>Each case is a group of real replica processes over loopback with CURVE (for a round trip, the replicas "
+    "hold frames back), a fresh cluster in a temporary "
     "directory, and its clients in one thread of another process. Figures are medians of the valid windows; the spread "
     "is the lowest and the highest window.</li>"
     "<li>A window is invalid when the view or term changed in it, when the clients did not keep the wanted number of "
     "requests in flight, when a replica fell a log window behind or did not report, or when a command was refused or "
-    "given up. A rung is valid when most of its windows are.</li>"
+    "given up. A case is valid when most of its windows are.</li>"
     "<li>“b” is the number of commands in a request, “o” the number of commands outstanding. In an open loop, latency "
     "counts from when a command was due.</li>"
     "<li>A command of 16 bytes is a reservation (23 bytes) or its cancellation (9). One of 1 KiB is an "
@@ -196,31 +197,32 @@ constexpr const char* kNotesHtml =
     "<li>The signature floor is every signature and verification that the protocol needs at the observed batch size; "
     "the latency floor is the round trips, the synced transactions (with all stores writing) and the signatures that "
     "must run in "
-    "sequence. “Insecure” rungs omit signatures to measure their cost. Such a group cannot survive a liar.</li></ul>";
+    "sequence. “Insecure” cases omit signatures to measure their cost. Such a group cannot survive a liar.</li></ul>";
 
 }  // namespace
 
-std::string report_page(const Calibration& calibration, const std::vector<RungResult>& results,
+std::string report_page(const Calibration& calibration, const std::vector<CaseResult>& results,
                         const std::optional<AttackReport>& attacks, const std::string& made) {
-  const std::vector<const RungResult*> rungs = ladder(results);
+  const std::vector<const CaseResult*> cases = suite(results);
   std::string page =
       "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" "
       "content=\"width=device-width, initial-scale=1\"><title>What distrust costs</title><style>" +
       std::string(kReportStyle) + "</style></head><body><main>\n<h1>What distrust costs</h1><p class=\"made\">" +
       escaped(made) + "</p>\n";
-  const std::string of = rungs.empty() ? "" : rungs.front()->name().substr(rungs.front()->rung.kind.name().size() + 1);
+  const std::string of =
+      cases.empty() ? "" : cases.front()->name().substr(cases.front()->bench_case.kind.name().size() + 1);
   page += section(
-      "The ladder",
-      "Commands per second. Each rung adds one safeguard (" + escaped(of) +
+      "The suite",
+      "Commands per second. Each case adds one safeguard (" + escaped(of) +
           "). PBFT is blue; with four replicas and everything signed it is the product. The line across a bar is "
           "the limit that signatures set on all cores. The line is missing if nothing is signed or the limit is far "
           "off the chart.",
-      ladder_chart(rungs));
-  page += section("What each step costs", "Each row compares two rungs that differ in one thing.", step_table(results));
+      suite_chart(cases));
+  page += section("What each step costs", "Each row compares two cases that differ in one thing.", step_table(results));
   page += section("Where a command’s processor time goes",
                   "Microseconds for all replicas and clients together. The notes below explain what is counted and "
                   "what is measured.",
-                  cpu_chart(rungs));
+                  cpu_chart(cases));
   page += section("Latency over throughput",
                   "Points further right have more commands outstanding. Both axes are logarithmic.",
                   curve_chart("Latency over throughput", "commands per second", "median latency, ms",
@@ -231,8 +233,8 @@ std::string report_page(const Calibration& calibration, const std::vector<RungRe
               "Raft two. A curve rises where the processors become the limit.",
               curve_chart("Latency in round trips against load", "commands per second", "median latency, round trips",
                           latency_curves(results, true), Scale::linear));
-  page += section("Larger groups", "The product, with more replicas on the same cores.", scaling_chart(rungs));
-  page += section("All rungs", "", rung_table(results));
+  page += section("Larger groups", "The product, with more replicas on the same cores.", scaling_chart(cases));
+  page += section("All cases", "", case_table(results));
   if (attacks) page += attack_section(*attacks);
   page += section("This machine, in the same run", "", machine_table(calibration));
   if (!results.empty()) page += section("How it was measured", "", kNotesHtml);

@@ -6,9 +6,9 @@
 
 namespace breakwater::bench {
 
-// Returns a complete HTML document about rungs, attacks or both. `made` is one line: what produced the report, and
+// Returns a complete HTML document about cases, attacks or both. `made` is one line: what produced the report, and
 // when.
-std::string report_page(const Calibration& calibration, const std::vector<RungResult>& results,
+std::string report_page(const Calibration& calibration, const std::vector<CaseResult>& results,
                         const std::optional<AttackReport>& attacks, const std::string& made);
 
 }  // namespace breakwater::bench

@@ -4,10 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "core/admission/fair_queue.hpp"
 #include "core/admission/ban_list.hpp"
-#include "core/reject_reason.hpp"
+#include "core/admission/fair_queue.hpp"
 #include "core/admission/penalty_meter.hpp"
+#include "core/reject_reason.hpp"
 
 namespace breakwater {
 
@@ -17,60 +17,60 @@ namespace breakwater {
 //   push()    each input as it arrives, undecoded, so that it costs nothing before its turn.
 //   take()    the next input, until a round's time is over. Decode it, admit it, authenticate it, step it.
 //   charge()  that cost to the sender, and later the cost of executing its request.
-//   fault()   when an invalid signature came over the payer's own channel.
+//   fault()   when an invalid signature came over the principal's own channel.
 //
-// Costs and times are nanoseconds of the caller's clock, real or modelled. Inputs of one payer keep their order.
+// Costs and times are nanoseconds of the caller's clock, real or modelled. Inputs of one principal keep their order.
 // Deterministic. One thread. `Item` may be move-only.
 template <class Item>
-class Intake {
+class AdmissionQueue {
  public:
-  using Entry = typename FairQueue<Payer, Item>::Entry;
+  using Entry = typename FairQueue<Principal, Item>::Entry;
 
-  Intake() : Intake({kMaxWaitingInputs, kMaxWaitingInputBytes}) {}
-  explicit Intake(typename FairQueue<Payer, Item>::Room room) : waiting_(room) {}
+  AdmissionQueue() : AdmissionQueue({kMaxWaitingInputs, kMaxWaitingInputBytes}) {}
+  explicit AdmissionQueue(typename FairQueue<Principal, Item>::Room room) : waiting_(room) {}
 
   // Returns why any input of this size would be refused, or nothing. Call it before copying the input.
-  std::optional<RejectReason> refusal(const Payer& payer, std::size_t bytes, std::uint64_t now) const {
-    if (penalties_.is_silenced(payer, now) || waste_.is_silenced(payer, now)) return RejectReason::throttled;
-    const std::size_t held = waiting_.bytes_of(payer);
-    const std::size_t most = payer.is_replica ? kMaxWaitingBytesOfPeer : kMaxWaitingBytesOfClient;
-    if (held > 0 && held + bytes > most) return RejectReason::overloaded;
+  std::optional<RejectReason> refusal(const Principal& principal, std::size_t bytes, std::uint64_t now) const {
+    if (penalties_.is_silenced(principal, now) || waste_.is_silenced(principal, now)) return RejectReason::throttled;
+    const std::size_t held = waiting_.bytes_of(principal);
+    const std::size_t limit = principal.is_replica ? kMaxWaitingBytesOfPeer : kMaxWaitingBytesOfClient;
+    if (held > 0 && held + bytes > limit) return RejectReason::overloaded;
     return std::nullopt;
   }
-  // Returns why an input was refused, or nothing. The refused input is either this one or the last input of the payer
-  // that holds most.
-  std::optional<RejectReason> push(const Payer& payer, Item item, std::size_t bytes, std::uint64_t now) {
-    if (const auto reason = refusal(payer, bytes, now)) return reason;
-    if (waiting_.push(payer, std::move(item), bytes)) return RejectReason::overloaded;
+  // Returns why an input was refused, or nothing. The refused input is either this one or the last input of the
+  // principal that holds most.
+  std::optional<RejectReason> push(const Principal& principal, Item item, std::size_t bytes, std::uint64_t now) {
+    if (const auto reason = refusal(principal, bytes, now)) return reason;
+    if (waiting_.push(principal, std::move(item), bytes)) return RejectReason::overloaded;
     return std::nullopt;
   }
   std::optional<Entry> take() { return waiting_.take(); }
-  void charge(const Payer& payer, std::uint64_t cost) { waiting_.charge(payer, cost); }
+  void charge(const Principal& principal, std::uint64_t cost) { waiting_.charge(principal, cost); }
 
-  // Returns how many of the payer's waiting inputs were dropped as `throttled` because of this fault.
-  std::size_t fault(const Payer& payer, std::uint64_t now) {
-    penalties_.fault(payer, now);
-    return penalties_.is_silenced(payer, now) ? waiting_.drop(payer) : 0;
+  // Returns how many of the principal's waiting inputs were dropped as `throttled` because of this fault.
+  std::size_t fault(const Principal& principal, std::uint64_t now) {
+    penalties_.fault(principal, now);
+    return penalties_.is_silenced(principal, now) ? waiting_.drop(principal) : 0;
   }
 
-  // Drops the payer's waiting inputs.
-  void forget(const Payer& payer) { waiting_.drop(payer); }
+  // Drops the principal's waiting inputs.
+  void forget(const Principal& principal) { waiting_.drop(principal); }
 
   // Reports an input that ordered nothing. Returns the same as fault(). Only a real process reports these.
-  std::size_t waste(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
-    waste_.add(payer, cost, bytes, now);
-    return waste_.is_silenced(payer, now) ? waiting_.drop(payer) : 0;
+  std::size_t waste(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
+    waste_.add(principal, cost, bytes, now);
+    return waste_.is_silenced(principal, now) ? waiting_.drop(principal) : 0;
   }
-  void forgive_waste(const Payer& payer, std::uint64_t cost) { waste_.forgive(payer, cost); }
+  void forgive_waste(const Principal& principal, std::uint64_t cost) { waste_.forgive(principal, cost); }
 
   bool empty() const { return waiting_.empty(); }
-  std::size_t bytes_of(const Payer& payer) const { return waiting_.bytes_of(payer); }
+  std::size_t bytes_of(const Principal& principal) const { return waiting_.bytes_of(principal); }
   std::size_t size() const { return waiting_.size(); }
 
  private:
-  FairQueue<Payer, Item> waiting_;
-  Penalties penalties_;
-  Waste waste_;
+  FairQueue<Principal, Item> waiting_;
+  BanList penalties_;
+  PenaltyMeter waste_;
 };
 
 }  // namespace breakwater

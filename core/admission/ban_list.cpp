@@ -6,14 +6,14 @@
 
 namespace breakwater {
 
-bool Penalties::is_silenced(const Payer& payer, std::uint64_t now) const {
+bool BanList::is_silenced(const Principal& principal, std::uint64_t now) const {
   if (penalties_.empty() || mutant(Mutant::faults_forgiven)) return false;
-  const auto penalty = penalties_.find(payer);
+  const auto penalty = penalties_.find(principal);
   return penalty != penalties_.end() && now < penalty->second.until;
 }
 
-void Penalties::fault(const Payer& payer, std::uint64_t now) {
-  Penalty& penalty = penalties_[payer];
+void BanList::fault(const Principal& principal, std::uint64_t now) {
+  Penalty& penalty = penalties_[principal];
   if (now < penalty.until) return;                    // this input was under way when the penalty began
   if (now - penalty.until >= kLongest) penalty = {};  // forgiven after a long time without faults
   penalty.until = now;

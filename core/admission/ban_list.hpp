@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <map>
 
-#include "core/reject_reason.hpp"
 #include "core/admission/shares.hpp"
+#include "core/reject_reason.hpp"
 
 namespace breakwater {
 
@@ -20,15 +20,15 @@ constexpr bool proves_fault(RejectReason reason) {
 // the channel's owner is faulty. Each further one would cost this replica a check and the sender nothing. After several
 // faults, the replica ignores the sender for a time. That time doubles with each further fault, and resets after a long
 // period without faults. The first faults are tolerated, because a faulty replica's next message may convict it.
-// Bounded by the number of payers. Times are nanoseconds of the caller's clock. One thread.
-class Penalties {
+// Bounded by the number of principals. Times are nanoseconds of the caller's clock. One thread.
+class BanList {
  public:
   static constexpr std::uint64_t kFirst = 100'000'000;
   static constexpr std::uint64_t kLongest = 10'000'000'000;
   static constexpr std::uint32_t kBorne = 16;  // faults that are tolerated after each reset
 
-  bool is_silenced(const Payer& payer, std::uint64_t now) const;
-  void fault(const Payer& payer, std::uint64_t now);
+  bool is_silenced(const Principal& principal, std::uint64_t now) const;
+  void fault(const Principal& principal, std::uint64_t now);
 
  private:
   struct Penalty {
@@ -36,7 +36,7 @@ class Penalties {
     std::uint64_t until = 0;   // the end of the penalty, or the time of the last tolerated fault
     std::uint32_t faults = 0;  // since the last reset
   };
-  std::map<Payer, Penalty> penalties_;
+  std::map<Principal, Penalty> penalties_;
 };
 
 }  // namespace breakwater

@@ -6,20 +6,20 @@ namespace breakwater {
 
 namespace {
 // Over distance, a greedy client uses time that nobody else wants. But an overloaded host looks a little far, too.
-bool holds_back(const Pace& pace) { return pace.round_trip < 3 * Pace::kFar; }
+bool holds_back(const Timing& pace) { return pace.round_trip < 3 * Timing::kFar; }
 }  // namespace
 
 // Small clients wait for each answer, while large clients always have more requests. Small clients need no help in two
 // cases. If votes travel slowly, the large clients are not the cause of the delay. If the small clients alone fill a
 // batch, their normal turns are enough.
-bool Proposer::do_small_clients_compete(const RequestQueue& requests, const Pace& pace) const {
+bool Batcher::do_small_clients_compete(const RequestQueue& requests, const Timing& pace) const {
   return small_clients_.lately() > 0 && requests.do_others_have_many() && !is_way_long(pace) &&
          requests.unproposed_of_few() < max_batch_requests_;
 }
 
 // The gap also spreads the slots that may be open over the time that one takes, with a reserve.
-bool Proposer::has_gap_passed(const Pace& pace) const {
-  const std::uint64_t gap = std::max(pace.slot_gap, 2 * pace.round_trip / pace.most_open(pipeline_));
+bool Batcher::has_gap_passed(const Timing& pace) const {
+  const std::uint64_t gap = std::max(pace.slot_gap, 2 * pace.round_trip / pace.max_open(pipeline_));
   return pace.is_far() && pace.now >= last_opened_ + gap;
 }
 
@@ -31,14 +31,14 @@ bool Proposer::has_gap_passed(const Pace& pace) const {
 // Clients take turns only while their requests wait here. If every request went straight into a slot, a client with
 // four times as many in flight would get four times the share. So one client's surplus opens no further slot, unless
 // the group would otherwise idle while votes travel.
-bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight) const {
-  const std::size_t waiting = requests.unproposed() - (sight.recess ? requests.unproposed_large() : 0);
+bool Batcher::is_next_slot_due(const RequestQueue& requests, const Sight& sight) const {
+  const std::size_t waiting = requests.unproposed() - (sight.cooldown ? requests.unproposed_large() : 0);
   if (waiting == 0) return false;
   if (do_small_clients_compete(requests, sight.pace)) {
     return sight.open == 0 && !sight.is_behind && !small_clients_.are_awaited();
   }
   if (sight.open == 0) return true;
-  if (sight.open >= sight.pace.most_open(pipeline_)) return false;
+  if (sight.open >= sight.pace.max_open(pipeline_)) return false;
   if (has_gap_passed(sight.pace)) return true;
   const std::size_t in_flight = requests.size() - requests.unproposed();
   const std::size_t enough = std::min(max_batch_requests_, in_flight);
@@ -52,13 +52,13 @@ bool Proposer::is_next_slot_due(const RequestQueue& requests, const Sight& sight
 //
 // Otherwise a greedy client does not get the places that the others leave empty. If it sends no notices, each of its
 // requests costs the group as much as three of theirs.
-std::vector<RequestPtr> Proposer::next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight) {
+std::vector<RequestPtr> Batcher::next_requests(SequenceNumber n, RequestQueue& requests, const Sight& sight) {
   if (!is_next_slot_due(requests, sight)) return {};
-  constexpr std::size_t kLeastHalf = 16;
+  constexpr std::size_t kMinHalf = 16;
   RequestQueue::BatchLimits limits{max_batch_requests_, kMaxProposedBytes};
-  limits.is_recess = sight.recess;
+  limits.is_cooldown = sight.cooldown;
   if (do_small_clients_compete(requests, sight.pace)) {
-    const std::size_t half = std::max(kLeastHalf, requests.unproposed_of_few());
+    const std::size_t half = std::max(kMinHalf, requests.unproposed_of_few());
     limits.requests = std::min(2 * half, max_batch_requests_);
     limits.first_for_few = limits.requests / 2;
   } else {

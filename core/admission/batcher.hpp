@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/timing.hpp"
 #include "core/admission/request_queue.hpp"
-#include "core/slot_times.hpp"
 #include "core/admission/small_clients.hpp"
+#include "core/slot_times.hpp"
+#include "core/timing.hpp"
 
 namespace breakwater {
 
@@ -20,17 +20,17 @@ inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 inline constexpr std::size_t kSignedPerTick = 8, kUnsignedPerTick = 128;
 
 // Both engines use it, because clients compete in the same way under both. Time is in ticks. One thread.
-class Proposer {
+class Batcher {
  public:
   // The state of the log.
   struct Sight {
     std::uint64_t open;  // slots that are proposed and not decided
     bool is_behind;      // some decided slots have not executed yet
-    bool recess;         // core/admission/cooldown.hpp
-    Pace pace = {};
+    bool cooldown;       // core/admission/cooldown.hpp
+    Timing pace = {};
   };
   // For `requests_per_tick`, see SlotTimes.
-  Proposer(std::size_t max_batch_requests, std::uint64_t pipeline, std::size_t requests_per_tick)
+  Batcher(std::size_t max_batch_requests, std::uint64_t pipeline, std::size_t requests_per_tick)
       : max_batch_requests_(max_batch_requests), pipeline_(pipeline), slot_times_(requests_per_tick) {}
 
   // Returns the requests for `n`, the next slot, or nothing if that slot should not open yet.
@@ -48,15 +48,15 @@ class Proposer {
   }
 
  private:
-  bool is_way_long(const Pace& pace) const { return pace.is_far() || slot_times_.is_way_long(); }
-  bool do_small_clients_compete(const RequestQueue& requests, const Pace& pace) const;
-  bool has_gap_passed(const Pace& pace) const;
+  bool is_way_long(const Timing& pace) const { return pace.is_far() || slot_times_.is_way_long(); }
+  bool do_small_clients_compete(const RequestQueue& requests, const Timing& pace) const;
+  bool has_gap_passed(const Timing& pace) const;
   bool is_next_slot_due(const RequestQueue& requests, const Sight& sight) const;
 
   const std::size_t max_batch_requests_;
   const std::uint64_t pipeline_;
   std::uint64_t ticks_ = 0;
-  std::uint64_t last_opened_ = 0;  // by Pace::now
+  std::uint64_t last_opened_ = 0;  // by Timing::now
   SlotTimes slot_times_;
   SmallClients small_clients_;
 };

@@ -10,14 +10,14 @@
 
 namespace breakwater {
 
-// A slot with large requests or long commands is always slow. An equal time after it, the recess, belongs to the other
-// clients. Otherwise a client that keeps sending such requests would take all the time. During a recess, as long as
-// other clients are active, the primary proposes nothing from the line for large requests (RequestQueue). So it may
-// have nothing to propose, and its backups know that. A Raft leader does the same.
+// A slot with large requests or long commands is always slow. An equal time after it, the cooldown, belongs to the
+// other clients. Otherwise a client that keeps sending such requests would take all the time. During a cooldown, as
+// long as other clients are active, the primary proposes nothing from the line for large requests (RequestQueue). So it
+// may have nothing to propose, and its backups know that. A Raft leader does the same.
 //
-// A recess lasts as long as the slot took or, if that is longer, as long as the work of its commands takes: their
+// A cooldown lasts as long as the slot took or, if that is longer, as long as the work of its commands takes: their
 // answers are sent after the slot. One thread. Bounded by the number of open slots.
-class Recess {
+class Cooldown {
  public:
   struct Content {
     bool large;   // the batch has large requests
@@ -53,9 +53,9 @@ class Recess {
   }
 
  private:
-  static constexpr std::uint64_t kWorkPerTick = 100 * kLeastRequestWork;  // 20,000 suites listed
-  static constexpr std::uint64_t kLongest = 20;                           // ticks; a liar must not stretch a recess
-  static constexpr std::uint64_t kPatience = 20;                          // ticks that others count as active
+  static constexpr std::uint64_t kWorkPerTick = 100 * kMinRequestWork;  // 20,000 suites listed
+  static constexpr std::uint64_t kLongest = 20;                         // ticks; a liar must not stretch a cooldown
+  static constexpr std::uint64_t kPatience = 20;                        // ticks that others count as active
 
   struct Slot {
     std::uint64_t proposed;  // the tick
@@ -63,7 +63,7 @@ class Recess {
   };
   std::map<SequenceNumber, Slot> open_;  // not executed yet
   std::uint64_t last_executed_ = 0, end_ = 0;
-  std::uint64_t work_ = 0;  // work that has not earned a recess yet; less than one tick's worth
+  std::uint64_t work_ = 0;  // work that has not earned a cooldown yet; less than one tick's worth
   std::optional<std::uint64_t> others_asked_;
 };
 

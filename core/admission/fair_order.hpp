@@ -35,7 +35,7 @@ class FairOrder {
     if (account == accounts_.end() || !account->second.waits) return;
     account->second.waits = false;
     step_out(key, account->second);
-    if (line_.empty()) now_ = most_used_;  // cancels all debts
+    if (line_.empty()) now_ = max_used_;  // cancels all debts
   }
 
   // Returns the key that goes next, or nothing if no key waits.
@@ -51,7 +51,7 @@ class FairOrder {
     Account& account = accounts_[key];
     if (account.waits) step_out(key, account);
     account.used = std::max(account.used, now_) + cost;
-    most_used_ = std::max(most_used_, account.used);
+    max_used_ = std::max(max_used_, account.used);
     if (account.waits) line_up(key, account);
   }
 
@@ -79,7 +79,7 @@ class FairOrder {
   std::map<Key, Account> accounts_;  // an account stays when its key leaves, because most keys return
   std::vector<Place> line_;          // the waiting keys; the last one goes next
   std::uint64_t now_ = 0;            // the usage of the key served last, before that turn
-  std::uint64_t most_used_ = 0;      // of all accounts
+  std::uint64_t max_used_ = 0;       // of all accounts
 };
 
 }  // namespace breakwater

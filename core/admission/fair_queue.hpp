@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/assert.hpp"
 #include "core/admission/fair_order.hpp"
+#include "core/assert.hpp"
 
 namespace breakwater {
 
@@ -89,11 +89,11 @@ class FairQueue {
     const auto share = [&](const Line& line) {
       return std::max(line.bytes * room_.items, line.items.size() * room_.bytes);
     };
-    auto most = lines_.begin();
+    auto limit = lines_.begin();
     for (auto line = lines_.begin(); line != lines_.end(); ++line) {
-      if (share(line->second) > share(most->second)) most = line;
+      if (share(line->second) > share(limit->second)) limit = line;
     }
-    return most;
+    return limit;
   }
 
   Entry drop_last_of(typename Lines::iterator line) {

@@ -12,33 +12,33 @@ constexpr std::uint64_t kShortestSilence = 100'000'000, kLongestSilence = 5'000'
 std::uint64_t highest_cost_of(std::size_t bytes) { return 500'000 + 1500 * bytes; }
 }  // namespace
 
-void Waste::add(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
-  if (!payer.is_replica) drain_clients(now);
-  const std::uint64_t drained = payer.is_replica ? now : drained_of_clients_;
-  const std::uint64_t sharing = payer.is_replica ? 1 : sharing_;
-  Bucket& bucket = buckets_[payer];
+void PenaltyMeter::add(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now) {
+  if (!principal.is_replica) drain_clients(now);
+  const std::uint64_t drained = principal.is_replica ? now : drained_of_clients_;
+  const std::uint64_t sharing = principal.is_replica ? 1 : sharing_;
+  Bucket& bucket = buckets_[principal];
   const bool was_silenced =
-      !payer.is_replica && bucket.silent_until > 0 && now < bucket.silent_until + kSmallBurstLasts;
-  const std::uint64_t least = was_silenced ? kFullBucket - kSmallWasteBurst * kWasteShare : 0;
-  const std::uint64_t before = std::max(bucket.empty_at, drained + least) - drained;
+      !principal.is_replica && bucket.silent_until > 0 && now < bucket.silent_until + kSmallBurstLasts;
+  const std::uint64_t minimum = was_silenced ? kFullBucket - kSmallWasteBurst * kWasteShare : 0;
+  const std::uint64_t before = std::max(bucket.empty_at, drained + minimum) - drained;
   const std::uint64_t level =
       std::min(before + std::min(cost, highest_cost_of(bytes)) * kWasteShare, kFullBucket + kLongestSilence / sharing);
   bucket.empty_at = drained + level;
   if (level > kFullBucket) bucket.silent_until = now + std::max((level - kFullBucket) * sharing, kShortestSilence);
 }
 
-void Waste::forgive(const Payer& payer, std::uint64_t cost) {
-  const auto bucket = buckets_.find(payer);
+void PenaltyMeter::forgive(const Principal& principal, std::uint64_t cost) {
+  const auto bucket = buckets_.find(principal);
   if (bucket != buckets_.end()) bucket->second.empty_at -= std::min(bucket->second.empty_at, cost * kWasteShare);
 }
 
-bool Waste::is_silenced(const Payer& payer, std::uint64_t now) const {
-  const auto bucket = buckets_.find(payer);
+bool PenaltyMeter::is_silenced(const Principal& principal, std::uint64_t now) const {
+  const auto bucket = buckets_.find(principal);
   return bucket != buckets_.end() && now < bucket->second.silent_until;
 }
 
 // All clients have one share between them. It drains the buckets that are not empty, each at the same rate.
-void Waste::drain_clients(std::uint64_t now) {
+void PenaltyMeter::drain_clients(std::uint64_t now) {
   if (now > drained_at_) drained_of_clients_ += (now - drained_at_) / sharing_;
   drained_at_ = std::max(drained_at_, now);
   if (now < count_again_at_) return;

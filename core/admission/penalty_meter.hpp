@@ -8,13 +8,13 @@
 namespace breakwater {
 
 // Each sender has a leaky bucket. While it overflows, the replica ignores that sender. This proves no fault: a correct
-// sender repeats what was lost. Times are nanoseconds. Bounded by the number of payers. One thread.
-class Waste {
+// sender repeats what was lost. Times are nanoseconds. Bounded by the number of principals. One thread.
+class PenaltyMeter {
  public:
   // `cost` is the time that one input of `bytes` took.
-  void add(const Payer& payer, std::uint64_t cost, std::size_t bytes, std::uint64_t now);
-  void forgive(const Payer& payer, std::uint64_t cost);
-  bool is_silenced(const Payer& payer, std::uint64_t now) const;
+  void add(const Principal& principal, std::uint64_t cost, std::size_t bytes, std::uint64_t now);
+  void forgive(const Principal& principal, std::uint64_t cost);
+  bool is_silenced(const Principal& principal, std::uint64_t now) const;
 
  private:
   struct Bucket {
@@ -23,7 +23,7 @@ class Waste {
   };
   void drain_clients(std::uint64_t now);
 
-  std::map<Payer, Bucket> buckets_;
+  std::map<Principal, Bucket> buckets_;
   std::uint64_t drained_of_clients_ = 0, drained_at_ = 0;  // a clock that runs `sharing_` times slower
   std::uint64_t sharing_ = 1, count_again_at_ = 0;
 };

@@ -47,26 +47,26 @@ bool RequestQueue::has_place_for(const RequestHead& request) const {
 std::optional<RequestQueue::Key> RequestQueue::loser_to(const RequestHead& request, bool gets_in) const {
   const bool large = is_large(request);
   const auto own = per_client_.find(request.client);
-  auto most = own;
+  auto limit = own;
   bool loses_large = large;
   if (!is_window_full(request)) {
-    most = per_client_.end();
+    limit = per_client_.end();
     std::uint64_t held = 0;
     for (auto client = per_client_.begin(); client != per_client_.end(); ++client) {
       const std::uint64_t holds = client->second.work() + (client == own ? request.work : 0);
       const bool has_any = !client->second.usual.to_propose.empty() || !client->second.large.to_propose.empty();
       if (!has_any || holds <= held) continue;
       held = holds;
-      most = client;
+      limit = client;
     }
-    if (most == per_client_.end()) return std::nullopt;
-    loses_large = !most->second.large.to_propose.empty();
+    if (limit == per_client_.end()) return std::nullopt;
+    loses_large = !limit->second.large.to_propose.empty();
   }
-  const std::set<RequestNumber>& candidates = most->second.of(loses_large).to_propose;
+  const std::set<RequestNumber>& candidates = limit->second.of(loses_large).to_propose;
   if (candidates.empty()) return std::nullopt;
   const bool is_last = large == loses_large ? request.number > *candidates.rbegin() : large;
-  if (most == own && is_last && !gets_in) return std::nullopt;
-  return Key{most->first, *candidates.rbegin()};
+  if (limit == own && is_last && !gets_in) return std::nullopt;
+  return Key{limit->first, *candidates.rbegin()};
 }
 
 std::optional<RejectReason> RequestQueue::refusal(const RequestHead& request) const {
@@ -176,7 +176,7 @@ void RequestQueue::set_told(const Key& key, bool told) {
 
 void RequestQueue::line_up_relays(ClientId client, bool large) {
   const OfKind& held = per_client_.at(client).of(large);
-  const bool may_tell = held.told < std::max<std::size_t>(1, kMostTold / per_client_.size());
+  const bool may_tell = held.told < std::max<std::size_t>(1, kMaxTold / per_client_.size());
   if (may_tell && !held.to_relay.empty()) relays_of(large).enter(client);
   else relays_of(large).leave(client);
 }
@@ -235,13 +235,13 @@ std::vector<ClientId> RequestQueue::waiting_since(std::uint64_t tick, bool with_
 }
 
 // A correct primary takes a client's lower numbers first. A lying primary can take so few at a time that the last
-// request waits for ever. So the client's turns excuse a delay for only kMostTimeouts. A window of large requests takes
+// request waits for ever. So the client's turns excuse a delay for only kMaxTimeouts. A window of large requests takes
 // a minute or two to serve. For those, the client's own turns excuse a delay without limit, and the turns of other
-// clients excuse it for kMostTimeouts.
+// clients excuse it for kMaxTimeouts.
 bool RequestQueue::has_turns(const Waiting& request, std::uint64_t now_ticks, std::uint64_t timeout_ticks) const {
-  constexpr std::uint64_t kMostTimeouts = 8;
+  constexpr std::uint64_t kMaxTimeouts = 8;
   const bool large = stands_with_large(*request.request);
-  const bool is_old = now_ticks - *request.armed >= kMostTimeouts * timeout_ticks;
+  const bool is_old = now_ticks - *request.armed >= kMaxTimeouts * timeout_ticks;
   const auto is_recent = [&](std::optional<std::uint64_t> turn) { return turn && now_ticks - *turn < timeout_ticks; };
   const bool has_own = is_recent(request.small_turn) || is_recent(request.large_turn);
   return large ? has_own || (!is_old && is_recent(large_served_)) : has_own && !is_old;
@@ -315,7 +315,7 @@ std::uint64_t RequestQueue::took(const Execution& execution) {
   std::uint64_t in_all = 0;
   for (const auto& [client, work] : extra_work) {
     took(client, work);
-    if (work >= kLong) in_all += work;  // the other clients are in the line that the recess serves
+    if (work >= kLong) in_all += work;  // the other clients are in the line that the cooldown serves
   }
   return in_all;
 }
@@ -355,10 +355,10 @@ std::size_t RequestQueue::held_back(std::size_t batch) const {
 
 std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
   forget_who_had_more();
-  constexpr std::size_t kSmallRequest = kLeastRequestWork + 512;
+  constexpr std::size_t kSmallRequest = kMinRequestWork + 512;
   const bool is_short = limits.first_for_few > 0;
   const bool is_others_turn = limits.requests == 1 && large_had_last_turn_ && order_.waiting() > 0;
-  const bool takes_large = !limits.is_recess && large_.waiting() > 0 && !is_others_turn;
+  const bool takes_large = !limits.is_cooldown && large_.waiting() > 0 && !is_others_turn;
   large_had_last_turn_ = takes_large;
   std::vector<RequestPtr> batch;
   // Takes the next request of `line` if it fits. Returns its work, or nothing.
@@ -395,7 +395,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
     if (is_first || !is_of_few) room -= static_cast<std::int64_t>(*work);
     const ClientId client = batch.back()->client;
     if (!limits.holds_back || !is_greedy(per_client_.at(client))) continue;
-    if (++of_greedy[client] >= equal_part_of(limits.requests) && batch.size() >= kLeastFullBatch) order_.leave(client);
+    if (++of_greedy[client] >= equal_part_of(limits.requests) && batch.size() >= kMinFullBatch) order_.leave(client);
   }
   for (const auto& [client, taken] : of_greedy) change(client, [](OfClient&) {});  // back into its line
   while (takes_large && large_.waiting() > 0 && batch.size() < limits.requests && take(large_, large_bytes)) {
@@ -406,8 +406,8 @@ std::vector<RequestPtr> RequestQueue::take_batch(const BatchLimits& limits) {
 bool RequestQueue::has_from_several(std::size_t enough) const {
   std::size_t counted = 0;
   for (const auto& [client, held] : per_client_) {
-    const std::size_t most = (2 * enough + per_client_.size() - 1) / per_client_.size();
-    counted += std::min(held.usual.to_propose.size() + held.large.to_propose.size(), most);
+    const std::size_t limit = (2 * enough + per_client_.size() - 1) / per_client_.size();
+    counted += std::min(held.usual.to_propose.size() + held.large.to_propose.size(), limit);
     if (counted >= enough) return true;
   }
   return false;

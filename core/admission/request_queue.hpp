@@ -6,8 +6,8 @@
 #include <set>
 #include <vector>
 
-#include "core/engine.hpp"
 #include "core/admission/fair_order.hpp"
+#include "core/engine.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
 #include "core/sessions.hpp"
@@ -15,7 +15,7 @@
 namespace breakwater {
 
 // Backups blame a primary that leaves a waiting request out of a smaller batch (pbft/liveness/fairness_monitor.hpp).
-inline constexpr std::size_t kLeastFullBatch = 24;
+inline constexpr std::size_t kMinFullBatch = 24;
 inline constexpr std::size_t kMaxWaitingRequests = 4096;  // in total: sixteen full windows, a few seconds of work
 // In units of work_of(): the total limit, and the limit for one client's large requests. No client needs a full window
 // of large requests.
@@ -43,7 +43,7 @@ class RequestQueue {
   // Amounts of waiting work. A client with at most kFew is small ("has few"): it waits for answers before it sends
   // more. The other clients may delay it once they have kMany together. A client that had more than kFew does not count
   // as small for the next few batches: its whole window may be answered at once and then refill one request at a time.
-  static constexpr std::uint64_t kFew = 20 * kLeastRequestWork, kMany = 64 * kLeastRequestWork;
+  static constexpr std::uint64_t kFew = 20 * kMinRequestWork, kMany = 64 * kMinRequestWork;
 
   // Returns why `request` is not admitted, or nothing.
   std::optional<RejectReason> refusal(const RequestHead& request) const;
@@ -81,13 +81,13 @@ class RequestQueue {
   bool is_late(std::uint64_t now_ticks, std::uint64_t timeout_ticks) const;
 
   // Whether the request is large: its bytes alone take the time of a slot. Large requests wait in their own line.
-  static bool is_large(const RequestHead& request) { return request.work > kLeastRequestWork + kLargeRequest; }
+  static bool is_large(const RequestHead& request) { return request.work > kMinRequestWork + kLargeRequest; }
 
   struct BatchLimits {
     std::size_t requests;
     std::size_t bytes;              // for large and small requests separately; one of each kind always fits
     std::size_t first_for_few = 0;  // places for small clients; using one does not cost a normal turn
-    bool is_recess = false;         // take nothing from the line for large requests
+    bool is_cooldown = false;       // take nothing from the line for large requests
     bool holds_back = false;        // a greedy client gets only its equal part of `requests`
   };
   // Returns a primary's next batch of requests not yet proposed in this view, and marks them as proposed. Large
@@ -168,8 +168,8 @@ class RequestQueue {
 
   static constexpr std::size_t kLargeRequest = 8 * 1024;
   // Limits the small requests of all clients that are relayed and not yet proposed. Each client may always have one.
-  static constexpr std::size_t kMostTold = 256;
-  static constexpr std::uint64_t kLong = 8 * kLeastRequestWork;  // extra work in one slot: 1,600 suites listed
+  static constexpr std::size_t kMaxTold = 256;
+  static constexpr std::uint64_t kLong = 8 * kMinRequestWork;  // extra work in one slot: 1,600 suites listed
 
   bool has_few(ClientId client, std::uint64_t work) const;
   void forget_who_had_more();

@@ -8,29 +8,29 @@ namespace {
 bool charges_for_work() { return !mutant(Mutant::work_is_free); }
 }  // namespace
 
-void FairOrder<Payer>::enter(const Payer& payer) {
-  if (!payer.is_replica) clients_.enter(payer.id);
-  sides_.enter(side_of(payer));
+void FairOrder<Principal>::enter(const Principal& principal) {
+  if (!principal.is_replica) clients_.enter(principal.id);
+  sides_.enter(side_of(principal));
 }
 
-void FairOrder<Payer>::leave(const Payer& payer) {
-  if (!payer.is_replica) clients_.leave(payer.id);
-  if (payer.is_replica || clients_.waiting() == 0) sides_.leave(side_of(payer));
+void FairOrder<Principal>::leave(const Principal& principal) {
+  if (!principal.is_replica) clients_.leave(principal.id);
+  if (principal.is_replica || clients_.waiting() == 0) sides_.leave(side_of(principal));
 }
 
-std::optional<Payer> FairOrder<Payer>::next() {
+std::optional<Principal> FairOrder<Principal>::next() {
   const std::optional<Side> side = sides_.next();
   if (!side) return std::nullopt;
-  return *side == kClients ? Payer{false, *clients_.next()} : Payer{true, **side};
+  return *side == kClients ? Principal{false, *clients_.next()} : Principal{true, **side};
 }
 
-void FairOrder<Payer>::charge(const Payer& payer, std::uint64_t cost) {
+void FairOrder<Principal>::charge(const Principal& principal, std::uint64_t cost) {
   if (!charges_for_work()) return;
-  if (!payer.is_replica) clients_.charge(payer.id, cost);
-  sides_.charge(side_of(payer), cost);
+  if (!principal.is_replica) clients_.charge(principal.id, cost);
+  sides_.charge(side_of(principal), cost);
 }
 
-std::size_t FairOrder<Payer>::waiting() const {
+std::size_t FairOrder<Principal>::waiting() const {
   return clients_.waiting() == 0 ? sides_.waiting() : sides_.waiting() - 1 + clients_.waiting();
 }
 

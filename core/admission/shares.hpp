@@ -1,4 +1,5 @@
-// Who pays for work, and what share of a replica each payer may use. All these limits are here, each with its reason.
+// Who pays for work, and what share of a replica each principal may use. All these limits are here, each with its
+// reason.
 #pragma once
 
 #include <compare>
@@ -11,13 +12,13 @@
 namespace breakwater {
 
 // A peer or a client that makes this replica work.
-struct Payer {
+struct Principal {
   bool is_replica;
   std::uint32_t id;
 
-  static Payer of(ReplicaId replica) { return {true, replica.value}; }
-  static Payer of(ClientId client) { return {false, client.value}; }
-  auto operator<=>(const Payer&) const = default;
+  static Principal of(ReplicaId replica) { return {true, replica.value}; }
+  static Principal of(ClientId client) { return {false, client.value}; }
+  auto operator<=>(const Principal&) const = default;
 };
 
 // --- what arrived and waits for the processor (core/admission/admission_queue.hpp)
@@ -33,20 +34,21 @@ inline constexpr std::size_t kMaxWaitingBytesOfClient = std::size_t{4} << 20;
 inline constexpr std::size_t kMaxWaitingBytesOfPeer = std::size_t{24} << 20;
 
 // All clients together weigh as much as one peer. While a peer floods, honest clients keep at least half of the
-// processor. While clients flood, votes keep as much. A payer that needs less than its share leaves the rest to others.
+// processor. While clients flood, votes keep as much. A principal that needs less than its share leaves the rest to
+// others.
 template <>
-class FairOrder<Payer> {
+class FairOrder<Principal> {
  public:
-  void enter(const Payer& payer);
-  void leave(const Payer& payer);
-  std::optional<Payer> next();
-  void charge(const Payer& payer, std::uint64_t cost);
+  void enter(const Principal& principal);
+  void leave(const Principal& principal);
+  std::optional<Principal> next();
+  void charge(const Principal& principal, std::uint64_t cost);
   std::size_t waiting() const;
 
  private:
   using Side = std::optional<std::uint32_t>;  // one peer, or all clients
   static constexpr Side kClients = std::nullopt;
-  static Side side_of(const Payer& payer) { return payer.is_replica ? Side(payer.id) : kClients; }
+  static Side side_of(const Principal& principal) { return principal.is_replica ? Side(principal.id) : kClients; }
 
   FairOrder<Side> sides_;
   FairOrder<std::uint32_t> clients_;
@@ -93,7 +95,7 @@ inline constexpr std::size_t kLowestRelays = 16;
 // --- answers that nobody asked this replica for (app/node/client_routes.hpp)
 
 // A longer answer goes to one connection only. Otherwise a client could multiply its cost by opening connections.
-inline constexpr std::size_t kMostCopiedBytes = 4 * 1024;
+inline constexpr std::size_t kMaxCopiedBytes = 4 * 1024;
 
 // --- answers that clients ask for again (replica/repeated_requests.hpp)
 
@@ -149,7 +151,7 @@ inline constexpr int kPiecesAheadOfPeer = 128, kPiecesAheadOfClient = 8;
 inline constexpr std::uint64_t kReadOfClientPerS = std::uint64_t{32} << 20;
 inline constexpr std::uint64_t kReadOfClientsPerS = std::uint64_t{64} << 20;
 // A read of fewer bytes counts as this many: its system calls cost as much.
-inline constexpr std::size_t kLeastReadBytes = 2048;
+inline constexpr std::size_t kMinReadBytes = 2048;
 // A network delivers a message in full packets, apart from its two ends. More short reads than that count as waste.
 inline constexpr std::size_t kShortReadBytes = 512, kShortReadsPerMessage = 4;
 // The burst that all clients together may send above that rate. A single client gets half of it, which is a window of
@@ -164,18 +166,18 @@ inline constexpr std::uint64_t kWastedPerS = 2048, kWastedAhead = 4096;
 
 // Everybody has the guests' key. If guests shared a limit, one stranger could use it up for all, and late members and
 // clients would never learn the chain. So each connection has small limits of its own.
-inline constexpr std::size_t kMostGuestMessageBytes = 2048;  // the questions that a guest queues while it connects
+inline constexpr std::size_t kMaxGuestMessageBytes = 2048;  // the questions that a guest queues while it connects
 inline constexpr std::size_t kMaxUnreadByGuest = std::size_t{64} << 10;  // one answer
 // A guest asks four times a second. What comes sooner than this is dropped, and too much of that ends the connection.
-inline constexpr int kBetweenGuestMessagesMs = 100, kMostEarlyGuestMessages = 20;
+inline constexpr int kBetweenGuestMessagesMs = 100, kMaxEarlyGuestMessages = 20;
 // One address may hold only half of the guests' connections, so it cannot push the others out.
-inline constexpr std::size_t kMostGuestsOfAddress = 128;
+inline constexpr std::size_t kMaxGuestsOfAddress = 128;
 
 // --- what a client reads (net/transport/reply_rate_limiter.hpp)
 
 // How many bytes one replica may send ahead of the others, to all clients of a process together and at least to each.
 // A liar then gets six megabytes a second, and at most 10 ns of decoding for each byte.
-inline constexpr std::uint64_t kAnswersAhead = std::uint64_t{8} << 20, kLeastAnswersAhead = std::uint64_t{32} << 10;
+inline constexpr std::uint64_t kAnswersAhead = std::uint64_t{8} << 20, kMinAnswersAhead = std::uint64_t{32} << 10;
 // A frame counts as this many bytes more: a short one with hundreds of ids or results takes 25 µs to decode.
 inline constexpr std::size_t kAnswerFrameBytes = 2048;
 
@@ -198,7 +200,7 @@ inline constexpr int kHandshakeStepsPerS = 2000;
 // in this many of the replica's time.
 inline constexpr int kHandshakeShare = 16;
 // A handshake arrives in about six reads. One that is sent byte by byte would cost a thousand.
-inline constexpr int kMostReadsOfHandshake = 16;
+inline constexpr int kMaxReadsOfHandshake = 16;
 // All clients of one process together make about this many connections a second to a replica that keeps hanging up.
 inline constexpr int kReconnectsPerS = 100;
 // The same just after a new configuration began, when a replica may be about to switch: 64 desks each try every 16 ms.

@@ -1,9 +1,9 @@
 // A replica that orders honestly but sends a wrong state during state transfer (hazard 17), and wrong slots to
 // learners.
+#include "core/transfer_messages.hpp"
+#include "crypto/batch.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 #include "replica/reconfig/messages.hpp"
-#include "crypto/batch.hpp"
-#include "core/transfer_messages.hpp"
 
 namespace breakwater::adversary {
 
@@ -11,9 +11,9 @@ namespace {
 
 // Tells the truth about inner nodes, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
 // forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
-class BadDonorOutlet final : public Outlet {
+class BadDonorSender final : public MessageSender {
  public:
-  BadDonorOutlet(Outlet& honest, SequenceNumber from) : honest_(honest), from_(from) {}
+  BadDonorSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
   void reply(const Reply& reply) override { honest_.reply(reply); }
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (const auto* followed = chain_body<Followed>(*message); followed != nullptr && followed->executed >= from_) {
@@ -65,7 +65,7 @@ class BadDonorOutlet final : public Outlet {
     }
   }
 
-  Outlet& honest_;
+  MessageSender& honest_;
   const SequenceNumber from_;
   std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
   std::uint64_t lies_ = 0, forged_slots_ = 0;
@@ -73,8 +73,8 @@ class BadDonorOutlet final : public Outlet {
 
 }  // namespace
 
-std::unique_ptr<Outlet> make_bad_donor_outlet(Outlet& honest, const Strategy& strategy) {
-  return std::make_unique<BadDonorOutlet>(honest, strategy.from);
+std::unique_ptr<MessageSender> make_bad_donor_sender(MessageSender& honest, const Strategy& strategy) {
+  return std::make_unique<BadDonorSender>(honest, strategy.from);
 }
 
 }  // namespace breakwater::adversary

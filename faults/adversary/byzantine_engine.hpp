@@ -2,15 +2,15 @@
 // messages that the correct engine sends.
 #pragma once
 
-#include "faults/adversary/strategies.hpp"
 #include "core/quorum.hpp"
+#include "faults/adversary/strategies.hpp"
 
 namespace breakwater::adversary {
 
 // Persists and executes exactly what the correct engine does. One thread.
-class LyingEngine : public Engine {
+class ByzantineEngine : public Engine {
  public:
-  LyingEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
+  ByzantineEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
       : correct_(std::move(correct)), from_(strategy.from), self_(self), quorums_(quorums) {}
 
   std::optional<RejectReason> admit(const Message& message) const override { return correct_->admit(message); }
@@ -21,7 +21,7 @@ class LyingEngine : public Engine {
   bool notice(ClientId client, KeyVersion key, const Notice& notice) override {
     return correct_->notice(client, key, notice);
   }
-  void keep_pace(const Pace& pace) override { correct_->keep_pace(pace); }
+  void keep_pace(const Timing& pace) override { correct_->keep_pace(pace); }
   bool has_used_up(const Message& message) const override { return correct_->has_used_up(message); }
   bool pays_debt(const Request& request) override { return correct_->pays_debt(request); }
   void step(Verified<MessagePtr> message) override {

@@ -1,22 +1,22 @@
 // A replica that orders honestly but asks its peers for parts of the state that do not exist. The peers then search for
 // these parts instead of serving replicas that need the state (protocol-rules, row 47). This works with both engines,
 // because state requests are not signed.
+#include "core/transfer_messages.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/raft/adversary.hpp"
 #include "replica/leaf_keys.hpp"
-#include "core/transfer_messages.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class FalseRequester final : public LyingEngine {
+class FalseRequester final : public ByzantineEngine {
  public:
-  using LyingEngine::LyingEngine;
+  using ByzantineEngine::ByzantineEngine;
 
   void tick(AgreedTime wall_clock) override {
     due_ = kPerTick;
-    LyingEngine::tick(wall_clock);
+    ByzantineEngine::tick(wall_clock);
   }
 
  protected:

@@ -7,9 +7,9 @@ namespace {
 
 // Falsifies the slot, the status, the outcome or the content, in turn. The view is always wrong. The proof is left
 // unchanged, so it no longer matches.
-class LyingOutlet final : public Outlet {
+class LyingSender final : public MessageSender {
  public:
-  LyingOutlet(Outlet& honest, SequenceNumber from) : honest_(honest), from_(from) {}
+  LyingSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override { honest_.send(to, message); }
   void reply(const Reply& reply) override {
     if (reply.sequence < from_) return honest_.reply(reply);
@@ -33,15 +33,15 @@ class LyingOutlet final : public Outlet {
     }
   }
 
-  Outlet& honest_;
+  MessageSender& honest_;
   SequenceNumber from_;
   std::uint64_t lies_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<Outlet> make_lying_outlet(Outlet& honest, const Strategy& strategy) {
-  return std::make_unique<LyingOutlet>(honest, strategy.from);
+std::unique_ptr<MessageSender> make_lying_sender(MessageSender& honest, const Strategy& strategy) {
+  return std::make_unique<LyingSender>(honest, strategy.from);
 }
 
 }  // namespace breakwater::adversary

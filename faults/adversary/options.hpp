@@ -28,8 +28,8 @@ inline std::uint64_t delay_ticks_of(const Strategy& strategy) {
 // that a simulated group can handle it.
 inline std::uint64_t kb_per_s_of(const Strategy& strategy) {
   constexpr std::uint64_t kDefaultKbPerS = 400;
-  constexpr std::uint64_t kMostKbPerS = 1'000'000;
-  return std::min(strategy.own_option.value_or(kDefaultKbPerS), kMostKbPerS);
+  constexpr std::uint64_t kMaxKbPerS = 1'000'000;
+  return std::min(strategy.own_option.value_or(kDefaultKbPerS), kMaxKbPerS);
 }
 
 // The pause between two view-changes of `stuffed-view-changes`, at least one tick.

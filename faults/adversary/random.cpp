@@ -1,8 +1,8 @@
 // A replica that picks some of its messages at random. It drops them, repeats them, sends them to only some peers, or
 // changes them (faults/adversary/message_mutator.hpp).
+#include "faults/adversary/options.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/pbft/mutator.hpp"
-#include "faults/adversary/options.hpp"
 #include "faults/adversary/raft/adversary.hpp"
 #include "faults/adversary/raft/mutator.hpp"
 
@@ -12,11 +12,11 @@ namespace {
 
 constexpr std::uint32_t kSharePercent = 30;
 
-class RandomLiar final : public LyingEngine {
+class RandomLiar final : public ByzantineEngine {
  public:
   RandomLiar(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums,
              std::unique_ptr<MessageMutator> mutator)
-      : LyingEngine(std::move(correct), strategy, self, quorums), mutator_(std::move(mutator)) {}
+      : ByzantineEngine(std::move(correct), strategy, self, quorums), mutator_(std::move(mutator)) {}
 
  protected:
   void see(const MessagePtr& message) override { mutator_->see(*message); }
@@ -50,9 +50,10 @@ class RandomLiar final : public LyingEngine {
 };
 
 // Handles archived slots, which are sent without passing through the engine.
-class RandomOutlet final : public Outlet {
+class RandomSender final : public MessageSender {
  public:
-  RandomOutlet(Outlet& honest, SequenceNumber from, std::uint64_t seed) : honest_(honest), from_(from), random_(seed) {}
+  RandomSender(MessageSender& honest, SequenceNumber from, std::uint64_t seed)
+      : honest_(honest), from_(from), random_(seed) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (const auto* decided = dynamic_cast<const pbft::DecidedSlot*>(message.get())) {
       return honest_.send(to, lies_at(decided->sequence()) ? mutated_slot(*decided, random_) : message);
@@ -68,7 +69,7 @@ class RandomOutlet final : public Outlet {
  private:
   bool lies_at(SequenceNumber n) { return n >= from_ && random_.percent(kSharePercent); }
 
-  Outlet& honest_;
+  MessageSender& honest_;
   SequenceNumber from_;
   Random random_;
 };
@@ -85,8 +86,8 @@ std::unique_ptr<Engine> make_raft_random(std::unique_ptr<Engine> correct, const 
   return std::make_unique<RandomLiar>(std::move(correct), strategy, config.self, config.quorums,
                                       std::make_unique<RaftMutator>(config.self, seed_of(strategy)));
 }
-std::unique_ptr<Outlet> make_random_outlet(Outlet& honest, const Strategy& strategy) {
-  return std::make_unique<RandomOutlet>(honest, strategy.from, seed_of(strategy));
+std::unique_ptr<MessageSender> make_random_sender(MessageSender& honest, const Strategy& strategy) {
+  return std::make_unique<RandomSender>(honest, strategy.from, seed_of(strategy));
 }
 
 }  // namespace breakwater::adversary

@@ -6,9 +6,9 @@ namespace breakwater::adversary {
 
 namespace {
 
-class Replayer final : public LyingEngine {
+class Replayer final : public ByzantineEngine {
  public:
-  using LyingEngine::LyingEngine;
+  using ByzantineEngine::ByzantineEngine;
 
  protected:
   // Anyone may forward a signed statement. An unsigned message is accepted only from its author.

@@ -6,9 +6,9 @@ namespace breakwater::adversary {
 
 namespace {
 
-class Silent final : public LyingEngine {
+class Silent final : public ByzantineEngine {
  public:
-  using LyingEngine::LyingEngine;
+  using ByzantineEngine::ByzantineEngine;
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
@@ -16,9 +16,9 @@ class Silent final : public LyingEngine {
   }
 };
 
-class SilentOutlet final : public Outlet {
+class SilentSender final : public MessageSender {
  public:
-  SilentOutlet(Outlet& honest, SequenceNumber from) : honest_(honest), from_(from), silent_(from.value <= 1) {}
+  SilentSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from), silent_(from.value <= 1) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (!silent_) honest_.send(to, message);  // old slots, parts of the state
   }
@@ -30,7 +30,7 @@ class SilentOutlet final : public Outlet {
   void flush() override { honest_.flush(); }
 
  private:
-  Outlet& honest_;
+  MessageSender& honest_;
   SequenceNumber from_;
   bool silent_;
 };
@@ -45,8 +45,8 @@ std::unique_ptr<Engine> make_raft_silent(std::unique_ptr<Engine> correct, const 
                                          const raft::Config& config) {
   return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums);
 }
-std::unique_ptr<Outlet> make_silent_outlet(Outlet& honest, const Strategy& strategy) {
-  return std::make_unique<SilentOutlet>(honest, strategy.from);
+std::unique_ptr<MessageSender> make_silent_sender(MessageSender& honest, const Strategy& strategy) {
+  return std::make_unique<SilentSender>(honest, strategy.from);
 }
 
 }  // namespace breakwater::adversary

@@ -9,7 +9,7 @@ namespace breakwater::adversary {
 // Each strategy's file defines one of these functions.
 using EngineMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const pbft::Config&, Signer&);
 using RaftMaker = std::unique_ptr<Engine>(std::unique_ptr<Engine>, const Strategy&, const raft::Config&);
-using OutletMaker = std::unique_ptr<Outlet>(Outlet&, const Strategy&);
+using SenderMaker = std::unique_ptr<MessageSender>(MessageSender&, const Strategy&);
 EngineMaker make_equivocator, make_silent, make_forger, make_double_voter, make_corrupter, make_replayer, make_slow,
     make_censor, make_favourer, make_aloof, make_bad_checkpointer, make_bad_view_changer, make_bad_new_viewer,
     make_view_flooder, make_colluder, make_bad_voter, make_view_change_stuffer, make_far_behind, make_accuser,
@@ -17,7 +17,7 @@ EngineMaker make_equivocator, make_silent, make_forger, make_double_voter, make_
 RaftMaker make_raft_equivocator, make_raft_silent, make_raft_slow, make_raft_censor, make_raft_forger,
     make_raft_double_voter, make_raft_bad_candidate, make_raft_false_leader, make_raft_term_flooder, make_raft_replayer,
     make_raft_corrupter, make_raft_false_requester, make_raft_random;
-OutletMaker make_lying_outlet, make_silent_outlet, make_random_outlet, make_bad_donor_outlet;
+SenderMaker make_lying_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
 // Not a lie by itself: gets the replica elected, for lies that only a leader can tell.
 RaftMaker make_raft_campaigner;
 
@@ -34,16 +34,16 @@ constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit 
 // To add a strategy, write a file for it, name its function above, and add a row here.
 struct Entry {
   std::string_view name;
-  EngineMaker* pbft;    // null: the PBFT engine is honest
-  RaftMaker* raft;      // null: the Raft engine is honest
-  OutletMaker* outlet;  // for what no engine sends (answers to clients, archived slots, state); null: honest
+  EngineMaker* pbft;            // null: the PBFT engine is honest
+  RaftMaker* raft;              // null: the Raft engine is honest
+  SenderMaker* message_sender;  // for what no engine sends (answers to clients, archived slots, state); null: honest
   Option option = {};
   bool campaigns = true;              // in a Raft group, the liar must be the leader
   std::string_view not_in_raft = {};  // why the strategy cannot be used in a Raft group
 };
 constexpr Entry kStrategies[] = {
     {"equivocate", make_equivocator, make_raft_equivocator, nullptr},
-    {"silent", make_silent, make_raft_silent, make_silent_outlet},
+    {"silent", make_silent, make_raft_silent, make_silent_sender},
     {"slow", make_slow, make_raft_slow, nullptr, {"delay_ms", "MILLISECONDS"}},
     {"censor", make_censor, make_raft_censor, nullptr, {kClient, "desk-N"}},
     {"leave-out",
@@ -68,8 +68,8 @@ constexpr Entry kStrategies[] = {
     {"bad-new-view", make_bad_new_viewer, make_raft_false_leader, nullptr, {}, false},
     {"view-flood", make_view_flooder, make_raft_term_flooder, nullptr, {}, false},
     {"replay", make_replayer, make_raft_replayer, nullptr},
-    {"lie-to-clients", nullptr, nullptr, make_lying_outlet},
-    {"bad-transfer", nullptr, nullptr, make_bad_donor_outlet, {}, false},
+    {"lie-to-clients", nullptr, nullptr, make_lying_sender},
+    {"bad-transfer", nullptr, nullptr, make_bad_donor_sender, {}, false},
     {"corrupt", make_corrupter, make_raft_corrupter, nullptr},
     {"collude",
      make_colluder,
@@ -95,7 +95,7 @@ constexpr Entry kStrategies[] = {
      "its replicas report their progress only to the leader"},
     {"accuse", make_accuser, nullptr, nullptr, {}, false, "its replicas accuse nobody"},
     {"false-requests", make_false_requester, make_raft_false_requester, nullptr, {}, false},
-    {"random", make_random, make_raft_random, make_random_outlet, {"seed", "NUMBER"}},
+    {"random", make_random, make_raft_random, make_random_sender, {"seed", "NUMBER"}},
 };
 
 const Entry* find(std::string_view name) {
@@ -211,9 +211,9 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
   return entry->raft == nullptr ? std::move(correct) : entry->raft(std::move(correct), strategy, config);
 }
 
-std::unique_ptr<Outlet> decorate_outlet(Outlet& honest, const Strategy& strategy) {
+std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy) {
   const Entry* entry = find(strategy.name);
-  return entry == nullptr || entry->outlet == nullptr ? nullptr : entry->outlet(honest, strategy);
+  return entry == nullptr || entry->message_sender == nullptr ? nullptr : entry->message_sender(honest, strategy);
 }
 
 }  // namespace breakwater::adversary

@@ -9,11 +9,11 @@
 #include <string_view>
 #include <vector>
 
+#include "core/engine.hpp"
 #include "crypto/signer.hpp"
 #include "pbft/config.hpp"
 #include "raft/config.hpp"
 #include "replica/replica.hpp"
-#include "core/engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -44,8 +44,8 @@ std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy
 // The same for Raft, where nothing is signed. If only a leader can tell the lie, the liar first gets itself elected.
 std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config);
 
-// Returns an outlet that lies to clients or to replicas that fetch state, or null if the strategy has no such lies.
-// `honest` must outlive the outlet.
-std::unique_ptr<Outlet> decorate_outlet(Outlet& honest, const Strategy& strategy);
+// Returns a sender that lies to clients or to replicas that fetch state, or null if the strategy has no such lies.
+// `honest` must outlive the sender.
+std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy);
 
 }  // namespace breakwater::adversary

@@ -4,11 +4,11 @@
 #include <cmath>
 
 #include "crypto/memoization.hpp"
-#include "faults/sim/oracles/reconfig_oracles.hpp"
-#include "faults/sim/oracles/pbft_oracles.hpp"
-#include "faults/sim/plan/plan_changes.hpp"
 #include "faults/sim/oracles/audit_oracle.hpp"
+#include "faults/sim/oracles/pbft_oracles.hpp"
 #include "faults/sim/oracles/raft_oracles.hpp"
+#include "faults/sim/oracles/reconfig_oracles.hpp"
+#include "faults/sim/plan/plan_changes.hpp"
 
 namespace breakwater::sim {
 
@@ -27,20 +27,21 @@ class Run {
     if (prepare) prepare(world_);
     oracles_->expect(plan.options.service);
     world_.observe(*oracles_);
-    if (plan.border) stage_border(world_, *plan.border);
+    if (plan.reconfiguration) stage_reconfiguration(world_, *plan.reconfiguration);
   }
 
   Outcome outcome() {
     under_faults();
     if (!found_) after_faults();
     if (!found_ && is_audited()) {
-      found_ = ProofJudge(world_, plan_, oracles_->decided_twice()).run();
+      found_ = AuditOracle(world_, plan_, oracles_->decided_twice()).run();
     }
     Outcome out;
     out.violation = found_;
     out.faults = world_.faults();
     if (const std::size_t slots = oracles_->decided_twice().size(); slots > 0) out.faults["slot-decided-twice"] = slots;
-    if (const std::size_t borders = world_.history().borders().size(); borders > 0) out.faults["border"] = borders;
+    if (const std::size_t reconfigurations = world_.history().reconfigurations().size(); reconfigurations > 0)
+      out.faults["border"] = reconfigurations;
     out.commands = world_.calls();
     out.slots = oracles_->slots();
     out.simulated_ms = world_.now_ms();
@@ -51,7 +52,7 @@ class Run {
 
  private:
   std::unique_ptr<Oracles> make_oracles() {
-    if (plan_.options.may_change) return std::make_unique<ChainOracles>(world_);
+    if (plan_.options.may_change) return std::make_unique<ReconfigOracles>(world_);
     if (plan_.options.engine == Engines::raft) return std::make_unique<RaftOracles>();
     return std::make_unique<PbftOracles>(plan_.options.replicas, world_.config(0).cluster, world_.crypto(),
                                          [this](ReplicaId id) { return world_.is_byzantine(id.value); });
@@ -82,7 +83,7 @@ class Run {
   void judge_service() {
     if (world_.longest_wait_ms() <= kServedWithinMs) return;
     std::string detail = "a request waits for " + std::to_string(world_.longest_wait_ms()) + " ms\n" + standing();
-    for (const CostlyLiar::Finding& finding : world_.costly_liar()->findings()) {
+    for (const SearchAdversary::Finding& finding : world_.costly_liar()->findings()) {
       detail += "  " + finding.what + ": " + std::to_string(std::lround(finding.ns_per_byte)) + " ns a byte, " +
                 std::to_string(finding.said) + " times\n";
     }
@@ -118,7 +119,7 @@ class Run {
       return;
     }
     judge_liveness();
-    if (!found_ && plan_.options.may_change && !plan_.border) change_once_more();
+    if (!found_ && plan_.options.may_change && !plan_.reconfiguration) change_once_more();
     if (!found_) judge_stores();
   }
 
@@ -177,7 +178,7 @@ class Run {
   bool is_change_over() {
     for (std::uint32_t id = 0; id < plan_.options.hosts(); ++id) {
       if (!world_.is_up(id) || world_.is_byzantine(id)) continue;
-      const Duty duty = world_.succession(id).duty();
+      const Duty duty = world_.reconfigurator(id).duty();
       if (duty == Duty::votes && world_.replica(id).group().end()) return false;
       if (duty == Duty::leaves) return false;
     }
@@ -194,9 +195,9 @@ class Run {
       }
       const EngineStatus s = world_.status(id);
       if (plan_.options.may_change) {
-        const Succession& at = world_.succession(id);
+        const Reconfigurator& at = world_.reconfigurator(id);
         const Configuration& latest = at.chain().latest().configuration;
-        out += "in configuration " + std::to_string(at.era().configuration.number) + " of " +
+        out += "in configuration " + std::to_string(at.chain_entry().configuration.number) + " of " +
                std::to_string(latest.number) + " (" + latest.engine + ", " + std::to_string(latest.replicas.size()) +
                " members), ";
       }
@@ -209,7 +210,7 @@ class Run {
   }
 
   const Plan& plan_;
-  const Recall recall_;
+  const MemoizationScope recall_;
   Cluster world_;
   std::unique_ptr<Oracles> oracles_;
   std::optional<Violation> found_;

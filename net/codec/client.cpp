@@ -100,7 +100,7 @@ std::set<ReplicaId> get_replicas(const flatbuffers::Vector<std::uint32_t>* ids) 
 }
 
 bool texts_fit(const wire::client::StatusReport& in) {
-  return flatbuffers::GetStringView(in.events()).size() <= kMostEventBytes &&
+  return flatbuffers::GetStringView(in.events()).size() <= kMaxEventBytes &&
          in.engine()->size() <= kMaxShortTextBytes && in.role()->size() <= kMaxShortTextBytes &&
          in.byzantine()->size() <= kMaxLongTextBytes && in.waiting_for()->size() <= kMaxLongTextBytes &&
          flatbuffers::GetStringView(in.version()).size() <= kMaxShortTextBytes &&
@@ -250,7 +250,7 @@ Bytes encode_frame(const StatusReport& report) {
   flatbuffers::Offset<flatbuffers::Vector<std::uint32_t>> slowed_at;
   if (!report.slowed.empty()) slowed_at = put_replicas(builder, report.slowed);
   flatbuffers::Offset<flatbuffers::String> events;
-  if (!report.events.empty()) events = put_text(builder, report.events, kMostEventBytes);
+  if (!report.events.empty()) events = put_text(builder, report.events, kMaxEventBytes);
   std::vector<flatbuffers::Offset<wire::client::Counter>> counters;
   for (const auto& [name, value] : report.counters) {
     if (counters.size() == kMaxCounters) break;

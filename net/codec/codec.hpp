@@ -1,5 +1,5 @@
-// Converts between messages and FlatBuffers frames (net/codec/schema/). The verifier runs at this gate, before any field is
-// read. Pure functions; any thread.
+// Converts between messages and FlatBuffers frames (net/codec/schema/). The verifier runs at this gate, before any
+// field is read. Pure functions; any thread.
 #pragma once
 
 #include <expected>
@@ -10,14 +10,14 @@
 #include <variant>
 #include <vector>
 
-#include "replica/reconfig/messages.hpp"
+#include "core/reject_reason.hpp"
+#include "core/reply.hpp"
+#include "core/transfer_messages.hpp"
 #include "net/transport/transport.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"
-#include "core/reject_reason.hpp"
-#include "core/reply.hpp"
-#include "core/transfer_messages.hpp"
+#include "replica/reconfig/messages.hpp"
 
 namespace breakwater {
 
@@ -59,7 +59,7 @@ struct EventQuestion {
   std::uint64_t after = 0;  // the number of the last event that the asker has
   bool with_suites = false;
 };
-inline constexpr std::size_t kMostEventsInReport = 512, kMostEventBytes = 256 * 1024;
+inline constexpr std::size_t kMaxEventsInReport = 512, kMaxEventBytes = 256 * 1024;
 struct StatusQuery {
   bool with_state_digest = true;
   bool silence = false;  // from now on, answer only the requests that arrive on this connection

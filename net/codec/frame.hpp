@@ -8,9 +8,9 @@
 #include <expected>
 #include <functional>
 
-#include "crypto/statement.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
+#include "crypto/statement.hpp"
 
 namespace breakwater::wire {
 

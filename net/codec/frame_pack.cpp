@@ -53,9 +53,9 @@ std::uint32_t mark_of_pack(ByteView part) { return part.size() < kPackHeaderByte
 
 std::optional<std::vector<ByteView>> unpack_frames(ByteView part, std::uint32_t mark) {
   std::vector<ByteView> frames;
-  const std::size_t most_frames = part.size() > kMaxPackedBytes ? 1 : kMaxFramesPerPack;
+  const std::size_t max_frames = part.size() > kMaxPackedBytes ? 1 : kMaxFramesPerPack;
   while (!part.empty()) {
-    if (part.size() < kPackHeaderBytes || frames.size() == most_frames) return std::nullopt;
+    if (part.size() < kPackHeaderBytes || frames.size() == max_frames) return std::nullopt;
     const std::size_t size = read_u32(part);
     if (size == 0 || mark_of_pack(part) != mark) return std::nullopt;
     part = part.subspan(kPackHeaderBytes);

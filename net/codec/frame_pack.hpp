@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxFramesPerPack = 256;
 inline constexpr std::size_t kMaxPackedBytes = 256 * 1024;  // for a pack of more than one frame
 
 // The largest pack for a receiver whose frames have `frame_bytes` at most.
-constexpr std::size_t most_pack_bytes(std::int64_t frame_bytes) {
+constexpr std::size_t max_pack_bytes(std::int64_t frame_bytes) {
   return static_cast<std::size_t>(frame_bytes) + 2 * kPackHeaderBytes;
 }
 

@@ -7,7 +7,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kMostBytes = 128;
+constexpr std::size_t kMaxBytes = 128;
 
 template <class T>
 Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, flatbuffers::Offset<T> message) {
@@ -19,19 +19,19 @@ Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, fl
 }  // namespace
 
 Bytes encode_frame(const Echo& echo) {
-  flatbuffers::FlatBufferBuilder builder(kMostBytes);
+  flatbuffers::FlatBufferBuilder builder(kMaxBytes);
   return seal(builder, wire::hint::Message::Echo, wire::hint::CreateEcho(builder, echo.sent, echo.is_answer));
 }
 
 Bytes encode_frame(const Notice& notice) {
-  flatbuffers::FlatBufferBuilder builder(kMostBytes);
+  flatbuffers::FlatBufferBuilder builder(kMaxBytes);
   const wire::Digest32 print = wire::to_wire(notice.print);
   return seal(builder, wire::hint::Message::Notice, wire::hint::CreateNotice(builder, notice.number.value, &print));
 }
 
 std::optional<Hint> decode_hint_frame(ByteView frame) {
   constexpr std::size_t kWithIdentifier = 8;
-  if (frame.size() < kWithIdentifier || frame.size() > kMostBytes ||
+  if (frame.size() < kWithIdentifier || frame.size() > kMaxBytes ||
       !wire::hint::EnvelopeBufferHasIdentifier(frame.data()))
     return std::nullopt;
   const wire::AlignedFrame aligned(frame);

@@ -19,13 +19,13 @@ bool is_chain_frame(ByteView frame) {
 }
 
 std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame) {
-  constexpr std::size_t kMostFraming = 64;
+  constexpr std::size_t kMaxFraming = 64;
   if (frame.size() > wire::kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
   const wire::AlignedFrame aligned(frame);
   const auto in = wire::open_envelope<wire::chain::Envelope>(aligned, wire::chain::EnvelopeIdentifier(), 1);
   if (!in) return std::unexpected(in.error());
   const ByteView bytes = wire::view_of((*in)->body());
-  if (frame.size() > bytes.size() + kMostFraming) return std::unexpected(RejectReason::oversized);
+  if (frame.size() > bytes.size() + kMaxFraming) return std::unexpected(RejectReason::oversized);
   std::optional<ChainMessage::Body> body = decode_chain_body(bytes);
   if (!body) return std::unexpected(RejectReason::malformed);
   return std::move(*body);

@@ -1,8 +1,8 @@
 // State transfer frames. The verifier runs before any field is read, and sizes are checked before anything is copied.
+#include "core/assert.hpp"
 #include "net/codec/codec.hpp"
 #include "net/codec/frame.hpp"
 #include "net/codec/schema/transfer_generated.h"
-#include "core/assert.hpp"
 
 namespace breakwater {
 
@@ -135,8 +135,8 @@ Bytes encode_frame(const TransferMessage& message) {
 }
 
 bool is_transfer_frame(ByteView frame) {
-  constexpr std::size_t kLeast = sizeof(flatbuffers::uoffset_t) + flatbuffers::kFileIdentifierLength;
-  return frame.size() >= kLeast && wire::transfer::EnvelopeBufferHasIdentifier(frame.data());
+  constexpr std::size_t kMinimum = sizeof(flatbuffers::uoffset_t) + flatbuffers::kFileIdentifierLength;
+  return frame.size() >= kMinimum && wire::transfer::EnvelopeBufferHasIdentifier(frame.data());
 }
 
 Decoded decode_transfer_frame(ByteView frame) {

@@ -18,32 +18,33 @@ BoxKey::Nonce nonce_for(const CurvePublicKey& transient) {
 
 }  // namespace
 
-Bytes knock_bytes(const CurveKeyPair& client, const CurvePublicKey& server, const CurvePublicKey& transient) {
+Bytes admission_token_bytes(const CurveKeyPair& client, const CurvePublicKey& server, const CurvePublicKey& transient) {
   const std::optional<BoxKey> shared = BoxKey::between(server, client.secret_key);
   if (!shared) return {};
   return Writer().fixed(client.public_key).raw(shared->seal(nonce_for(transient), text_for(transient))).take();
 }
 
-Knock read_knock(ByteView bytes, const CurvePublicKey& transient) {
+AdmissionToken read_admission_token(ByteView bytes, const CurvePublicKey& transient) {
   Reader in(bytes);
   const CurvePublicKey client = CurvePublicKey::from(in.raw(CurvePublicKey::kSize)).value_or(CurvePublicKey{});
   const ByteView box = in.raw(BoxKey::kTagBytes + kHalf);
   return {client, transient, Bytes(box.begin(), box.end())};
 }
 
-bool KnockChecker::takes(const Knock& knock, const CurveSecretKey& server, Clock::time_point now) {
-  const auto [entry, is_new] = knockers_.try_emplace(knock.client);
-  auto& [shared, next_knock] = entry->second;
-  if (is_new) shared = BoxKey::between(knock.client, server);
-  if (!shared || now < next_knock) return false;
-  const std::optional<Bytes> text = shared->open(nonce_for(knock.transient), knock.box);
-  if (!text || !std::ranges::equal(*text, text_for(knock.transient))) return false;
-  next_knock = now + std::chrono::seconds(1);
+bool AdmissionTokenChecker::takes(const AdmissionToken& admission_token, const CurveSecretKey& server,
+                                  Clock::time_point now) {
+  const auto [entry, is_new] = knockers_.try_emplace(admission_token.client);
+  auto& [shared, next_admission_token] = entry->second;
+  if (is_new) shared = BoxKey::between(admission_token.client, server);
+  if (!shared || now < next_admission_token) return false;
+  const std::optional<Bytes> text = shared->open(nonce_for(admission_token.transient), admission_token.box);
+  if (!text || !std::ranges::equal(*text, text_for(admission_token.transient))) return false;
+  next_admission_token = now + std::chrono::seconds(1);
   return true;
 }
 
-void KnockChecker::has_come_in(const CurvePublicKey& client) {
-  if (const auto found = knockers_.find(client); found != knockers_.end()) found->second.next_knock = {};
+void AdmissionTokenChecker::has_come_in(const CurvePublicKey& client) {
+  if (const auto found = knockers_.find(client); found != knockers_.end()) found->second.next_admission_token = {};
 }
 
 }  // namespace breakwater

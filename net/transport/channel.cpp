@@ -14,11 +14,11 @@ using namespace std::string_view_literals;
 // 0xff | 8 bytes of no meaning | 0x7f | version u8 u8 | mechanism, 20 bytes | 32 bytes that libzmq leaves zero
 constexpr std::size_t kGreetingBytes = 64;
 constexpr std::string_view kGreeting = "\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE\0"sv;
-constexpr std::size_t kMostHandshakeBytes = 1024;  // buffered at one time; an honest peer needs less than 600
+constexpr std::size_t kMaxHandshakeBytes = 1024;  // buffered at one time; an honest peer needs less than 600
 
 // A frame: flags u8 | size u8, or u64 big-endian | body
 constexpr std::uint8_t kLong = 2, kCommand = 4;
-constexpr std::size_t kMostHeaderBytes = 9;
+constexpr std::size_t kMaxHeaderBytes = 9;
 // The body of a message: name | nonce u64 big-endian | box of: flags u8 (zero here), the message
 constexpr std::string_view kMessage = "\x07MESSAGE";
 constexpr std::size_t kMessageOverhead = kMessage.size() + 8 + BoxKey::kTagBytes + 1;
@@ -38,15 +38,15 @@ std::string_view message_prefix(bool of_server) { return of_server ? "CurveZMQME
 
 }  // namespace
 
-Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes, bool knocks) {
-  Channel channel(own, false, most_bytes);
+Channel Channel::of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes, bool knocks) {
+  Channel channel(own, false, max_bytes);
   channel.knocks_ = knocks;
   channel.peer_ = server;
   return channel;
 }
 
-Channel Channel::of_server(const CurveKeyPair& own, std::size_t most_bytes, const CurveKeyPair* guest) {
-  Channel channel(own, true, most_bytes);
+Channel Channel::of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* guest) {
+  Channel channel(own, true, max_bytes);
   channel.guest_ = guest;
   return channel;
 }
@@ -64,8 +64,8 @@ Bytes Channel::opening() {
 
 void Channel::arrived(ByteView bytes) {
   // A server's farewell may arrive in the same read as its READY.
-  const std::size_t most = state_ == State::ready ? kUsualRoom : kMostHandshakeBytes;
-  if (!is_open() && !waits_for_renewal() && input_.size() - consumed_ + bytes.size() > most) fail();
+  const std::size_t limit = state_ == State::ready ? kUsualRoom : kMaxHandshakeBytes;
+  if (!is_open() && !waits_for_renewal() && input_.size() - consumed_ + bytes.size() > limit) fail();
   if (is_broken()) return;
   input_.insert(input_.end(), bytes.begin(), bytes.end());
   if (state_ == State::greeting && !input_.empty()) read_greeting();
@@ -101,7 +101,7 @@ std::optional<ByteView> Channel::peek_frame() {
   // libzmq does not mark the commands of its handshake as commands.
   const int allowed = is_open() && is_server_ ? kLong : kLong | kCommand;
   const bool is_message = (is_open() || waits_for_renewal()) && (flags & kCommand) == 0;
-  if ((flags & ~allowed) != 0 || size > (is_message ? most_bytes_ + kMessageOverhead : kMostHandshakeBytes))
+  if ((flags & ~allowed) != 0 || size > (is_message ? max_bytes_ + kMessageOverhead : kMaxHandshakeBytes))
     return fail();
   if (size <= in.remaining()) return in.raw(size);
   make_room(size);
@@ -120,7 +120,7 @@ void Channel::make_room(std::size_t frame_bytes) {
   input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(consumed_));
   consumed_ = 0;
   if (input_.capacity() > frame_bytes + kUsualRoom) input_.shrink_to_fit();
-  if (frame_bytes > kMostHandshakeBytes) input_.reserve(frame_bytes + kUsualRoom);
+  if (frame_bytes > kMaxHandshakeBytes) input_.reserve(frame_bytes + kUsualRoom);
 }
 
 bool Channel::has_step() {
@@ -196,7 +196,7 @@ Bytes Channel::seal(ByteView message) {
   BW_ASSERT(is_open());
   constexpr std::array<std::uint8_t, BoxKey::kTagBytes + 1> kTagAndFlags{};
   Writer out;
-  out.reserve(kMostHeaderBytes + kMessageOverhead + message.size());
+  out.reserve(kMaxHeaderBytes + kMessageOverhead + message.size());
   write_header(0, kMessageOverhead + message.size(), out);
   const BoxKey::Nonce nonce = write_nonce(message_prefix(is_server_), out.raw(as_bytes(kMessage)));
   Bytes frame = out.raw(kTagAndFlags).raw(message).take();

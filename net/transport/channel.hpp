@@ -25,12 +25,12 @@ namespace breakwater {
 // the channel permanently. The channel learns a message's size before it buffers the message. No clock; one thread.
 class Channel {
  public:
-  // `own` and `guest` must outlive the channel. `most_bytes` limits the size of one incoming message. With `knocks`,
+  // `own` and `guest` must outlive the channel. `max_bytes` limits the size of one incoming message. With `knocks`,
   // the HELLO carries a knock (net/transport/admission_token.hpp).
-  static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t most_bytes,
+  static Channel of_client(const CurveKeyPair& own, const CurvePublicKey& server, std::size_t max_bytes,
                            bool knocks = false);
   // With `guest`, the server also answers a HELLO for that key, but then only to a client that has the same key.
-  static Channel of_server(const CurveKeyPair& own, std::size_t most_bytes, const CurveKeyPair* guest = nullptr);
+  static Channel of_server(const CurveKeyPair& own, std::size_t max_bytes, const CurveKeyPair* guest = nullptr);
 
   // Returns the bytes that this side sends first. Call it once.
   Bytes opening();
@@ -39,7 +39,7 @@ class Channel {
   // True when the peer's next handshake command has arrived. This check is cheap.
   bool has_step();
   // The knock in the HELLO that has arrived. Nothing has checked it yet. The caller guarantees has_step().
-  std::optional<Knock> knock();
+  std::optional<AdmissionToken> admission_token();
   // Processes that command, which costs up to three key exchanges. Returns the bytes to send; there are none after the
   // last command, or if the channel broke. A server sends its last answer only if it admits peer().
   Bytes step();
@@ -58,7 +58,7 @@ class Channel {
   void expect_renewal(const CurvePublicKey& server);
   bool waits_for_renewal() const { return state_ == State::offer || state_ == State::renew; }
 
-  void limit_messages(std::size_t most_bytes) { most_bytes_ = most_bytes; }
+  void limit_messages(std::size_t max_bytes) { max_bytes_ = max_bytes; }
   // Decrypts the next complete message into `room`, aligned to 8 bytes. Call it until it returns nothing.
   std::optional<ByteView> next_message(Bytes& room);
   // The caller guarantees that the channel is open, and sends sealed messages in this order.
@@ -70,8 +70,8 @@ class Channel {
   // What it waits for.
   enum class State : std::uint8_t { greeting, hello, welcome, initiate, offer, renew, ready, open, broken };
   static constexpr std::string_view kOffer = "\x05OFFER";
-  Channel(const CurveKeyPair& own, bool is_server, std::size_t most_bytes)
-      : own_(&own), is_server_(is_server), most_bytes_(most_bytes) {}
+  Channel(const CurveKeyPair& own, bool is_server, std::size_t max_bytes)
+      : own_(&own), is_server_(is_server), max_bytes_(max_bytes) {}
 
   // --- channel.cpp
   void read_greeting();
@@ -103,7 +103,7 @@ class Channel {
   const CurveKeyPair* guest_ = nullptr;
   bool is_server_;
   bool knocks_ = false;
-  std::size_t most_bytes_;
+  std::size_t max_bytes_;
   State state_ = State::greeting;
   CurvePublicKey peer_;
   CurveKeyPair transient_;  // for this connection alone

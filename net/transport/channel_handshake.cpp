@@ -60,7 +60,7 @@ std::optional<Bytes> Channel::hello() {
   transient_ = new_curve_key_pair();
   key_ = BoxKey::between(peer_, transient_.secret_key);
   if (!key_) return std::nullopt;
-  Bytes padding = knocks_ ? knock_bytes(*own_, peer_, transient_.public_key) : Bytes();
+  Bytes padding = knocks_ ? admission_token_bytes(*own_, peer_, transient_.public_key) : Bytes();
   padding.resize(kPaddingBytes);
   Writer out;
   out.raw(as_bytes(kHello)).raw(padding).fixed(transient_.public_key);
@@ -68,13 +68,13 @@ std::optional<Bytes> Channel::hello() {
   return out.take();
 }
 
-std::optional<Knock> Channel::knock() {
+std::optional<AdmissionToken> Channel::admission_token() {
   if (state_ != State::hello) return std::nullopt;
   Reader in(peek_frame().value_or(ByteView()));
   in.raw(kHello.size());
   const ByteView padding = in.raw(kPaddingBytes);
   const CurvePublicKey transient = read_key(in);
-  return in.failed() ? std::nullopt : std::optional(read_knock(padding, transient));
+  return in.failed() ? std::nullopt : std::optional(read_admission_token(padding, transient));
 }
 
 // WELCOME: nonce | box from S to C' of S' and a cookie. The RFC puts the server's state into the cookie. This server

@@ -1,4 +1,4 @@
-// A client's connections: a link to the clients' door of each replica.
+// A client's connections: a link to the clients' listener of each replica.
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -7,10 +7,10 @@
 #include <deque>
 #include <system_error>
 
-#include "net/transport/reply_rate_limiter.hpp"
+#include "core/assert.hpp"
 #include "net/codec/frame_pack.hpp"
 #include "net/transport/link.hpp"
-#include "core/assert.hpp"
+#include "net/transport/reply_rate_limiter.hpp"
 
 namespace breakwater {
 
@@ -134,7 +134,7 @@ class ZmqClientTransport final : public ClientTransport {
   ClientTransportConfig config_;
   std::shared_ptr<ClientIo> io_;  // outlives every socket below
   std::vector<Server> servers_;
-  AnswerPace pace_;
+  ReplyRateLimiter pace_;
   Bytes room_;  // the buffer for the current message
 };
 
@@ -151,7 +151,7 @@ std::optional<TransportError> ZmqClientTransport::start() {
 std::optional<TransportError> ZmqClientTransport::connect(ReplicaId id, const ClientTransportConfig::Server& server,
                                                           std::optional<Clock::time_point> start_at) {
   const TransportLimits& limits = config_.limits;
-  const Link::Peer peer{server.endpoint, server.key, most_pack_bytes(limits.replica_message_bytes)};
+  const Link::Peer peer{server.endpoint, server.key, max_pack_bytes(limits.replica_message_bytes)};
   auto link = Link::open(io_->context, io_->resolver, config_.keys, peer, limits,
                          {kPiecesAheadOfClient, 0, kKernelBufferOfClient}, start_at);
   if (!link) return link.error();
@@ -182,7 +182,7 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
   }
   config_.servers = std::move(servers);
   config_.liars = liars;
-  pace_ = AnswerPace(config_.servers.size(), liars);
+  pace_ = ReplyRateLimiter(config_.servers.size(), liars);
   // Where servers may lie, any of them passes a request on, and one more than the liars are enough for an answer.
   const bool can_go_on = liars > 0 && servers_.size() > liars;
   std::optional<TransportError> failure;

@@ -10,10 +10,11 @@ constexpr std::size_t kStrangersAlwaysKept = 64;
 bool bounds_connections_of_a_key() { return !mutant(Mutant::connections_unbounded); }
 }  // namespace
 
-std::optional<Connections::Id> Connections::came(Id id, const std::string& address, bool is_from_familiar) {
+std::optional<ConnectionTable::Id> ConnectionTable::came(Id id, const std::string& address, bool is_from_familiar) {
   left(id);
   add(id, Address(address, is_from_familiar));
-  // A member that missed a border comes as a guest. So on a full port, strangers lose most of their room first.
+  // A member that missed a reconfiguration comes as a guest. So on a full port, strangers lose most of their room
+  // first.
   const bool is_full = holders_.size() > room_.all;
   if (strangers_ > room_.strangers || (is_full && strangers_ > kStrangersAlwaysKept)) {
     const auto is_unfamiliar = [](const Holder& holder) { return is_stranger(holder) && !is_familiar(holder); };
@@ -26,21 +27,21 @@ std::optional<Connections::Id> Connections::came(Id id, const std::string& addre
   return drop_oldest_of(greediest([](const Holder&) { return true; }));
 }
 
-std::optional<Connections::Id> Connections::belongs_to(Id id, std::uint32_t owner) {
+std::optional<ConnectionTable::Id> ConnectionTable::belongs_to(Id id, std::uint32_t owner) {
   left(id);
   add(id, owner);
   const auto held = held_.find(owner);
-  const std::size_t most = owner == kGuests ? room_.of_guests : is_learner(owner) ? room_.of_learner : room_.of_one;
-  if (held->second.size() <= most || !bounds_connections_of_a_key()) return std::nullopt;
+  const std::size_t limit = owner == kGuests ? room_.of_guests : is_learner(owner) ? room_.of_learner : room_.of_one;
+  if (held->second.size() <= limit || !bounds_connections_of_a_key()) return std::nullopt;
   return drop_oldest_of(held);
 }
 
-void Connections::retire(Id id) {
+void ConnectionTable::retire(Id id) {
   left(id);
   add(id, Retired());
 }
 
-void Connections::left(Id id) {
+void ConnectionTable::left(Id id) {
   const auto known = holders_.extract(id);
   if (!known) return;
   const auto held = held_.find(known.mapped());
@@ -50,7 +51,7 @@ void Connections::left(Id id) {
   familiar_ -= is_familiar(known.mapped());
 }
 
-void Connections::no_longer_familiar(const std::string& address) {
+void ConnectionTable::no_longer_familiar(const std::string& address) {
   const auto held = held_.find(Address(address, true));
   if (held == held_.end()) return;
   for (const Id id : std::set(held->second)) {
@@ -59,14 +60,14 @@ void Connections::no_longer_familiar(const std::string& address) {
   }
 }
 
-void Connections::add(Id id, const Holder& holder) {
+void ConnectionTable::add(Id id, const Holder& holder) {
   held_[holder].insert(id);
   holders_.emplace(id, holder);
   strangers_ += is_stranger(holder);
   familiar_ += is_familiar(holder);
 }
 
-Connections::Id Connections::drop_oldest_of(Held::const_iterator holder) {
+ConnectionTable::Id ConnectionTable::drop_oldest_of(Held::const_iterator holder) {
   const Id oldest = *holder->second.begin();
   left(oldest);
   return oldest;
@@ -74,17 +75,17 @@ Connections::Id Connections::drop_oldest_of(Held::const_iterator holder) {
 
 // In a tie, picks the holder with the oldest connection. So strangers with one connection from each of a thousand
 // addresses cannot keep a newcomer out by staying.
-Connections::Held::const_iterator Connections::greediest(bool (*is_among)(const Holder&)) const {
-  auto most = held_.end();
+ConnectionTable::Held::const_iterator ConnectionTable::greediest(bool (*is_among)(const Holder&)) const {
+  auto limit = held_.end();
   for (auto it = held_.begin(); it != held_.end(); ++it) {
     if (!is_among(it->first)) continue;
-    const bool has_more = most == held_.end() || it->second.size() > most->second.size();
+    const bool has_more = limit == held_.end() || it->second.size() > limit->second.size();
     const bool is_older =
-        !has_more && it->second.size() == most->second.size() && *it->second.begin() < *most->second.begin();
-    if (has_more || is_older) most = it;
+        !has_more && it->second.size() == limit->second.size() && *it->second.begin() < *limit->second.begin();
+    if (has_more || is_older) limit = it;
   }
-  BW_ASSERT(most != held_.end());
-  return most;
+  BW_ASSERT(limit != held_.end());
+  return limit;
 }
 
 }  // namespace breakwater

@@ -18,13 +18,13 @@ namespace breakwater {
 // its source address. Half of the strangers' room is kept for familiar addresses, so that a flood from elsewhere cannot
 // end a member's handshake. When the port is full, all but a few strangers go first, then guests, and then
 // retired connections. Uses no sockets and no clock. One thread.
-class Connections {
+class ConnectionTable {
  public:
   using Id = std::uint64_t;                                    // rises with each connection
   static constexpr std::uint32_t kGuests = 0xFFFF'FFFF;        // the owner of all guests' connections
   static constexpr std::uint32_t kFirstLearner = 0xFFFF'0000;  // the owners up to kGuests are members or newcomers
   static bool is_learner(std::uint32_t owner) { return owner >= kFirstLearner && owner != kGuests; }
-  explicit Connections(ConnectionRoom room) : room_(room) {}
+  explicit ConnectionTable(ConnectionRoom room) : room_(room) {}
 
   // Each returns the connection that the caller must close to make room, if any. This class forgets that connection.
   std::optional<Id> came(Id id, const std::string& address, bool is_from_familiar = false);

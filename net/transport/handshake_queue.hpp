@@ -17,7 +17,7 @@ class HandshakeQueue {
   using Clock = std::chrono::steady_clock;
   using Lane = std::pair<std::string, bool>;  // the address, and whether the first step is done
 
-  void add(const Lane& lane, Connections::Id id, bool is_favoured = false) {
+  void add(const Lane& lane, ConnectionTable::Id id, bool is_favoured = false) {
     const auto [found, is_new] = lanes_.try_emplace(lane);
     Waiting& waiting = found->second;
     if (is_new) waiting = {{}, is_favoured, turns_[is_favoured].insert(turns_[is_favoured].end(), lane)};
@@ -27,7 +27,7 @@ class HandshakeQueue {
     }
     waiting.ids.insert(id);
   }
-  void remove(const Lane& lane, Connections::Id id) {
+  void remove(const Lane& lane, ConnectionTable::Id id) {
     const auto found = lanes_.find(lane);
     if (found == lanes_.end() || found->second.ids.erase(id) == 0 || !found->second.ids.empty()) return;
     turns_[found->second.is_favoured].erase(found->second.turn);
@@ -37,7 +37,7 @@ class HandshakeQueue {
   // While steps have to wait, a crowded lane loses its oldest connection. Its turn would hardly come, and its client
   // should try again soon. A crowd must not fill the port's `room` for strangers: then a newcomer that is slow to say
   // HELLO would be displaced before it can knock.
-  std::optional<Connections::Id> hopeless(const Lane& lane, Clock::time_point now, std::size_t room) const {
+  std::optional<ConnectionTable::Id> hopeless(const Lane& lane, Clock::time_point now, std::size_t room) const {
     constexpr std::size_t kLargestCrowd = 128;
     const std::size_t crowd = std::min(kLargestCrowd, room / 2);
     const auto found = lanes_.find(lane);
@@ -47,14 +47,14 @@ class HandshakeQueue {
 
   // The earliest time for the next step, or the maximum time if no connection waits.
   Clock::time_point due() const { return lanes_.empty() ? Clock::time_point::max() : due_; }
-  std::optional<Connections::Id> take(Clock::time_point now) {
+  std::optional<ConnectionTable::Id> take(Clock::time_point now) {
     if (now < due()) return std::nullopt;
     due_ = std::max(due_, now - kSecond) + kBetweenSteps;
     if (!turns_[!was_favoured_].empty()) was_favoured_ = !was_favoured_;
     std::list<Lane>& turns = turns_[was_favoured_];
     const Lane lane = turns.front();
     turns.splice(turns.end(), turns, turns.begin());
-    const Connections::Id id = *lanes_.at(lane).ids.rbegin();
+    const ConnectionTable::Id id = *lanes_.at(lane).ids.rbegin();
     remove(lane, id);
     return id;
   }
@@ -73,7 +73,7 @@ class HandshakeQueue {
  private:
   static constexpr Clock::duration kSecond = std::chrono::seconds(1), kBetweenSteps = kSecond / kHandshakeStepsPerS;
   struct Waiting {
-    std::set<Connections::Id> ids;
+    std::set<ConnectionTable::Id> ids;
     bool is_favoured;
     std::list<Lane>::iterator turn;
   };

@@ -84,7 +84,7 @@ void Link::tend(Clock::time_point now) {
     if (has_ended_ || talks_back()) hang_up();
   }
   if ((looks || socket_.may_have_ended()) && socket_.has_ended()) {
-    has_ended_ = is_open() && peer_.most_bytes != 0;
+    has_ended_ = is_open() && peer_.max_bytes != 0;
     socket_.wake();
     if (!has_ended_) hang_up();
   }
@@ -99,7 +99,7 @@ void Link::tend(Clock::time_point now) {
 
 // Every link is read, and no other code reads a send-only one.
 bool Link::talks_back() {
-  if (peer_.most_bytes != 0 || !is_open()) return false;
+  if (peer_.max_bytes != 0 || !is_open()) return false;
   socket_.wake();
   const std::optional<StreamSocket::Piece> piece = socket_.receive();
   return piece && piece->route == route_;
@@ -131,15 +131,15 @@ void Link::hang_up() {
 std::size_t Link::read_piece() {
   const std::optional<StreamSocket::Piece> piece = socket_.receive();
   if (!piece) return 0;
-  const std::size_t cost = std::max(piece->bytes.size(), kLeastReadBytes);
+  const std::size_t cost = std::max(piece->bytes.size(), kMinReadBytes);
   if (connect_at_) return cost;
   if (!channel_ && piece->bytes.empty() && piece->route != route_) {
     route_ = piece->route;
     handshake_reads_ = 0;
     tcp_ = TcpConnection(socket_.descriptor_of_last_piece());
-    if (peer_.most_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
+    if (peer_.max_bytes == 0) discard_at_close(socket_.descriptor_of_last_piece());
     handshake_until_ = Clock::now() + milliseconds(limits_.handshake_ms);
-    channel_ = Channel::of_client(keys_, peer_.key, peer_.most_bytes, knocks_);
+    channel_ = Channel::of_client(keys_, peer_.key, peer_.max_bytes, knocks_);
     if (!socket_.send(route_, channel_->opening())) hang_up();
     return cost;
   }
@@ -148,7 +148,7 @@ std::size_t Link::read_piece() {
   has_unread_ = true;
   shake_hands();
   has_opened_ |= is_open();
-  const bool drips = !is_open() && ++handshake_reads_ > kMostReadsOfHandshake;
+  const bool drips = !is_open() && ++handshake_reads_ > kMaxReadsOfHandshake;
   if (piece->bytes.empty() || channel_->is_broken() || drips) hang_up();
   return cost;
 }
@@ -157,12 +157,12 @@ bool Link::send(ByteView message, std::shared_ptr<Receiver> receiver) {
   return is_connected() && socket_.send(route_, channel_->seal(message), std::move(receiver));
 }
 
-std::optional<ByteView> Link::receive(Bytes& room, std::uint64_t& cost, std::uint64_t most) {
+std::optional<ByteView> Link::receive(Bytes& room, std::uint64_t& cost, std::uint64_t limit) {
   while (is_open()) {
     if (const std::optional<ByteView> message = channel_->next_message(room)) return message;
     has_unread_ = false;
     if (channel_->is_broken()) hang_up();
-    const std::size_t read = cost < most ? read_piece() : 0;
+    const std::size_t read = cost < limit ? read_piece() : 0;
     if (has_ended_ && !socket_.may_have_input()) hang_up();
     if (read == 0) break;
     cost += read;

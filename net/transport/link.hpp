@@ -3,8 +3,8 @@
 
 #include "net/transport/channel.hpp"
 #include "net/transport/resolver.hpp"
-#include "net/transport/tcp_connection.hpp"
 #include "net/transport/stream_socket.hpp"
+#include "net/transport/tcp_connection.hpp"
 
 namespace breakwater {
 
@@ -15,7 +15,7 @@ class Link {
   struct Peer {
     std::string endpoint;
     CurvePublicKey key;
-    std::size_t most_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
+    std::size_t max_bytes;  // per message from the peer; 0 if it must send nothing after the handshake
   };
   // Makes a link and starts its first connection, at once or at `start_at`.
   static std::expected<std::unique_ptr<Link>, TransportError> open(zmq::context_t& context, Resolver& resolver,
@@ -43,7 +43,7 @@ class Link {
   // Returns false if the link is not open or is at its high-water mark.
   bool send(ByteView message, std::shared_ptr<Receiver> receiver = nullptr);
   // Returns the next message, in `room`. Adds the cost of each read to `cost`, in bytes, and stops at `most`.
-  std::optional<ByteView> receive(Bytes& room, std::uint64_t& cost, std::uint64_t most);
+  std::optional<ByteView> receive(Bytes& room, std::uint64_t& cost, std::uint64_t limit);
   bool may_have_messages() const { return is_open() && (has_unread_ || socket_.may_have_input()); }
   std::optional<std::chrono::microseconds> round_trip() const {
     return is_connected() ? tcp_.round_trip() : std::nullopt;

@@ -7,13 +7,13 @@
 namespace breakwater {
 
 namespace {
-constexpr std::size_t kMostSpared = 32;                        // addresses; the kernel limits the size of a filter
+constexpr std::size_t kMaxSpared = 32;                         // addresses; the kernel limits the size of a filter
 constexpr int kStepsAtOnce = 16;                               // handshake steps; they delay votes
 constexpr int kPriceOfFailedStep = 4;                          // honest peers seldom fail
-constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the door moves
+constexpr auto kLongestWrite = std::chrono::milliseconds(50);  // of queued answers, before the listener moves
 constexpr auto kLongestEnd = std::chrono::seconds(10);         // ZeroMQ reports a close within this time, or never
 // A connection is closed once this many newer ones have been accepted.
-constexpr Door::Id kMostNewerConnections = Door::Id{1} << 31;
+constexpr Listener::Id kMaxNewerConnections = Listener::Id{1} << 31;
 
 std::chrono::nanoseconds processor_time() {  // of this thread
   timespec time{};
@@ -22,8 +22,8 @@ std::chrono::nanoseconds processor_time() {  // of this thread
 }
 }  // namespace
 
-Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
-           TransportCounters& counters)
+Listener::Listener(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
+                   TransportCounters& counters)
     : keys_(keys),
       handshake_time_(limits.handshake_ms),
       rules_(std::move(rules)),
@@ -34,7 +34,7 @@ Door::Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLim
 
 // --- renewal
 
-void Door::admit(Admitted admitted, bool has_new_keys) {
+void Listener::admit(Admitted admitted, bool has_new_keys) {
   rules_.admitted = std::move(admitted);
   knocks_ = {};
   std::vector<Id> unfinished;
@@ -55,7 +55,7 @@ void Door::admit(Admitted admitted, bool has_new_keys) {
   for (const Id id : unfinished) end(id);
 }
 
-void Door::expect_from(std::multiset<std::string> addresses) {
+void Listener::expect_from(std::multiset<std::string> addresses) {
   expected_ = std::move(addresses);
   const std::multiset<std::string> before = std::exchange(familiar_, expected_);
   std::set<std::uint32_t> owners;
@@ -69,7 +69,7 @@ void Door::expect_from(std::multiset<std::string> addresses) {
 }
 
 // Each owner makes one address familiar at a time, so a liar cannot do that for a whole flood.
-void Door::remember_address(std::uint32_t owner, const std::string& address) {
+void Listener::remember_address(std::uint32_t owner, const std::string& address) {
   if (address.empty()) return;
   familiar_.insert(address);
   const std::string before = std::exchange(came_from_[owner], address);
@@ -78,11 +78,11 @@ void Door::remember_address(std::uint32_t owner, const std::string& address) {
   if (!familiar_.contains(before)) no_longer_familiar(before);
 }
 
-void Door::no_longer_familiar(const std::string& address) {
+void Listener::no_longer_familiar(const std::string& address) {
   for (const std::string& source : {address, knocks_from(address)}) connections_.no_longer_familiar(source);
 }
 
-void Door::retire(Id id, Connection& connection) {
+void Listener::retire(Id id, Connection& connection) {
   connection.is_retired = true;
   connection.until = Clock::now() + kLastWords;
   if (std::exchange(connection.waits, false)) connection.tcp.keep_waiting(false);
@@ -91,7 +91,7 @@ void Door::retire(Id id, Connection& connection) {
 }
 
 // ZeroMQ drops what it has not written yet. The kernel delivers the rest, as long as we hold the sockets open.
-void Door::stop_listening() {
+void Listener::stop_listening() {
   const Clock::time_point now = Clock::now();
   while (unread_->bytes > 0 && Clock::now() < now + kLongestWrite) {
     std::this_thread::sleep_for(std::chrono::microseconds(200));
@@ -111,14 +111,14 @@ void Door::stop_listening() {
 
 // --- receiving
 
-std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
+std::optional<Listener::Arrival> Listener::receive(std::size_t& pieces) {
   for (;;) {
     if (reading_) {
       Connection& connection = by_id_.at(*reading_);
       if (const auto message = connection.channel.next_message(room_)) {
         connection.short_reads = 0;
         if (!connection.is_guest() || !is_early(connection)) return {{*reading_, *connection.owner, *message}};
-        if (connection.early_messages > kMostEarlyGuestMessages) displace(reading_);
+        if (connection.early_messages > kMaxEarlyGuestMessages) displace(reading_);
         continue;
       }
       if (connection.channel.is_broken()) {
@@ -138,7 +138,7 @@ std::optional<Door::Arrival> Door::receive(std::size_t& pieces) {
   }
 }
 
-bool Door::is_early(Connection& guest) {
+bool Listener::is_early(Connection& guest) {
   const Clock::time_point now = Clock::now();
   if (now < guest.next_message) {
     ++guest.early_messages;
@@ -151,14 +151,14 @@ bool Door::is_early(Connection& guest) {
 }
 
 // Strangers of one network count as one, but a familiar address counts by itself.
-std::string Door::source_of_last_piece() {
+std::string Listener::source_of_last_piece() {
   const std::string_view host = socket_.host_of_last_piece();
   std::string whole = whole_address_of(host);
   if (whole.size() <= 4 || familiar_.contains(whole)) return whole;
   return address_of(host);
 }
 
-void Door::on_piece(const StreamSocket::Piece& piece) {
+void Listener::on_piece(const StreamSocket::Piece& piece) {
   const auto known = ids_.find(piece.route);
   if (piece.bytes.empty()) {
     if (known != ids_.end()) end(known->second);
@@ -170,61 +170,62 @@ void Door::on_piece(const StreamSocket::Piece& piece) {
   Connection& connection = by_id_.at(id);
   if (connection.is_retired) return look_for_renewal(id, connection, piece.bytes);
   // The wait does not stop what is buffered already, and one client may have many connections full of junk.
-  if (rules_.has_pace && connection.waits && pace_.has_wasted_most(*connection.owner)) return displace(id);
+  if (rules_.has_pace && connection.waits && pace_.has_wasted_max(*connection.owner)) return displace(id);
   connection.channel.arrived(piece.bytes);
   if (connection.owner) {
-    arrived_[*connection.owner] += std::max(piece.bytes.size(), kLeastReadBytes);
+    arrived_[*connection.owner] += std::max(piece.bytes.size(), kMinReadBytes);
     if (piece.bytes.size() < kShortReadBytes && ++connection.short_reads > kShortReadsPerMessage) {
       if (connection.is_guest()) return displace(id);
       wasted(*connection.owner);
     }
     backlog_.piece_of_owner();
     reading_ = id;
-  } else if (++connection.handshake_reads <= kMostReadsOfHandshake && connection.channel.has_step()) {
-    const bool knocks = takes_knock(id, connection);
+  } else if (++connection.handshake_reads <= kMaxReadsOfHandshake && connection.channel.has_step()) {
+    const bool knocks = takes_admission_token(id, connection);
     queue_step(id, connection);
     const std::optional<Id> ousted =
         knocks ? connections_.came(id, connection.source(), familiar_.contains(connection.address)) : std::nullopt;
     displace(ousted ? ousted : queue_of(connection).hopeless(connection.lane(), Clock::now(), rules_.room.strangers));
-  } else if (connection.handshake_reads > kMostReadsOfHandshake || connection.channel.is_broken()) {
+  } else if (connection.handshake_reads > kMaxReadsOfHandshake || connection.channel.is_broken()) {
     ++counters_.refused_handshakes;
     end(id);
   }
 }
 
 // Everybody has the guests' key, so their knocks mean nothing.
-bool Door::takes_knock(Id id, Connection& connection) {
-  const std::optional<Knock> knock = connection.knocker ? std::nullopt : connection.channel.knock();
-  const auto admitted = knock ? rules_.admitted.find(knock->client) : rules_.admitted.end();
-  if (admitted == rules_.admitted.end() || admitted->second == Connections::kGuests) return false;
-  if (!knocks_.takes(*knock, keys_.secret_key, Clock::now())) return false;
+bool Listener::takes_admission_token(Id id, Connection& connection) {
+  const std::optional<AdmissionToken> admission_token =
+      connection.knocker ? std::nullopt : connection.channel.admission_token();
+  const auto admitted = admission_token ? rules_.admitted.find(admission_token->client) : rules_.admitted.end();
+  if (admitted == rules_.admitted.end() || admitted->second == ConnectionTable::kGuests) return false;
+  if (!knocks_.takes(*admission_token, keys_.secret_key, Clock::now())) return false;
   handshakes_.remove(connection.lane(), id);
   connection.knocker = admitted->second;
   return true;
 }
 
 // When hundreds knock at once, those that have begun must be able to finish.
-void Door::queue_step(Id id, Connection& connection) {
+void Listener::queue_step(Id id, Connection& connection) {
   if (connection.knocker) knocked_.add(connection.lane(), id, connection.channel.has_answered_hello());
   else handshakes_.add(connection.lane(), id, familiar_.contains(connection.address));
 }
 
 // A connection that breaks a rule here just stays retired, so that its peer can still read the farewell.
-void Door::look_for_renewal(Id id, Connection& connection, ByteView bytes) {
-  connection.bytes_since_offer += std::max(bytes.size(), kLeastReadBytes);
-  if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.most_bytes) return;
+void Listener::look_for_renewal(Id id, Connection& connection, ByteView bytes) {
+  connection.bytes_since_offer += std::max(bytes.size(), kMinReadBytes);
+  if (!connection.channel.waits_for_renewal() || connection.bytes_since_offer > 2 * rules_.max_bytes) return;
   connection.channel.arrived(bytes);
   if (connection.channel.has_step()) queue_step(id, connection);
 }
 
 // --- admitting connections
 
-void Door::accept(StreamSocket::Route route) {
+void Listener::accept(StreamSocket::Route route) {
   const Id id = ++last_id_;
   const TcpConnection tcp = socket_.connection_of_last_piece();
   const std::string address = source_of_last_piece(), whole_address = whole_address_of(socket_.host_of_last_piece());
   backlog_.piece_of_new_or_ended(address);
-  Channel channel = Channel::of_server(keys_, rules_.most_bytes, rules_.guest);
+  Channel channel = Channel::of_server(keys_, rules_.max_bytes, rules_.guest);
   if (!socket_.send(route, channel.opening())) return;  // it has ended already
   by_id_.emplace(id,
                  Connection{route, tcp, address, whole_address, std::move(channel), Clock::now() + handshake_time_});
@@ -234,13 +235,13 @@ void Door::accept(StreamSocket::Route route) {
 }
 
 // The connection is older than this call, so the stranger may have filled its buffer already.
-void Door::limit_stranger(Id id, const TcpConnection& tcp) {
+void Listener::limit_stranger(Id id, const TcpConnection& tcp) {
   if (std::cmp_less_equal(tcp.limit_buffer(kKernelBufferOfStranger), 2 * kKernelBufferOfStranger)) return;
   ++counters_.refused_handshakes;
   end(id);
 }
 
-void Door::shake_hands(Id id) {
+void Listener::shake_hands(Id id) {
   Connection& connection = by_id_.at(id);
   Channel& channel = connection.channel;
   Bytes answer = channel.step();
@@ -255,7 +256,7 @@ void Door::shake_hands(Id id) {
   if (channel.is_open()) let_in(id, connection, admitted->second);
 }
 
-void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
+void Listener::let_in(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
   connection.is_retired = false;
   if (connection.knocker == owner) knocks_.has_come_in(connection.channel.peer());
@@ -267,30 +268,31 @@ void Door::let_in(Id id, Connection& connection, std::uint32_t owner) {
     remember_address(owner, connection.whole_address);
     std::shared_ptr<Receiver>& receiver = receivers_[owner];
     if (receiver == nullptr)
-      receiver = std::make_shared<Receiver>(unread_, Connections::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
+      receiver =
+          std::make_shared<Receiver>(unread_, ConnectionTable::is_learner(owner) ? kMaxUnreadByLearner : SIZE_MAX);
     connection.receiver = receiver;
   }
   displace(connections_.belongs_to(id, owner));
 }
 
-void Door::let_guest_in(Connection& connection) {
-  connection.receiver = std::make_shared<Receiver>(std::make_shared<Unread>(SIZE_MAX, kMaxUnreadByGuest));
-  connection.channel.limit_messages(kMostGuestMessageBytes);
+void Listener::let_guest_in(Connection& connection) {
+  connection.receiver = std::make_shared<Receiver>(std::make_shared<SendBudget>(SIZE_MAX, kMaxUnreadByGuest));
+  connection.channel.limit_messages(kMaxGuestMessageBytes);
   std::vector<Id> of_address;
   for (const auto& [id, other] : by_id_) {
     if (other.is_guest() && other.address == connection.address && &other != &connection) of_address.push_back(id);
   }
-  if (of_address.size() >= kMostGuestsOfAddress) displace(of_address.front());
+  if (of_address.size() >= kMaxGuestsOfAddress) displace(of_address.front());
 }
 
 // --- slowing and closing connections
 
-Door::Clock::time_point Door::due() const {
+Listener::Clock::time_point Listener::due() const {
   return reading_ || socket_.may_have_input() ? Clock::time_point()
                                               : std::min({next_look_, handshakes_.due(), knocked_.due()});
 }
 
-void Door::take_steps(HandshakeQueue& queue, Clock::time_point now) {
+void Listener::take_steps(HandshakeQueue& queue, Clock::time_point now) {
   for (int i = 0; i < kStepsAtOnce; ++i) {
     const std::optional<Id> id = queue.take(now);
     if (!id) break;
@@ -306,7 +308,7 @@ void Door::take_steps(HandshakeQueue& queue, Clock::time_point now) {
   }
 }
 
-void Door::tend(Clock::time_point now) {
+void Listener::tend(Clock::time_point now) {
   take_steps(knocked_, now);
   take_steps(handshakes_, now);
   shut_down_ended(now);
@@ -319,7 +321,7 @@ void Door::tend(Clock::time_point now) {
   std::vector<Id> too_old;
   for (auto& [id, connection] : by_id_) {
     if (connection.is_in_use()) keep_pace(connection);
-    if (connection.is_in_use() ? last_id_ - id > kMostNewerConnections : now >= connection.until) too_old.push_back(id);
+    if (connection.is_in_use() ? last_id_ - id > kMaxNewerConnections : now >= connection.until) too_old.push_back(id);
   }
   for (const Id id : too_old) end(id);
   held_.erase(held_.begin(), held_.upper_bound(now));
@@ -328,11 +330,11 @@ void Door::tend(Clock::time_point now) {
   std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kLongestEnd; });
 }
 
-void Door::pace_newcomers() {
+void Listener::pace_newcomers() {
   std::set<std::string> culprits = backlog_.culprits(), spared;
   const auto spare_some = [&](const std::multiset<std::string>& addresses) {
     auto address = addresses.begin();
-    for (std::size_t i = 0; i < kMostSpared && address != addresses.end();
+    for (std::size_t i = 0; i < kMaxSpared && address != addresses.end();
          ++i, address = addresses.upper_bound(*address)) {
       if (!address->empty() && backlog_.spares(*address)) spared.insert(*address);
     }
@@ -346,14 +348,14 @@ void Door::pace_newcomers() {
   spared_ = std::move(spared);
 }
 
-void Door::keep_pace(Connection& connection) {
+void Listener::keep_pace(Connection& connection) {
   const bool waits = pace_.has_to_wait(*connection.owner);
   if (std::exchange(connection.waits, waits) != waits) connection.tcp.keep_waiting(waits);
 }
 
 // Closes a large connection of the owner that uses the most memory, and repeats until the rest fits. It takes the
 // oldest, which may be left from a crash. If the total is too large, guests go first.
-void Door::bound_memory() {
+void Listener::bound_memory() {
   std::size_t all = 0;
   for (const auto& [id, connection] : by_id_) all += connection.channel.held_bytes();
   if (all <= kMaxUnfinishedOfOne) return;
@@ -367,10 +369,10 @@ void Door::bound_memory() {
     held[connection.owner].connections.emplace(connection.channel.held_bytes(), id);
   }
   for (;;) {
-    Holding& most = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
-    if (all <= kMaxUnfinished && most.bytes <= kMaxUnfinishedOfOne) return;
-    Holding& guests = held[Connections::kGuests];
-    Holding& largest = all > kMaxUnfinished && guests.bytes > 0 ? guests : most;
+    Holding& limit = std::ranges::max_element(held, {}, [](const auto& h) { return h.second.bytes; })->second;
+    if (all <= kMaxUnfinished && limit.bytes <= kMaxUnfinishedOfOne) return;
+    Holding& guests = held[ConnectionTable::kGuests];
+    Holding& largest = all > kMaxUnfinished && guests.bytes > 0 ? guests : limit;
     const auto large = largest.connections.lower_bound({largest.connections.rbegin()->first / 2, Id()});
     const auto [bytes, id] =
         *std::ranges::min_element(large, largest.connections.end(), {}, [](const auto& c) { return c.second; });
@@ -381,15 +383,15 @@ void Door::bound_memory() {
   }
 }
 
-void Door::displace(std::optional<Id> id) {
+void Listener::displace(std::optional<Id> id) {
   if (!id) return;
   ++counters_.displaced_connections;
   end(*id);
 }
 
-void Door::end(Id id) {
+void Listener::end(Id id) {
   const Connection& connection = by_id_.at(id);
-  // The bytes of an unfinished or forged message reach no caller. The clients' door has counted them already.
+  // The bytes of an unfinished or forged message reach no caller. The clients' listener has counted them already.
   if (connection.is_in_use() && !rules_.has_pace) wasted(*connection.owner, connection.channel.held_bytes());
   to_shut_down_.emplace(connection.route, connection.tcp);
   for (const bool has_answered_hello : {false, true}) {
@@ -401,7 +403,7 @@ void Door::end(Id id) {
   by_id_.erase(id);
 }
 
-void Door::shut_down_ended(Clock::time_point now) {
+void Listener::shut_down_ended(Clock::time_point now) {
   for (const auto& [route, tcp] : std::exchange(to_shut_down_, {})) {
     tcp.shut_down();
     shut_down_.emplace(route, now);
@@ -410,7 +412,7 @@ void Door::shut_down_ended(Clock::time_point now) {
 
 // --- sending
 
-std::vector<Door::Id> Door::open_connections() const {
+std::vector<Listener::Id> Listener::open_connections() const {
   std::vector<Id> ids;
   for (const auto& [id, connection] : by_id_) {
     if (connection.is_in_use()) ids.push_back(id);
@@ -418,12 +420,12 @@ std::vector<Door::Id> Door::open_connections() const {
   return ids;
 }
 
-const Receiver* Door::receiver_at(Id id) const {
+const Receiver* Listener::receiver_at(Id id) const {
   const auto found = by_id_.find(id);
   return found == by_id_.end() || !found->second.is_in_use() ? nullptr : found->second.receiver.get();
 }
 
-bool Door::send(Id id, ByteView message) {
+bool Listener::send(Id id, ByteView message) {
   const auto found = by_id_.find(id);
   if (found == by_id_.end() || !found->second.is_in_use() || !found->second.channel.is_open()) return false;
   Connection& connection = found->second;

@@ -2,39 +2,40 @@
 #pragma once
 
 #include "net/transport/channel.hpp"
-#include "net/transport/listener_backlog.hpp"
 #include "net/transport/handshake_queue.hpp"
+#include "net/transport/listener_backlog.hpp"
 #include "net/transport/read_rate_limiter.hpp"
-#include "net/transport/tcp_connection.hpp"
 #include "net/transport/stream_socket.hpp"
+#include "net/transport/tcp_connection.hpp"
 
 namespace breakwater {
 
 // One thread. The constructor throws zmq::error_t; `context`, `keys` and `counters` must outlive it.
-class Door {
+class Listener {
  public:
   using Clock = std::chrono::steady_clock;
-  using Id = Connections::Id;                                // never used twice
+  using Id = ConnectionTable::Id;                            // never used twice
   using Admitted = std::map<CurvePublicKey, std::uint32_t>;  // the owner of each key
   struct Rules {
     Admitted admitted;
     ConnectionRoom room;
-    std::size_t most_bytes;  // per message
-    bool has_pace;           // an owner that sends too fast has to wait, even if its frames are useful
+    std::size_t max_bytes;  // per message
+    bool has_pace;          // an owner that sends too fast has to wait, even if its frames are useful
     StreamSocket::Options socket;
-    const CurveKeyPair* guest = nullptr;  // see Channel::of_server; it must outlive the door
-    bool renews = false;  // when the door takes new keys, its owners may prove them and keep their connections
+    const CurveKeyPair* guest = nullptr;  // see Channel::of_server; it must outlive the listener
+    bool renews = false;  // when the listener takes new keys, its owners may prove them and keep their connections
   };
-  Door(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
-       TransportCounters& counters);
+  Listener(zmq::context_t& context, const CurveKeyPair& keys, const TransportLimits& limits, Rules rules,
+           TransportCounters& counters);
 
   StreamSocket& socket() { return socket_; }
   // Replaces the admitted keys, and retires the connections that lose their right: they deliver and take nothing more,
-  // and are closed after kLastWords. `has_new_keys` says that the door's own `keys` have just changed.
+  // and are closed after kLastWords. `has_new_keys` says that the listener's own `keys` have just changed.
   void admit(Admitted admitted, bool has_new_keys);
-  // Names addresses from which admitted keys are likely to come. The door also remembers where each key came from.
+  // Names addresses from which admitted keys are likely to come. The listener also remembers where each key came from.
   void expect_from(std::multiset<std::string> addresses);
-  // Frees the door's address. All its connections are retired, because ZeroMQ cannot keep them without their listener.
+  // Frees the listener's address. All its connections are retired, because ZeroMQ cannot keep them without their
+  // listener.
   void stop_listening();
   // The connections that send() can use.
   std::vector<Id> open_connections() const;
@@ -52,7 +53,7 @@ class Door {
   Clock::time_point due() const;
   // Reports that `owner` sent a useless frame. A long one counts as several. Guests never wait for each other's waste.
   void wasted(std::uint32_t owner, std::size_t bytes = 0) {
-    if (owner != Connections::kGuests) pace_.wasted(owner, 1 + bytes / kLeastReadBytes);
+    if (owner != ConnectionTable::kGuests) pace_.wasted(owner, 1 + bytes / kMinReadBytes);
   }
   bool has_to_wait(std::uint32_t owner) const { return pace_.has_to_wait(owner); }
 
@@ -84,7 +85,7 @@ class Door {
 
     std::optional<std::uint32_t> knocker = {};  // the owner whose knock it brought
 
-    bool is_guest() const { return owner == Connections::kGuests; }
+    bool is_guest() const { return owner == ConnectionTable::kGuests; }
     bool is_in_use() const { return owner && !is_retired; }
     HandshakeQueue::Lane lane() const { return {source(), channel.has_answered_hello()}; }
     std::string source() const { return knocker ? knocks_from(address) : address; }
@@ -96,7 +97,7 @@ class Door {
   void look_for_renewal(Id id, Connection& connection, ByteView bytes);
   void accept(StreamSocket::Route route);
   void limit_stranger(Id id, const TcpConnection& tcp);
-  bool takes_knock(Id id, Connection& connection);
+  bool takes_admission_token(Id id, Connection& connection);
   void queue_step(Id id, Connection& connection);
   HandshakeQueue& queue_of(const Connection& connection) { return connection.knocker ? knocked_ : handshakes_; }
   void take_steps(HandshakeQueue& queue, Clock::time_point now);
@@ -128,22 +129,22 @@ class Door {
   std::multimap<Clock::time_point, HeldSocket> held_;           // the connections of an earlier address, by their end
   Id last_id_ = 0;
   std::size_t other_pieces_ = 0;  // pieces that did not come from an admitted owner
-  DoorBacklog backlog_;
+  ListenerBacklog backlog_;
   std::set<std::string> kept_waiting_, spared_;     // addresses
   std::map<std::uint32_t, std::string> came_from_;  // by owner
   std::multiset<std::string> expected_;
   std::multiset<std::string> familiar_;  // those addresses, and the expected ones
   std::optional<Id> reading_;            // its channel may hold whole messages
   Bytes room_;                           // the buffer for the current message
-  Connections connections_;
+  ConnectionTable connections_;
   HandshakeQueue handshakes_;
   HandshakeQueue knocked_;  // strangers cannot use up its time
-  KnockChecker knocks_;
-  ReadPace pace_;
+  AdmissionTokenChecker knocks_;
+  ReadRateLimiter pace_;
   std::map<std::uint32_t, std::uint64_t> arrived_;  // bytes since the last check, by owner
   Clock::time_point next_look_;
-  std::shared_ptr<Unread> unread_ = std::make_shared<Unread>(kMaxUnreadByClients);  // only clients are answered
-  std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;                    // by owner
+  std::shared_ptr<SendBudget> unread_ = std::make_shared<SendBudget>(kMaxUnreadByClients);  // only clients are answered
+  std::map<std::uint32_t, std::shared_ptr<Receiver>> receivers_;                            // by owner
 };
 
 }  // namespace breakwater

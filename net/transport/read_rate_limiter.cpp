@@ -10,10 +10,10 @@ namespace breakwater {
 
 namespace {
 bool keeps_the_pace() { return !mutant(Mutant::pace_not_kept); }
-constexpr std::uint64_t kMostWasted = 2 * kWastedAhead;  // bounds how long a client has to wait
+constexpr std::uint64_t kMaxWasted = 2 * kWastedAhead;  // bounds how long a client has to wait
 }  // namespace
 
-std::size_t ReadPace::arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now) {
+std::size_t ReadRateLimiter::arrived(const std::map<std::uint32_t, std::uint64_t>& bytes, Clock::time_point now) {
   for (const auto& [client, sent] : bytes) buckets_[client].bytes += sent;
   empty(std::chrono::duration<double>(now - std::exchange(last_, now)).count());
   std::uint64_t all = 0;
@@ -29,13 +29,13 @@ std::size_t ReadPace::arrived(const std::map<std::uint32_t, std::uint64_t>& byte
   return slowed;
 }
 
-void ReadPace::wasted(std::uint32_t client, std::uint64_t frames) {
+void ReadRateLimiter::wasted(std::uint32_t client, std::uint64_t frames) {
   std::uint64_t& wasted = buckets_[client].wasted;
-  wasted = std::min(wasted + frames, kMostWasted);
+  wasted = std::min(wasted + frames, kMaxWasted);
 }
 
 // Clients get equal shares of the total rate. The unused part of a share goes to the clients that need more.
-void ReadPace::empty(double seconds) {
+void ReadRateLimiter::empty(double seconds) {
   const auto in_time = [&](std::uint64_t per_s) {
     return static_cast<std::uint64_t>(std::min(seconds, 60.0) * static_cast<double>(per_s));
   };
@@ -54,12 +54,12 @@ void ReadPace::empty(double seconds) {
   std::erase_if(buckets_, [](const auto& entry) { return entry.second.bytes == 0 && entry.second.wasted == 0; });
 }
 
-bool ReadPace::has_wasted_most(std::uint32_t client) const {
+bool ReadRateLimiter::has_wasted_max(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
-  return bucket != buckets_.end() && bucket->second.wasted == kMostWasted;
+  return bucket != buckets_.end() && bucket->second.wasted == kMaxWasted;
 }
 
-bool ReadPace::has_to_wait(std::uint32_t client) const {
+bool ReadRateLimiter::has_to_wait(std::uint32_t client) const {
   const auto bucket = buckets_.find(client);
   return bucket != buckets_.end() && bucket->second.waits;
 }

@@ -12,7 +12,7 @@ namespace breakwater {
 // Each client has a leaky bucket. Its bytes fill the bucket, which drains at the client's share of the rate. All
 // buckets share one capacity. A client must wait when its bucket holds more than the capacity that is still free. So a
 // single client may send a large burst, but many flooding clients cannot all do so. No sockets; one thread.
-class ReadPace {
+class ReadRateLimiter {
  public:
   using Clock = std::chrono::steady_clock;
 
@@ -22,7 +22,7 @@ class ReadPace {
   void wasted(std::uint32_t client, std::uint64_t frames = 1);
   bool has_to_wait(std::uint32_t client) const;
   // True if further waste would not make the wait any longer.
-  bool has_wasted_most(std::uint32_t client) const;
+  bool has_wasted_max(std::uint32_t client) const;
 
  private:
   struct Bucket {

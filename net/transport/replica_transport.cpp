@@ -1,4 +1,4 @@
-// A replica's connections: a door for replicas, a door for clients, and a link to the door of each peer.
+// A replica's connections: a listener for replicas, a listener for clients, and a link to the listener of each peer.
 #include <poll.h>
 #include <sys/resource.h>
 
@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "net/codec/frame_pack.hpp"
-#include "net/transport/listener.hpp"
 #include "net/transport/link.hpp"
+#include "net/transport/listener.hpp"
 
 namespace breakwater {
 
@@ -30,17 +30,17 @@ ConnectionRoom room_for_clients() {
   return room;
 }
 
-// One call reads at most this many pieces (2 MiB) from a door. The caller's limit on frames applies too.
+// One call reads at most this many pieces (2 MiB) from a listener. The caller's limit on frames applies too.
 constexpr std::size_t kPiecesPerPoll = 256;
 // The same in bytes, for each link on which a peer answers.
 constexpr std::uint64_t kAnswerBytesPerPoll = std::uint64_t{2} << 20;
 // ZeroMQ closes a listener a moment after it is told to, and a replica on the same host may be about to free the port.
 constexpr std::chrono::milliseconds kPatienceForPort{200};
 
-static_assert(kGuest.value == Connections::kGuests);
+static_assert(kGuest.value == ConnectionTable::kGuests);
 
-Door::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
-  Door::Admitted keys;
+Listener::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
+  Listener::Admitted keys;
   for (const auto& [id, peer] : config.peers) {
     if (!peer.answers) keys.emplace(peer.key, id.value);
   }
@@ -48,8 +48,8 @@ Door::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
 }
 
 // Everybody has the guest's key, so it never stands for a real client.
-Door::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
-  Door::Admitted keys;
+Listener::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
+  Listener::Admitted keys;
   if (config.guest) keys.emplace(config.guest->public_key, kGuest.value);
   for (const auto& [id, key] : config.clients) {
     if (id != kGuest) keys.emplace(key, id.value);
@@ -64,34 +64,34 @@ std::string address_in(const std::string& endpoint) {
   return whole_address_of(host);
 }
 
-Door::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
+Listener::Rules rules_for_replicas(const ReplicaTransportConfig& config) {
   return {.admitted = keys_of_replicas(config),
           .room = kRoomForReplicas,
-          .most_bytes = most_pack_bytes(config.limits.replica_message_bytes),
+          .max_bytes = max_pack_bytes(config.limits.replica_message_bytes),
           .has_pace = false,
           .socket = {kPiecesAheadOfPeer, kThreadOfReplicas}};
 }
 
-Door::Rules rules_for_clients(const ReplicaTransportConfig& config) {
+Listener::Rules rules_for_clients(const ReplicaTransportConfig& config) {
   return {.admitted = keys_of_clients(config),
           .room = room_for_clients(),
-          .most_bytes = most_pack_bytes(config.limits.client_message_bytes),
+          .max_bytes = max_pack_bytes(config.limits.client_message_bytes),
           .has_pace = true,
           .socket = {kPiecesAheadOfClient, kThreadOfClients, kKernelBufferOfClient},
           .guest = config.guest ? &*config.guest : nullptr,
           .renews = true};
 }
 
-ClientRoute route_of(Door::Id connection) { return {Writer().u64(connection).take()}; }
-Door::Id connection_of(const ClientRoute& route) { return Reader(route.routing_id).u64(); }
+ClientRoute route_of(Listener::Id connection) { return {Writer().u64(connection).take()}; }
+Listener::Id connection_of(const ClientRoute& route) { return Reader(route.routing_id).u64(); }
 
 class ZmqReplicaTransport final : public ReplicaTransport {
  public:
   explicit ZmqReplicaTransport(const ReplicaTransportConfig& config)
       : config_(config),
         context_(kIoThreads),
-        replica_door_(context_, config_.keys, config_.limits, rules_for_replicas(config_), counters_),
-        client_door_(context_, config_.keys, config_.limits, rules_for_clients(config_), counters_) {}
+        replica_listener_(context_, config_.keys, config_.limits, rules_for_replicas(config_), counters_),
+        client_listener_(context_, config_.keys, config_.limits, rules_for_clients(config_), counters_) {}
 
   std::optional<TransportError> start();
 
@@ -99,8 +99,8 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   void send(ReplicaId to, ByteView frame) override;
   void reply(const ClientRoute& route, ByteView frame) override;
   bool takes(const ClientRoute& route, std::size_t bytes) override;
-  void wasted(ClientId client) override { client_door_.wasted(client.value); }
-  void wasted(ReplicaId peer, std::size_t bytes) override { replica_door_.wasted(peer.value, bytes); }
+  void wasted(ClientId client) override { client_listener_.wasted(client.value); }
+  void wasted(ReplicaId peer, std::size_t bytes) override { replica_listener_.wasted(peer.value, bytes); }
   void flush() override;
   std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
@@ -133,18 +133,20 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::optional<TransportError> connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer);
   void say_farewell(ByteView farewell);
   void retire_links(const ReplicaTransportConfig& next, bool has_new_keys);
-  std::optional<TransportError> open_doors(std::chrono::milliseconds patience);
+  std::optional<TransportError> open_listeners(std::chrono::milliseconds patience);
   template <class To>
   void add(ByteView frame, FramePack& pack, const Receiver& receiver, To& to);
   void send_pack(FramePack& pack, Peer& peer);
-  void send_pack(FramePack& pack, Door::Id connection);
+  void send_pack(FramePack& pack, Listener::Id connection);
   void count_and_clear(FramePack& pack, bool is_sent);
   void expect_peers(Clock::time_point now);
   void tend_links(Clock::time_point now);
-  bool is_read(ReplicaId id, const Peer& peer) const { return peer.answers && !replica_door_.has_to_wait(id.value); }
+  bool is_read(ReplicaId id, const Peer& peer) const {
+    return peer.answers && !replica_listener_.has_to_wait(id.value);
+  }
   bool wait_until(Clock::time_point deadline);
   template <class Deliver>
-  std::size_t hand_over(Door& door, std::size_t max_frames, const Deliver& deliver);
+  std::size_t hand_over(Listener& listener, std::size_t max_frames, const Deliver& deliver);
   std::size_t hand_over_answers(std::size_t max_frames, const ReplicaHandler& on_replica);
   std::size_t hand_over_answers_of(ReplicaId id, std::size_t max_frames, const ReplicaHandler& on_replica);
   void count_in(ByteView pack, std::size_t frames);
@@ -154,15 +156,15 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   TransportCounters counters_;
   zmq::context_t context_;  // outlives every socket below
   Resolver resolver_;
-  Door replica_door_;
-  Door client_door_;
-  std::shared_ptr<Unread> unread_by_peers_ = std::make_shared<Unread>(kMaxUnreadByPeers, kMaxUnreadByPeer);
+  Listener replica_listener_;
+  Listener client_listener_;
+  std::shared_ptr<SendBudget> unread_by_peers_ = std::make_shared<SendBudget>(kMaxUnreadByPeers, kMaxUnreadByPeer);
   std::map<ReplicaId, Peer> peers_;
   std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they are neither read nor tended
   Bytes room_;                                                       // the buffer for the current answer of a peer
   bool listens_ = false;
-  std::uint64_t renewals_ = 0;             // shows that a handler may have ended the connection that is being read
-  std::map<Door::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
+  std::uint64_t renewals_ = 0;                 // shows that a handler may have ended the connection that is being read
+  std::map<Listener::Id, FramePack> answers_;  // unsent answers; the last flush's packs are kept to reuse their memory
   int wake_fd_ = -1;
   Clock::time_point next_expectation_;
   std::set<ReplicaId> under_other_rules_;
@@ -170,12 +172,12 @@ class ZmqReplicaTransport final : public ReplicaTransport {
 
 std::optional<TransportError> ZmqReplicaTransport::listen() {
   listens_ = true;
-  return open_doors({});
+  return open_listeners({});
 }
 
-std::optional<TransportError> ZmqReplicaTransport::open_doors(std::chrono::milliseconds patience) {
-  const auto of_replicas = replica_door_.socket().listen(config_.bind_replicas, patience);
-  const auto of_clients = client_door_.socket().listen(config_.bind_clients, patience);
+std::optional<TransportError> ZmqReplicaTransport::open_listeners(std::chrono::milliseconds patience) {
+  const auto of_replicas = replica_listener_.socket().listen(config_.bind_replicas, patience);
+  const auto of_clients = client_listener_.socket().listen(config_.bind_clients, patience);
   return of_replicas ? of_replicas : of_clients;
 }
 
@@ -189,8 +191,8 @@ std::optional<TransportError> ZmqReplicaTransport::start() {
 // After the handshake a peer has nothing to say on this connection, unless it answers us as it would a client.
 std::optional<TransportError> ZmqReplicaTransport::connect(ReplicaId id, const ReplicaTransportConfig::Peer& peer) {
   const TransportLimits& limits = config_.limits;
-  const std::size_t most_bytes = peer.answers ? most_pack_bytes(limits.replica_message_bytes) : 0;
-  auto link = Link::open(context_, resolver_, config_.keys, {peer.endpoint, peer.key, most_bytes}, limits,
+  const std::size_t max_bytes = peer.answers ? max_pack_bytes(limits.replica_message_bytes) : 0;
+  auto link = Link::open(context_, resolver_, config_.keys, {peer.endpoint, peer.key, max_bytes}, limits,
                          {peer.answers ? kPiecesAheadOfPeer : kPiecesAheadOfClient, kThreadOfReplicas});
   if (!link) return link.error();
   FramePack pack =
@@ -209,7 +211,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
   const bool has_new_keys = config.keys.public_key != config_.keys.public_key;
   retire_links(config, has_new_keys);
 
-  // Doors, links and channels all refer to config_.keys, so this overwrites the only copy of the old secret key.
+  // Listeners, links and channels all refer to config_.keys, so this overwrites the only copy of the old secret key.
   config_.keys = config.keys;
   wipe(config.keys.secret_key);
   config_.self = config.self;
@@ -219,13 +221,13 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
   config_.clients = std::move(config.clients);
   config_.expected = std::move(config.expected);
 
-  replica_door_.admit(keys_of_replicas(config_), has_new_keys);
-  client_door_.admit(keys_of_clients(config_), has_new_keys);
+  replica_listener_.admit(keys_of_replicas(config_), has_new_keys);
+  client_listener_.admit(keys_of_clients(config_), has_new_keys);
   next_expectation_ = {};
-  // Both doors close before either opens, because one may take the port of the other.
-  if (replica_door_.socket().listens_elsewhere(config_.bind_replicas)) replica_door_.stop_listening();
-  if (client_door_.socket().listens_elsewhere(config_.bind_clients)) client_door_.stop_listening();
-  std::optional<TransportError> failure = listens_ ? open_doors(kPatienceForPort) : std::nullopt;
+  // Both listeners close before either opens, because one may take the port of the other.
+  if (replica_listener_.socket().listens_elsewhere(config_.bind_replicas)) replica_listener_.stop_listening();
+  if (client_listener_.socket().listens_elsewhere(config_.bind_clients)) client_listener_.stop_listening();
+  std::optional<TransportError> failure = listens_ ? open_listeners(kPatienceForPort) : std::nullopt;
   for (const auto& [id, peer] : config_.peers) {
     if (peers_.contains(id)) continue;
     if (auto error = connect(id, peer)) failure = std::move(error);
@@ -238,7 +240,7 @@ void ZmqReplicaTransport::say_farewell(ByteView farewell) {
   for (const auto& [id, peer] : peers_) {
     if (!peer.answers && peer.link->is_connected()) send(id, farewell);
   }
-  for (const Door::Id connection : client_door_.open_connections()) reply(route_of(connection), farewell);
+  for (const Listener::Id connection : client_listener_.open_connections()) reply(route_of(connection), farewell);
   flush();
 }
 
@@ -260,7 +262,7 @@ void ZmqReplicaTransport::admit_clients(const std::map<ClientId, CurvePublicKey>
   ++renewals_;
   flush();
   config_.clients = clients;
-  client_door_.admit(keys_of_clients(config_), false);
+  client_listener_.admit(keys_of_clients(config_), false);
 }
 
 // --- sending
@@ -287,8 +289,8 @@ void ZmqReplicaTransport::send_pack(FramePack& pack, Peer& peer) {
   pack.clear();
 }
 
-void ZmqReplicaTransport::send_pack(FramePack& pack, Door::Id connection) {
-  count_and_clear(pack, client_door_.send(connection, pack.bytes()));
+void ZmqReplicaTransport::send_pack(FramePack& pack, Listener::Id connection) {
+  count_and_clear(pack, client_listener_.send(connection, pack.bytes()));
 }
 
 // The address behind a host's name becomes known later, and may change.
@@ -299,7 +301,7 @@ void ZmqReplicaTransport::expect_peers(Clock::time_point now) {
   for (const auto& [id, peer] : peers_) addresses.insert(address_in(peer.link->endpoint()));
   for (const std::string& endpoint : config_.expected)
     addresses.insert(address_in(resolver_.resolve(endpoint, now).value_or("")));
-  for (Door* door : {&replica_door_, &client_door_}) door->expect_from(addresses);
+  for (Listener* listener : {&replica_listener_, &client_listener_}) listener->expect_from(addresses);
 }
 
 void ZmqReplicaTransport::tend_links(Clock::time_point now) {
@@ -337,8 +339,8 @@ void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
 }
 
 void ZmqReplicaTransport::reply(const ClientRoute& route, ByteView frame) {
-  const Door::Id connection = connection_of(route);
-  const Receiver* const receiver = client_door_.receiver_at(connection);
+  const Listener::Id connection = connection_of(route);
+  const Receiver* const receiver = client_listener_.receiver_at(connection);
   if (receiver == nullptr) {
     ++counters_.dropped_sends;
     return;
@@ -348,7 +350,7 @@ void ZmqReplicaTransport::reply(const ClientRoute& route, ByteView frame) {
 }
 
 bool ZmqReplicaTransport::takes(const ClientRoute& route, std::size_t bytes) {
-  const Receiver* const receiver = client_door_.receiver_at(connection_of(route));
+  const Receiver* const receiver = client_listener_.receiver_at(connection_of(route));
   const bool has_room = receiver != nullptr && receiver->has_room(bytes);
   if (!has_room) ++(receiver == nullptr ? counters_.dropped_sends : counters_.unread_sends);
   return has_room;
@@ -380,16 +382,16 @@ void ZmqReplicaTransport::count_in(ByteView pack, std::size_t frames) {
 }
 
 template <class Deliver>
-std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, const Deliver& deliver) {
-  const bool of_replicas = &door == &replica_door_;
+std::size_t ZmqReplicaTransport::hand_over(Listener& listener, std::size_t max_frames, const Deliver& deliver) {
+  const bool of_replicas = &listener == &replica_listener_;
   std::size_t handed_over = 0, pieces = kPiecesPerPoll;
   while (handed_over < max_frames) {
-    const std::optional<Door::Arrival> arrival = door.receive(pieces);
+    const std::optional<Listener::Arrival> arrival = listener.receive(pieces);
     if (!arrival) break;
     const auto frames = unpack_frames(arrival->message, of_replicas ? config_.rules : 0);
     if (!frames) {
       ++handed_over;  // so that a flood of bad packs cannot make the round endless
-      door.wasted(arrival->owner, arrival->message.size());
+      listener.wasted(arrival->owner, arrival->message.size());
       if (!of_replicas || !goes_by_other_rules(ReplicaId(arrival->owner), arrival->message))
         ++counters_.malformed_frames;
       continue;
@@ -398,7 +400,7 @@ std::size_t ZmqReplicaTransport::hand_over(Door& door, std::size_t max_frames, c
     count_in(arrival->message, frames->size());
     const std::uint64_t renewals = renewals_;
     for (const ByteView frame : *frames) {
-      if (renewals != renewals_ && door.receiver_at(arrival->connection) == nullptr) break;
+      if (renewals != renewals_ && listener.receiver_at(arrival->connection) == nullptr) break;
       ++handed_over;
       deliver(*arrival, frame);
       if (arrival->owner == kGuest.value) break;  // the rest repeats its question
@@ -444,13 +446,14 @@ std::size_t ZmqReplicaTransport::hand_over_answers_of(ReplicaId id, std::size_t 
   return handed_over;
 }
 
-// Polls the descriptors every time. Clients can keep their door busy forever, and the replicas' door must still be
-// read. Returns true if the caller's descriptor or a signal ended the wait.
+// Polls the descriptors every time. Clients can keep their listener busy forever, and the replicas' listener must still
+// be read. Returns true if the caller's descriptor or a signal ended the wait.
 bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   std::vector<StreamSocket::Signal*> signals;
   signals.reserve(2 + 2 * peers_.size());
-  for (Door* door : {&replica_door_, &client_door_}) signals.push_back(&door->socket().input_signal());
-  Clock::time_point end = std::min({deadline, replica_door_.due(), client_door_.due()});
+  for (Listener* listener : {&replica_listener_, &client_listener_})
+    signals.push_back(&listener->socket().input_signal());
+  Clock::time_point end = std::min({deadline, replica_listener_.due(), client_listener_.due()});
   for (auto& [id, peer] : peers_) {
     Link& link = *peer.link;
     signals.push_back(&link.socket().end_signal());
@@ -472,20 +475,20 @@ bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
 std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::size_t max_frames,
                                       const ReplicaHandler& on_replica, const ClientHandler& on_client) {
   const Clock::time_point deadline = Clock::now() + timeout;
-  const auto from_replica = [&](const Door::Arrival& from, ByteView frame) {
+  const auto from_replica = [&](const Listener::Arrival& from, ByteView frame) {
     on_replica({ReplicaId(from.owner)}, frame);
   };
-  const auto from_client = [&](const Door::Arrival& from, ByteView frame) {
+  const auto from_client = [&](const Listener::Arrival& from, ByteView frame) {
     on_client({ClientId(from.owner), route_of(from.connection)}, frame);
   };
   flush();
   for (;;) {
     const bool is_woken = wait_until(deadline);
-    std::size_t handed_over = hand_over(replica_door_, max_frames, from_replica);
+    std::size_t handed_over = hand_over(replica_listener_, max_frames, from_replica);
     handed_over += hand_over_answers(max_frames, on_replica);
-    handed_over += hand_over(client_door_, max_frames, from_client);
+    handed_over += hand_over(client_listener_, max_frames, from_client);
     const Clock::time_point now = Clock::now();
-    for (Door* door : {&replica_door_, &client_door_}) door->tend(now);
+    for (Listener* listener : {&replica_listener_, &client_listener_}) listener->tend(now);
     tend_links(now);
     if (handed_over > 0 || is_woken || now >= deadline) return handed_over;
   }

@@ -10,12 +10,12 @@ namespace breakwater {
 // A client cannot tell how long its answers will be. But it needs each answer from f+1 replicas, and one of any f+1 is
 // correct. So no replica needs to send much more than the one that sends the (f+1)-th most. At most f replicas ever
 // have to wait, and their bytes are not lost. One thread.
-class AnswerPace {
+class ReplyRateLimiter {
  public:
   using Clock = std::chrono::steady_clock;
 
   // `liars` is f, and is less than `replicas`.
-  AnswerPace(std::size_t replicas, std::size_t liars) : liars_(liars), recent_(replicas) {}
+  ReplyRateLimiter(std::size_t replicas, std::size_t liars) : liars_(liars), recent_(replicas) {}
 
   void read(std::size_t replica, std::uint64_t bytes) { recent_[replica] += bytes; }
   // Bytes count half as much after each second.

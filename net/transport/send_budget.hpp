@@ -11,8 +11,8 @@
 namespace breakwater {
 
 // The total for all receivers of one kind. Everything here is thread-safe: one thread sends, and the I/O thread writes.
-struct Unread {
-  explicit Unread(std::size_t most, std::size_t most_of_one = SIZE_MAX) : room(most), room_of_one(most_of_one) {}
+struct SendBudget {
+  explicit SendBudget(std::size_t limit, std::size_t max_of_one = SIZE_MAX) : room(limit), room_of_one(max_of_one) {}
   const std::size_t room, room_of_one;
   std::atomic<std::size_t> bytes = 0;
 };
@@ -20,7 +20,8 @@ struct Unread {
 // The unread bytes of one receiver, over all of its connections.
 class Receiver {
  public:
-  explicit Receiver(std::shared_ptr<Unread> all, std::size_t most = SIZE_MAX) : all_(std::move(all)), most_(most) {}
+  explicit Receiver(std::shared_ptr<SendBudget> all, std::size_t limit = SIZE_MAX)
+      : all_(std::move(all)), limit_(limit) {}
   bool has_room(std::size_t bytes) const;
   void add(std::size_t bytes) {
     bytes_ += bytes;
@@ -32,8 +33,8 @@ class Receiver {
   }
 
  private:
-  const std::shared_ptr<Unread> all_;
-  const std::size_t most_;
+  const std::shared_ptr<SendBudget> all_;
+  const std::size_t limit_;
   std::atomic<std::size_t> bytes_ = 0;
 };
 

@@ -6,8 +6,8 @@
 #include <cerrno>
 #include <thread>
 
-#include "net/transport/resolver.hpp"
 #include "core/assert.hpp"
+#include "net/transport/resolver.hpp"
 
 namespace breakwater {
 
@@ -16,7 +16,7 @@ namespace {
 constexpr int kBacklog = 512;
 // Close a connection whose bytes are not acknowledged, so that a healed partition does not wait for TCP's back-off.
 constexpr int kUnacknowledgedMs = 10000;
-constexpr int kLeastMark = 4;  // a handshake must fit
+constexpr int kMinMark = 4;  // a handshake must fit
 // A route is a zero byte followed by its number.
 constexpr std::size_t kRouteBytes = 1 + sizeof(StreamSocket::Route);
 
@@ -49,7 +49,7 @@ void let_go(void*, void* hint) {
   if (parcel->receiver != nullptr) parcel->receiver->remove(parcel->cost());
 }
 
-std::string mend_of(int error) {
+std::string fix_of(int error) {
   switch (error) {
     case EADDRINUSE: return "choose another --base-port or stop the program that holds it";
     case EACCES: return "choose a port of 1024 or above";
@@ -104,7 +104,7 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
       end_{events_.get(zmq::sockopt::fd)} {
   socket_.set(zmq::sockopt::affinity, options.io_thread);
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
-  socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kLeastMark));
+  socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kMinMark));
   socket_.set(zmq::sockopt::rcvhwm, options.pieces_ahead);
   socket_.set(zmq::sockopt::sndbuf, options.kernel_buffer);
   socket_.set(zmq::sockopt::rcvbuf, options.kernel_buffer);
@@ -155,7 +155,7 @@ std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, 
     bound_ = socket_.get(zmq::sockopt::last_endpoint);
     port_ = bound_.substr(bound_.rfind(':') + 1);
   } catch (const zmq::error_t& error) {
-    return TransportError{"cannot listen on " + endpoint + ": " + error.what() + "; " + mend_of(error.num())};
+    return TransportError{"cannot listen on " + endpoint + ": " + error.what() + "; " + fix_of(error.num())};
   }
   return std::nullopt;
 }

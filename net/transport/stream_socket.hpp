@@ -3,9 +3,9 @@
 
 #include <zmq.hpp>
 
+#include "net/transport/send_budget.hpp"
 #include "net/transport/tcp_connection.hpp"
 #include "net/transport/transport.hpp"
-#include "net/transport/send_budget.hpp"
 
 namespace breakwater {
 

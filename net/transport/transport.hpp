@@ -13,9 +13,9 @@
 #include <variant>
 #include <vector>
 
-#include "crypto/box.hpp"
 #include "core/bytes.hpp"
 #include "core/ids.hpp"
+#include "crypto/box.hpp"
 
 namespace breakwater {
 
@@ -72,27 +72,29 @@ struct ReplicaTransportConfig {
   ReplicaId self;
   CurveKeyPair keys;
   // Endpoints from tcp_endpoint(). If the host is a name, the replica listens on every IPv4 interface (for `localhost`,
-  // only on 127.0.0.1). If an endpoint is empty, that door does not listen.
+  // only on 127.0.0.1). If an endpoint is empty, that listener does not listen.
   std::string bind_replicas;
   std::string bind_clients;
   struct Peer {
     std::string endpoint;
     CurvePublicKey key;
-    // The endpoint is the peer's client door, and this process is a learner. Frames for the peer have a client's size
-    // limit, and poll() gives its answers to the ReplicaHandler. Its key is not admitted at our replicas' door.
+    // The endpoint is the peer's client listener, and this process is a learner. Frames for the peer have a client's
+    // size limit, and poll() gives its answers to the ReplicaHandler. Its key is not admitted at our replicas'
+    // listener.
     bool answers = false;
 
     bool operator==(const Peer&) const = default;
   };
   std::map<ReplicaId, Peer> peers;             // all others
   std::map<ClientId, CurvePublicKey> clients;  // who may connect to the client port
-  // The endpoints of members that are no peers. The doors keep room for their hosts, as they do for the peers'.
+  // The endpoints of members that are no peers. The listeners keep room for their hosts, as they do for the peers'.
   std::set<std::string> expected;
   TransportLimits limits;
   std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
-  // A key pair that everybody knows. The client door admits it as client kGuest. A guest that knows no current key of
-  // this replica may also use it as the server's key; such a connection proves nothing about either side. Each guest
-  // has small limits of its own (core/admission/shares.hpp). Guests are the first to lose a connection when room is short.
+  // A key pair that everybody knows. The client listener admits it as client kGuest. A guest that knows no current key
+  // of this replica may also use it as the server's key; such a connection proves nothing about either side. Each guest
+  // has small limits of its own (core/admission/shares.hpp). Guests are the first to lose a connection when room is
+  // short.
   std::optional<CurveKeyPair> guest;
 };
 
@@ -131,12 +133,12 @@ class ReplicaTransport {
   virtual void watch(int wake_fd) = 0;
   virtual const TransportCounters& counters() const = 0;
   // Moves to the next configuration; limits, rules and guest stay as they are. It flushes, and then sends `farewell`
-  // (unless empty) on every open connection of the client door and on every open link that is not `answers`.
+  // (unless empty) on every open connection of the client listener and on every open link that is not `answers`.
   // - A connection stays if the keys of both ends, its owner and its address stay. Any other delivers nothing more and
   //   takes no more frames. It is closed a second later, so that the peer can read what was sent.
   //   Within that second, a client that follows to our new key gets its connection back.
   // - For two seconds, a new link retries quickly and queues its frames, because its peer may switch a moment later.
-  // - The old secret key is wiped. A door whose address changes may block briefly, until the address is free.
+  // - The old secret key is wiped. A listener whose address changes may block briefly, until the address is free.
   // After an error, the rest of `config` is in effect all the same. A handler of poll() may call this.
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView farewell) = 0;
   // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "core/mutant.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/validation.hpp"
-#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 

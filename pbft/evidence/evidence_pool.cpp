@@ -6,10 +6,10 @@
 
 namespace breakwater::pbft {
 
-KeptEvidence::KeptEvidence(const Config& config)
+EvidencePool::EvidencePool(const Config& config)
     : max_bytes_(body_limits(config.quorums.quorum, config.log_window).new_view + kMaxBatchBytes) {}
 
-bool KeptEvidence::add(const Evidence& evidence) {
+bool EvidencePool::add(const Evidence& evidence) {
   const std::size_t bytes = evidence.body.size() + evidence.new_view.size();
   if (bytes > max_bytes_) return false;
   const OfSigner& kept = kept_[evidence.signer()];
@@ -18,41 +18,41 @@ bool KeptEvidence::add(const Evidence& evidence) {
   return true;
 }
 
-void KeptEvidence::restore(const Evidence& evidence) {
+void EvidencePool::restore(const Evidence& evidence) {
   OfSigner& kept = kept_[evidence.signer()];
   kept.keys.insert(evidence_key(evidence));
   kept.bytes += evidence.body.size() + evidence.new_view.size();
 }
 
-bool KeptEvidence::has_room(const OfSigner& kept, std::size_t bytes) const {
+bool EvidencePool::has_room(const OfSigner& kept, std::size_t bytes) const {
   return kept.keys.size() < kMaxEvidencePerAccused && kept.bytes + bytes <= max_bytes_;
 }
 
-bool KeptEvidence::has_enough(const SignedStatement& s, ByteView body) const {
+bool EvidencePool::has_enough(const SignedStatement& s, ByteView body) const {
   const auto kept = kept_.find(s.statement.signer);
   return kept != kept_.end() && !has_room(kept->second, body.size());
 }
 
-bool KeptEvidence::is_known(EvidenceKind kind, const SignedStatement& s, ByteView body) const {
+bool EvidencePool::is_known(EvidenceKind kind, const SignedStatement& s, ByteView body) const {
   if (has_enough(s, body)) return true;
   const auto kept = kept_.find(s.statement.signer);
   return kept != kept_.end() && kept->second.keys.contains(evidence_key({kind, s, std::nullopt, {}}));
 }
 
-std::vector<Signatory> KeptEvidence::convicted() const {
+std::vector<Signatory> EvidencePool::convicted() const {
   std::vector<Signatory> signers;
   signers.reserve(kept_.size());
   for (const auto& [signer, kept] : kept_) signers.push_back(signer);
   return signers;
 }
 
-Held KeptEvidence::most_pieces() const {
+Held EvidencePool::max_pieces() const {
   Held held{"pieces of evidence on one signer", 0, kMaxEvidencePerAccused};
   for (const auto& [signer, kept] : kept_) held.count = std::max(held.count, kept.keys.size());
   return held;
 }
 
-Held KeptEvidence::most_bytes() const {
+Held EvidencePool::max_bytes() const {
   Held held{"bytes of evidence on one signer", 0, max_bytes_};
   for (const auto& [signer, kept] : kept_) held.count = std::max(held.count, kept.bytes);
   return held;

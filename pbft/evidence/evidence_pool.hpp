@@ -12,9 +12,9 @@ namespace breakwater::pbft {
 
 // The pieces and bytes for each signer are bounded. More would add nothing to a conviction, and a liar could make every
 // correct replica store and forward it. The evidence itself is in the store. One thread.
-class KeptEvidence {
+class EvidencePool {
  public:
-  explicit KeptEvidence(const Config& config);
+  explicit EvidencePool(const Config& config);
 
   // Returns false if the evidence is known, or there is no room for it.
   bool add(const Evidence& evidence);
@@ -27,8 +27,8 @@ class KeptEvidence {
 
   bool convicts(const Signatory& signer) const { return kept_.contains(signer); }
   std::vector<Signatory> convicted() const;
-  Held most_pieces() const;
-  Held most_bytes() const;
+  Held max_pieces() const;
+  Held max_bytes() const;
 
  private:
   struct OfSigner {

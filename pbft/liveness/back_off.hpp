@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "pbft/config.hpp"
 #include "core/admission/request_queue.hpp"
+#include "pbft/config.hpp"
 
 namespace breakwater::pbft {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/mutant.hpp"
 #include "core/admission/request_queue.hpp"
+#include "core/mutant.hpp"
 
 namespace breakwater::pbft {
 
@@ -17,26 +17,26 @@ std::uint64_t TurnsOfOthers::proposed(const Work& served, std::span<const Client
   std::uint64_t work = 0;
   for (const auto& [client, its] : served) work += its;
   Work since_turn;
-  std::uint64_t most = 0;
+  std::uint64_t limit = 0;
   for (const ClientId client : left_out) {
     if (served.contains(client)) continue;
     const std::uint64_t passed_over = since_turn_[client] + work / clients;
     since_turn.emplace(client, passed_over);
-    most = std::max(most, passed_over);
+    limit = std::max(limit, passed_over);
   }
   since_turn_ = std::move(since_turn);
-  return most;
+  return limit;
 }
 
 // A backup does not see the clients that wait only at the primary, and there may be more of them than a slot has
 // places. So it counts all that had one of the last requests, as many as can wait at once.
-std::size_t TurnMonitor::count_clients(std::span<const ClientId> left_out) {
+std::size_t FairnessMonitor::count_clients(std::span<const ClientId> left_out) {
   std::erase_if(last_request_, [&](const auto& client) { return requests_ - client.second > kMaxWaitingRequests; });
   return last_request_.size() +
          std::ranges::count_if(left_out, [&](ClientId id) { return !last_request_.contains(id); });
 }
 
-void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_out) {
+void FairnessMonitor::proposed(const Batch& batch, std::span<const ClientId> left_out) {
   TurnsOfOthers::Work served;
   std::uint64_t work = 0;
   for (const RequestPtr& request : batch.requests) {
@@ -49,10 +49,10 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   const std::size_t clients = left_out.empty() ? 0 : count_clients(left_out);
 
   // Half of a short slot, sixteen places, is shared equally by all clients.
-  constexpr std::uint32_t kLeastHalf = 16;
-  const std::uint64_t for_all = kLeastRequestWork * std::min(max_batch_requests_, 4 * kLeastHalf) / 4;
+  constexpr std::uint32_t kMinHalf = 16;
+  const std::uint64_t for_all = kMinRequestWork * std::min(max_batch_requests_, 4 * kMinHalf) / 4;
   // Turns are not even from one slot to the next, and a large request takes longer than a small one.
-  const std::uint64_t uneven = 8 * std::max(kLeastRequestWork, work / std::max<std::size_t>(1, batch.requests.size()));
+  const std::uint64_t uneven = 8 * std::max(kMinRequestWork, work / std::max<std::size_t>(1, batch.requests.size()));
   std::map<ClientId, std::uint64_t> owed;
   bool is_starved = turns_of_others_.proposed(served, left_out, clients) > uneven;
   for (const ClientId client : left_out) {
@@ -63,12 +63,12 @@ void TurnMonitor::proposed(const Batch& batch, std::span<const ClientId> left_ou
   owed_ = std::move(owed);
 
   // This threshold leaves a margin. If a batch has few places, only the turns can show unfairness.
-  constexpr std::uint64_t kFull = kLeastFullBatch * kLeastRequestWork;
-  const bool is_full = work >= kFull || max_batch_requests_ * kLeastRequestWork <= kFull;
+  constexpr std::uint64_t kFull = kMinFullBatch * kMinRequestWork;
+  const bool is_full = work >= kFull || max_batch_requests_ * kMinRequestWork <= kFull;
   is_unfair_ = !left_out.empty() && (!is_full || is_starved) && notices_clients_left_out();
 }
 
-void TurnMonitor::left_view() {
+void FairnessMonitor::left_view() {
   owed_.clear();
   turns_of_others_.clear();
   is_unfair_ = false;

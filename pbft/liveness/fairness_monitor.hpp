@@ -33,9 +33,9 @@ class TurnsOfOthers {
 //
 // Large requests have their own turns. They do not count towards a full slot, and never count as left out.
 // One thread. Bounded by the number of clients.
-class TurnMonitor {
+class FairnessMonitor {
  public:
-  explicit TurnMonitor(std::uint32_t max_batch_requests) : max_batch_requests_(max_batch_requests) {}
+  explicit FairnessMonitor(std::uint32_t max_batch_requests) : max_batch_requests_(max_batch_requests) {}
 
   // Judges the primary's next slot. `left_out` lists the clients that have waited longer than their requests need to
   // reach the primary.

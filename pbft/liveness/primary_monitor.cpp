@@ -10,7 +10,7 @@ namespace breakwater::pbft {
 
 // A client changes lines when its commands start or stop taking long. The primary notices that a little earlier or
 // later than this backup. So a client that has just changed lines does not count as left out in either line.
-bool PrimaryJudge::has_changed_lines(ClientId client, const RequestQueue& requests, Time time) {
+bool PrimaryMonitor::has_changed_lines(ClientId client, const RequestQueue& requests, Time time) {
   const bool takes_long = requests.takes_long(client);
   Line& line = lines_.try_emplace(client, Line{takes_long, 0}).first->second;
   if (line.takes_long != takes_long) line = {takes_long, time.now};
@@ -19,13 +19,13 @@ bool PrimaryJudge::has_changed_lines(ClientId client, const RequestQueue& reques
 
 // Returns the clients that a correct primary must include in its next proposal, or soon after. They had already waited
 // for longest_way() when the previous proposal arrived here.
-std::vector<ClientId> PrimaryJudge::waiting(const RequestQueue& requests, Time time, bool large) {
+std::vector<ClientId> PrimaryMonitor::waiting(const RequestQueue& requests, Time time, bool large) {
   std::vector<ClientId> clients = requests.waiting_since(time.now - time.longest_way(), large);
   std::erase_if(clients, [&](ClientId client) { return has_changed_lines(client, requests, time); });
   return clients;
 }
 
-void PrimaryJudge::proposed(const Batch& batch, const RequestQueue& requests, Time time, bool can_tell) {
+void PrimaryMonitor::proposed(const Batch& batch, const RequestQueue& requests, Time time, bool can_tell) {
   const Time before{std::exchange(last_proposal_, time.now), time.timeout};
   idle_ticks_ = 0;
   if (requests.size() > kMaxWaitingRequests / 2) crowded_until_ = time.now + 2 * time.timeout;
@@ -35,7 +35,7 @@ void PrimaryJudge::proposed(const Batch& batch, const RequestQueue& requests, Ti
 }
 
 // From the line for large requests, a correct primary takes the client that was served least.
-void PrimaryJudge::judge_large(const Batch& batch, const RequestQueue& requests, Time before) {
+void PrimaryMonitor::judge_large(const Batch& batch, const RequestQueue& requests, Time before) {
   std::vector<ClientId> clients = waiting(requests, before, true);
   for (const ClientId client : clients) large_.enter(client);
   for (const ClientId client : large_waiting_) {
@@ -56,41 +56,41 @@ void PrimaryJudge::judge_large(const Batch& batch, const RequestQueue& requests,
   }
 }
 
-bool PrimaryJudge::somebody_waits(const RequestQueue& requests, Time time) {
+bool PrimaryMonitor::somebody_waits(const RequestQueue& requests, Time time) {
   const std::optional<std::uint64_t> oldest = requests.oldest_unproposed();
   return oldest && time.now - *oldest >= time.longest_way();
 }
 
 // A correct primary that has a request proposes it as soon as nothing else is in flight.
-bool PrimaryJudge::withholds(const Sight& sight, const RequestQueue& requests, Time time) {
+bool PrimaryMonitor::withholds(const Sight& sight, const RequestQueue& requests, Time time) {
   if (sight.in_flight || !sight.may_propose) return false;
   const std::optional<std::uint64_t> oldest = requests.longest_without_turn();
   const bool is_long = oldest && time.now - *oldest >= time.timeout / 4 + 2 * time.round_trip;
-  return somebody_waits(requests, time) || (is_long && !sight.recess);
+  return somebody_waits(requests, time) || (is_long && !sight.cooldown);
 }
 
 // Returns what the primary is doing now that no correct primary does, or an empty string.
-std::string_view PrimaryJudge::fault(const Sight& sight, const RequestQueue& requests, Time time) {
+std::string_view PrimaryMonitor::fault(const Sight& sight, const RequestQueue& requests, Time time) {
   unsaid_ticks_ = sight.owes_word ? unsaid_ticks_ + 1 : 0;
   const bool is_idle = withholds(sight, requests, time);
   idle_ticks_ = is_idle ? idle_ticks_ + 1 : 0;
   const bool is_waited_for =
-      unsaid_ticks_ > (time.longest_way() + time.round_trip) / 2 && !sight.recess && !is_crowded(time);
+      unsaid_ticks_ > (time.longest_way() + time.round_trip) / 2 && !sight.cooldown && !is_crowded(time);
   pauses_ = is_idle || is_waited_for ? pauses_ + 1 : pauses_ - std::min<std::uint64_t>(pauses_, 1);
   // Large requests take longer, and so does everything else when the queue is crowded.
-  const std::uint64_t patience = time.timeout / (sight.recess || is_crowded(time) ? 4 : 8) + time.round_trip;
+  const std::uint64_t patience = time.timeout / (sight.cooldown || is_crowded(time) ? 4 : 8) + time.round_trip;
   if (unsaid_ticks_ > patience) return "its primary held back what others waited for";
   if (idle_ticks_ > time.timeout / 16) return "its primary proposed nothing while requests waited";
   // Blame an unfair slot only briefly: the wait for the next slot says little about the last one.
   const bool is_recent = time.now - last_proposal_ < time.timeout / 8;
-  large_idle_ticks_ = sight.recess || large_waiting_.empty() ? 0 : large_idle_ticks_ + 1;
+  large_idle_ticks_ = sight.cooldown || large_waiting_.empty() ? 0 : large_idle_ticks_ + 1;
   const bool is_large_left_out = is_large_unfair_ || large_idle_ticks_ > time.timeout / 4 + 2 * time.round_trip;
   const bool is_left_out = is_large_left_out || (turns_.is_unfair() && somebody_waits(requests, time));
   if (is_left_out && is_recent) return "its primary served others first";
   return {};
 }
 
-void PrimaryJudge::tick(const Sight& sight, const RequestQueue& requests, Time time) {
+void PrimaryMonitor::tick(const Sight& sight, const RequestQueue& requests, Time time) {
   const std::string_view reason = find_reason(sight, requests, time);
   if (!reason.empty()) {
     why_ = reason;
@@ -102,7 +102,7 @@ void PrimaryJudge::tick(const Sight& sight, const RequestQueue& requests, Time t
 
 // Faults that add up to half a timeout are too many. A brief fault may be chance, so four good ticks cancel one bad
 // tick.
-std::string_view PrimaryJudge::find_reason(const Sight& sight, const RequestQueue& requests, Time time) {
+std::string_view PrimaryMonitor::find_reason(const Sight& sight, const RequestQueue& requests, Time time) {
   if (sight.counts) {
     const std::string_view seen = fault(sight, requests, time);
     if (!seen.empty()) {
@@ -121,9 +121,9 @@ std::string_view PrimaryJudge::find_reason(const Sight& sight, const RequestQueu
   return {};
 }
 
-bool PrimaryJudge::is_turn_over() const { return lead_.is_over() && !mutant(Mutant::slow_ways_unseen); }
+bool PrimaryMonitor::is_turn_over() const { return lead_.is_over() && !mutant(Mutant::slow_ways_unseen); }
 
-void PrimaryJudge::left_view() {
+void PrimaryMonitor::left_view() {
   turns_.left_view();
   lead_.begin();
   large_ = {};

@@ -6,19 +6,19 @@
 #include <string_view>
 #include <vector>
 
+#include "core/admission/fair_order.hpp"
+#include "core/admission/request_queue.hpp"
+#include "core/engine.hpp"
 #include "pbft/config.hpp"
 #include "pbft/liveness/fairness_monitor.hpp"
 #include "pbft/liveness/primary_term.hpp"
-#include "core/engine.hpp"
-#include "core/admission/fair_order.hpp"
-#include "core/admission/request_queue.hpp"
 
 namespace breakwater::pbft {
 
 // A primary may keep clients waiting and yet never miss a timeout. So a backup keeps one total of all behaviour that no
 // correct primary shows, and doubts the primary when the total is too high (docs/protocol.md, "View change"). One
 // thread.
-class PrimaryJudge {
+class PrimaryMonitor {
  public:
   // In ticks of the request clock.
   struct Time {
@@ -35,11 +35,11 @@ class PrimaryJudge {
     bool may_propose;      // the window has room
     bool in_flight;        // the next slot is in progress
     bool owes_word;        // the next slot lacks only a message from the primary
-    bool recess;           // the primary may be idle or slower
+    bool cooldown;         // the primary may be idle or slower
     bool has_lost_one;     // another replica waits in a later view and no longer votes in this one
   };
 
-  explicit PrimaryJudge(const Config& config)
+  explicit PrimaryMonitor(const Config& config)
       : turns_(config.max_batch_requests), lead_(config.view_change_timeout_ticks) {}
 
   // Call it for each proposal, in slot order. `can_tell` means that this backup is not catching up.
@@ -77,8 +77,8 @@ class PrimaryJudge {
     std::uint64_t since;  // 0 if this backup never saw the client change lines
   };
 
-  TurnMonitor turns_;
-  TurnToLead lead_;
+  FairnessMonitor turns_;
+  PrimaryTerm lead_;
   std::map<ClientId, Line> lines_;  // for the clients that sent requests in this view
   // The accounts that a correct primary must have for the clients in the line for large requests (RequestQueue).
   FairOrder<ClientId> large_;

@@ -18,9 +18,9 @@ namespace breakwater::pbft {
 // up.
 //
 // Time is in ticks. One thread.
-class TurnToLead {
+class PrimaryTerm {
  public:
-  explicit TurnToLead(std::uint64_t timeout_ticks) : timeout_(timeout_ticks) {}
+  explicit PrimaryTerm(std::uint64_t timeout_ticks) : timeout_(timeout_ticks) {}
 
   // `now` is from the request clock. That clock slows down while this backup has much to execute, which a lying primary
   // can arrange. So the turn is measured by `passed`: the ticks since the last call, including those that this backup
@@ -35,7 +35,7 @@ class TurnToLead {
   void follow(std::uint64_t round_trip) { round_trip_ = round_trip; }
   bool is_over() const { return is_over_; }
   std::string_view why() const { return why_; }
-  void begin() { *this = TurnToLead(timeout_); }
+  void begin() { *this = PrimaryTerm(timeout_); }
 
  private:
   struct Spell {  // lasts one timeout, or a little more

@@ -43,7 +43,7 @@ class RequestClock {
   std::uint64_t ticks_ = 0, now_ = 0;
   std::uint64_t last_decided_slot_ = 0, paused_ = 0;
   bool is_catching_up_ = false, runs_ = true;
-  Patience patience_;
+  TimeoutScale patience_;
 };
 
 }  // namespace breakwater::pbft

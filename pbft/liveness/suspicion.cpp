@@ -1,8 +1,8 @@
 // When a replica leaves its view. Deviation from OSDI '99, section 4.4: a backup leaves only if f others doubt too.
 #include <algorithm>
 
-#include "pbft/engine.hpp"
 #include "core/mutant.hpp"
+#include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
 
@@ -89,7 +89,7 @@ std::vector<Signatory> PbftEngine::others_ahead() const {
 }
 
 // Ticks in which this replica catches up, or has much to execute, do not count against the primary.
-PrimaryJudge::Sight PbftEngine::look_at_primary(std::uint64_t passed_ticks) const {
+PrimaryMonitor::Sight PbftEngine::look_at_primary(std::uint64_t passed_ticks) const {
   const bool follows = !request_clock_.is_catching_up() && !is_far_behind();
   const bool is_one_ahead =
       std::ranges::any_of(others_ahead(), [&](const Signatory& other) { return !evidence_.convicts(other); });
@@ -99,7 +99,7 @@ PrimaryJudge::Sight PbftEngine::look_at_primary(std::uint64_t passed_ticks) cons
           .may_propose = delivered_ < last_to_propose(),
           .in_flight = is_next_in_flight(),
           .owes_word = owes_word_of_primary(),
-          .recess = recess_.lasts(ticks_),
+          .cooldown = cooldown_.lasts(ticks_),
           .has_lost_one = has_decided_ && is_one_ahead};
 }
 

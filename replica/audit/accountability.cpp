@@ -28,7 +28,7 @@ void account_for_conflicts(const Group& group, Report& report) {
   report.accountability = Accountability::indeterminate;
   if (!unexplained->signatures && group.has_changed()) {
     report.indeterminate_because = "the members of configuration " +
-                                   std::to_string(unexplained->era->configuration.number) +
+                                   std::to_string(unexplained->chain_entry->configuration.number) +
                                    " sign nothing, so there is no proof";
   } else if (!unexplained->signatures) {
     report.indeterminate_because = "the members of this group sign nothing, so there is no proof";

@@ -8,8 +8,8 @@
 #include "replica/audit/models/sales.hpp"
 #include "replica/audit/states.hpp"
 #include "replica/audit/store_report.hpp"
-#include "replica/past_history.hpp"
 #include "replica/membership/past_memberships.hpp"
+#include "replica/past_history.hpp"
 
 namespace breakwater::audit {
 
@@ -18,7 +18,7 @@ namespace {
 class Examination {
  public:
   Examination(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
-              const std::vector<FormerStore>& former, const Unread& unread)
+              const std::vector<FormerStore>& former, const SendBudget& unread)
       : group_(group), stores_(stores), progress_(progress) {
     report_.doubts = unread;
     if (group.chain() != nullptr) report_.chain = *group.chain();
@@ -63,7 +63,7 @@ class Examination {
     std::map<SequenceNumber, Digest> states;  // recomputed, after each checkpoint of its present history
     std::set<SequenceNumber> installed;       // the checkpoints whose states it took from others
     SequenceNumber replayed_to;               // from slot 1 on
-    std::optional<Seat> seat;                 // nothing if it cannot be read
+    std::optional<MembershipRecord> seat;     // nothing if it cannot be read
     std::set<Digest> voted_in;                // the names of those configurations
     InstalledStates installed_before;         // when the audit began to read it
   };
@@ -101,7 +101,7 @@ class Examination {
     if (const auto seat = seat_of(*store)) story->seat = *seat;
     if (story->seat && group_.chain() != nullptr)
       story->voted_in = voted_in(*store, *story->seat, *group_.chain()).value_or(std::set<Digest>{});
-    note_foreign_borders(group_, *store, story->findings);
+    note_foreign_reconfigurations(group_, *store, story->findings);
     Occupancy occupancy;
     const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
     const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
@@ -157,7 +157,7 @@ class Examination {
       // It keeps no slots. A liar may claim the highest number, which has no next one.
       if (!stories_[id].first && end->decided.value > 0)
         stories_[id].first = std::max(end->decided, end->decided.next());
-      const Border* const ahead = border_ahead_of(group_, *exhibit.store);
+      const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *exhibit.store);
       const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
       const ShortStore store{id, decided, end->known, last_vote_from_its_store(id)};
       if (store.end.value < report_.slots || store.is_old_copy()) report_.short_stores.push_back(store);
@@ -167,7 +167,7 @@ class Examination {
   // A store forgets its votes when its configuration ends, and a replaced replica had another store.
   SequenceNumber last_vote_from_its_store(ReplicaId id) {
     const SequenceNumber last = last_votes_[id];
-    const std::optional<Seat>& seat = stories_[id].seat;
+    const std::optional<MembershipRecord>& seat = stories_[id].seat;
     const bool is_kept = seat && seat->votes && last >= seat->votes_from;
     return is_kept || last > group_.latest().base() ? last : SequenceNumber(0);
   }
@@ -239,11 +239,11 @@ class Examination {
     }
     if (!period.signatures || liars.size() < period.signatures->config.quorums.weak) return;
     if (period.end == nullptr) has_too_many_liars_ = true;
-    else report_.overrun.push_back({period.era->configuration.number, period.end->slot});
+    else report_.overrun.push_back({period.chain_entry->configuration.number, period.end->slot});
   }
 
-  // A quorum vouches for the state of each stable checkpoint and each border. That state must be unique, and must match
-  // the slots.
+  // A quorum vouches for the state of each stable checkpoint and each reconfiguration. That state must be unique, and
+  // must match the slots.
   void compare_certified_states() {
     std::map<SequenceNumber, std::set<Digest>> certified;
     for (const Period& period : group_.periods()) {
@@ -283,7 +283,7 @@ class Examination {
       if (is_of_a_liar(source)) continue;
       compared += source.is_former ? 0 : 1;
       Story& story = *source.story;
-      const Border* const ahead = border_ahead_of(group_, *source.store);
+      const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
       read_records(*source.store, Table::roots, story.findings, [&](ByteView key, ByteView value) {
         const std::optional<SequenceNumber> sequence = sequence_of_key(key);
         const std::optional<Digest> root = Digest::from(value);
@@ -316,7 +316,7 @@ class Examination {
       }
       source.story->installed = taken_over(*source.store).value_or(std::set<SequenceNumber>{});  // of older programs
       // What a store took over beyond a break belongs to the history that was given up.
-      const Border* const ahead = border_ahead_of(group_, *source.store);
+      const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
       const auto is_void = [&](SequenceNumber n) { return ahead != nullptr && ahead->is_break && n > ahead->slot; };
       std::erase_if(source.story->installed, is_void);
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
@@ -333,10 +333,11 @@ class Examination {
     for (const Source& source : sources_) {
       const auto states = given_up_states(*source.store);
       if (!states) source.story->findings.add(states.error().message);
-      for (const auto& [era, n, root] : states.value_or(std::vector<GivenUpState>{})) {
-        const Period* const period = group_.named(era);
+      for (const auto& [chain_entry, n, root] : states.value_or(std::vector<GivenUpState>{})) {
+        const Period* const period = group_.named(chain_entry);
         const bool has_expired = !source.story->first || n < *source.story->first;
-        if (period == nullptr || period->signatures || has_expired || !source.story->voted_in.contains(era)) continue;
+        if (period == nullptr || period->signatures || has_expired || !source.story->voted_in.contains(chain_entry))
+          continue;
         if (period->ends_before(n)) last_unconfirmed_ = std::max(last_unconfirmed_, period->end->slot);
         else if (!states_.knows(n)) last_unconfirmed_ = std::max(last_unconfirmed_, n);
         else note_state(n, root, source);
@@ -382,15 +383,15 @@ class Examination {
   // Returns the last slot that all members have reached, or all that vote in the latest configuration.
   SequenceNumber common_end(bool of_voters) const {
     const auto counts = [&](ReplicaId id) {
-      const std::optional<Seat>& seat = stories_.at(id).seat;
-      const bool votes = !seat || (seat->votes && seat->era == group_.latest().name());
+      const std::optional<MembershipRecord>& seat = stories_.at(id).seat;
+      const bool votes = !seat || (seat->votes && seat->chain_entry == group_.latest().name());
       return !report_.accused.contains(id) && (votes || !of_voters);
     };
     SequenceNumber end(report_.slots);
     for (const auto& [id, story] : stories_) {
       if (story.read_to && counts(id)) end = std::min(end, *story.read_to);
       // With the member's keys, it would vote as soon as it is in that configuration. So the member has another store.
-      const bool only_watches = story.seat && !story.seat->votes && story.seat->era == group_.latest().name();
+      const bool only_watches = story.seat && !story.seat->votes && story.seat->chain_entry == group_.latest().name();
       if (only_watches && group_.has_changed() && !report_.accused.contains(id))
         end = std::min(end, group_.latest().base());
     }
@@ -434,13 +435,15 @@ class Examination {
     const Story& story = *source.story;
     const auto end = end_of(*source.store);
     if (!story.seat || !end) return std::nullopt;
-    const Seat& seat = *story.seat;
-    const Border* const ahead = border_ahead_of(group_, *source.store);
+    const MembershipRecord& seat = *story.seat;
+    const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
     const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
     SequenceNumber from = story.first ? comparable_from(story) : std::max(decided, decided.next());
     if (from > seat.votes_from) from = std::max(from, story.last_unknown.next());
-    const std::vector<Border> borders = borders_of(*source.store).value_or(std::vector<Border>{});
-    const bool has_left = !seat.votes && std::ranges::count(borders, seat.era, &Border::previous) > 0;
+    const std::vector<Reconfiguration> reconfigurations =
+        reconfigurations_of(*source.store).value_or(std::vector<Reconfiguration>{});
+    const bool has_left =
+        !seat.votes && std::ranges::count(reconfigurations, seat.chain_entry, &Reconfiguration::previous) > 0;
     const bool is_intact = !story.has_problems && story.findings.lines().empty();
     return Witness{source.replica, is_intact, story.voted_in, from, decided, has_left};
   }
@@ -454,7 +457,7 @@ class Examination {
       if (!witness) continue;
       witnesses.push_back(*witness);
       // Another store's replay does not show what a present member decided in slots that have expired.
-      const bool votes_now = source.story->seat->votes && source.story->seat->era == group_.latest().name();
+      const bool votes_now = source.story->seat->votes && source.story->seat->chain_entry == group_.latest().name();
       if (votes_now && !source.is_former && !is_of_a_liar(source) &&
           witness->holds_from > group_.latest().base().next())
         report_.from = std::max(report_.from, witness->holds_from);
@@ -465,7 +468,7 @@ class Examination {
     for (const Overrun& ended : report_.overrun) report_.from = std::max(report_.from, ended.to.next());
   }
 
-  // True if the latest configuration has a guaranteed border, and its members have not yet all decided a slot.
+  // True if the latest configuration has a guaranteed reconfiguration, and its members have not yet all decided a slot.
   bool has_just_begun() const {
     const SequenceNumber base = group_.latest().base();
     const bool is_guaranteed = report_.overrun.empty() || report_.overrun.back().to < base;
@@ -562,7 +565,7 @@ class Examination {
 }  // namespace
 
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
-               const std::vector<FormerStore>& former, const Unread& unread) {
+               const std::vector<FormerStore>& former, const SendBudget& unread) {
   return Examination(group, stores, progress, former, unread).run();
 }
 

@@ -1,10 +1,10 @@
 // The audit finds what the signatures and contents in a group's stores prove. It does not know who was told to lie.
 #pragma once
 
+#include "replica/audit/coverage.hpp"
 #include "replica/audit/history.hpp"
 #include "replica/audit/models/occupancy.hpp"
 #include "replica/audit/signatures.hpp"
-#include "replica/audit/coverage.hpp"
 
 namespace breakwater::audit {
 
@@ -39,7 +39,7 @@ struct FormerStore {
 };
 
 // Data that exists but could not be read, and so may contain anything. Each entry is one line that includes the fix.
-using Unread = std::vector<std::string>;
+using SendBudget = std::vector<std::string>;
 
 struct Damage {
   ReplicaId replica;  // the store's owner
@@ -56,7 +56,7 @@ struct ShortStore {
   bool is_old_copy() const { return voted > known; }
 };
 
-// An ended configuration with more than f convicted keys. Nothing guarantees its slots or its border.
+// An ended configuration with more than f convicted keys. Nothing guarantees its slots or its reconfiguration.
 struct Overrun {
   std::uint32_t configuration;
   SequenceNumber to;  // its last slot
@@ -75,7 +75,7 @@ struct Report {
   SequenceNumber from{1};                // every slot from here on was compared in all stores that have it
   SequenceNumber to;                     // up to here; 0 when there are no slots
   std::vector<ShortStore> short_stores;  // why `to` is less than the last slot
-  std::vector<Unseen> unseen;            // why `from` is after a border
+  std::vector<Unseen> unseen;            // why `from` is after a reconfiguration
   std::vector<Overrun> overrun;          // the same
   bool sales_are_known = false;          // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
@@ -128,10 +128,10 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 // change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and
 // confirms the slots and states that the others hold.
 //
-// An ended configuration must meet the same conditions. If it does not, the verdict begins after its border, because a
-// lost disk or a leaked old key must not spoil all later audits. Right after that border, the verdict may have no
-// slots.
+// An ended configuration must meet the same conditions. If it does not, the verdict begins after its reconfiguration,
+// because a lost disk or a leaked old key must not spoil all later audits. Right after that reconfiguration, the
+// verdict may have no slots.
 Report examine(const Group& group, const std::map<ReplicaId, Exhibit>& stores, const OnProgress& progress,
-               const std::vector<FormerStore>& former = {}, const Unread& unread = {});
+               const std::vector<FormerStore>& former = {}, const SendBudget& unread = {});
 
 }  // namespace breakwater::audit

@@ -18,8 +18,8 @@ struct Group::Owned {
 };
 
 bool Period::is_hearsay_from(ReplicaId id) const {
-  if (signatures || era == nullptr) return false;
-  const Member* const member = era->configuration.member(id);
+  if (signatures || chain_entry == nullptr) return false;
+  const Member* const member = chain_entry->configuration.member(id);
   return member == nullptr || member->is_vacant();
 }
 
@@ -27,16 +27,16 @@ Group::Group(Chain chain, const Clients& clients, const SignatureChecker* stand_
   const auto owned = std::make_shared<Owned>(std::move(chain));
   Roster of_clients(owned->chain.group());
   for (const auto& [id, client] : clients) of_clients.add_client(id, client);
-  for (const Era& era : owned->chain.eras()) {
-    const ProtocolSettings& protocol = era.configuration.protocol;
-    const bool signs = era.configuration.kind().signs;
-    const Roster& roster = owned->rosters.emplace_back(era.roster(of_clients));
+  for (const ChainEntry& chain_entry : owned->chain.entries()) {
+    const ProtocolSettings& protocol = chain_entry.configuration.protocol;
+    const bool signs = chain_entry.configuration.kind().signs;
+    const Roster& roster = owned->rosters.emplace_back(chain_entry.roster(of_clients));
     const Reading reading{
         roster, signs ? decode_pbft_slot : decode_raft_slot, {protocol.checkpoint_interval, protocol.service}};
-    periods_.push_back({reading, std::nullopt, &era, owned->chain.end_of(era)});
+    periods_.push_back({reading, std::nullopt, &chain_entry, owned->chain.end_of(chain_entry)});
     if (!signs) continue;
     const SignatureChecker& checker = stand_in != nullptr ? *stand_in : owned->checkers.emplace_back(roster);
-    periods_.back().signatures.emplace(checker, judging_config(of_clients.group(), era));
+    periods_.back().signatures.emplace(checker, judging_config(of_clients.group(), chain_entry));
   }
   owned_ = owned;
 }
@@ -58,8 +58,9 @@ bool Group::ever_signs() const {
 
 std::set<ReplicaId> Group::members() const {
   std::set<ReplicaId> ids = latest().reading.roster.replica_ids();
-  const Era* const era = latest().era;
-  std::erase_if(ids, [&](ReplicaId id) { return era != nullptr && era->configuration.member(id)->is_vacant(); });
+  const ChainEntry* const chain_entry = latest().chain_entry;
+  std::erase_if(
+      ids, [&](ReplicaId id) { return chain_entry != nullptr && chain_entry->configuration.member(id)->is_vacant(); });
   return ids;
 }
 
@@ -73,41 +74,41 @@ std::unique_ptr<StateMachine> Group::make_service() const {
   return make_service_ != nullptr ? make_service_(secret) : std::make_unique<booking::BookingMachine>(secret);
 }
 
-pbft::Config judging_config(const Digest& group, const Era& era) {
-  const ProtocolSettings& protocol = era.configuration.protocol;
+pbft::Config judging_config(const Digest& group, const ChainEntry& chain_entry) {
+  const ProtocolSettings& protocol = chain_entry.configuration.protocol;
   pbft::Config config;
-  config.quorums = era.configuration.quorums();
-  config.cluster = era.name;
+  config.quorums = chain_entry.configuration.quorums();
+  config.cluster = chain_entry.name;
   config.group = group;
-  config.base = era.base;
+  config.base = chain_entry.base;
   config.checkpoint_interval = protocol.checkpoint_interval;
   config.log_window = protocol.log_window;
   config.max_batch_requests = protocol.max_batch_requests;
   return config;
 }
 
-void follow_borders_in(const Store& store, Chain& chain) {
-  static_cast<void>(
-      chain.follow(borders_of(store).value_or(std::vector<Border>{})));  // the borders before a false one stay
+void follow_reconfigurations_in(const Store& store, Chain& chain) {
+  static_cast<void>(chain.follow(reconfigurations_of(store).value_or(
+      std::vector<Reconfiguration>{})));  // the reconfigurations before a false one stay
 }
 
-void note_foreign_borders(const Group& group, const Store& store, Findings& findings) {
+void note_foreign_reconfigurations(const Group& group, const Store& store, Findings& findings) {
   if (group.chain() == nullptr) return;
-  const auto seat = seat_of(store);  // read it first, because a running replica may cross a border
-  const auto borders = borders_of(store);
-  if (!seat || !borders) return findings.add(seat ? borders.error().message : seat.error().message);
+  const auto seat = seat_of(store);  // read it first, because a running replica may cross a reconfiguration
+  const auto reconfigurations = reconfigurations_of(store);
+  if (!seat || !reconfigurations) return findings.add(seat ? reconfigurations.error().message : seat.error().message);
   Chain chain = *group.chain();
-  if (const auto followed = chain.follow(*borders); !followed) {
+  if (const auto followed = chain.follow(*reconfigurations); !followed) {
     findings.add(store.where() + ": its " + followed.error());
-  } else if (chain.named(seat->era) == nullptr) {
+  } else if (chain.named(seat->chain_entry) == nullptr) {
     findings.add(store.where() + " names a configuration that is not in the group's chain");
   }
 }
 
-const Border* border_ahead_of(const Group& group, const Store& store) {
+const Reconfiguration* reconfiguration_ahead_of(const Group& group, const Store& store) {
   if (!group.has_changed()) return nullptr;
   const auto seat = seat_of(store);
-  const Period* const period = seat ? group.named(seat->era) : nullptr;
+  const Period* const period = seat ? group.named(seat->chain_entry) : nullptr;
   return period == nullptr ? nullptr : period->end;
 }
 

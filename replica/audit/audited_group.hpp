@@ -5,12 +5,12 @@
 #include <optional>
 #include <span>
 
-#include "replica/audit/decided_slot.hpp"
-#include "replica/audit/records.hpp"
-#include "replica/reconfig/chain.hpp"
 #include "crypto/roster.hpp"
 #include "pbft/config.hpp"
 #include "replica/application.hpp"
+#include "replica/audit/decided_slot.hpp"
+#include "replica/audit/records.hpp"
+#include "replica/reconfig/chain.hpp"
 
 namespace breakwater::audit {
 
@@ -30,12 +30,12 @@ struct SignedGroup {
 // One configuration as a reader sees it.
 struct Period {
   Reading reading;
-  std::optional<SignedGroup> signatures;  // nothing where replicas sign nothing
-  const Era* era = nullptr;               // null if the group has no chain
-  const Border* end = nullptr;            // null for the latest configuration
+  std::optional<SignedGroup> signatures;    // nothing where replicas sign nothing
+  const ChainEntry* chain_entry = nullptr;  // null if the group has no chain
+  const Reconfiguration* end = nullptr;     // null for the latest configuration
 
   const Digest& name() const { return reading.roster.cluster(); }
-  SequenceNumber base() const { return era == nullptr ? SequenceNumber(0) : era->base; }
+  SequenceNumber base() const { return chain_entry == nullptr ? SequenceNumber(0) : chain_entry->base; }
   bool ends_before(SequenceNumber n) const { return end != nullptr && end->slot < n; }
   // True if nothing is signed here, and that replica was no member. Its store then proves nothing about these slots.
   bool is_hearsay_from(ReplicaId id) const;
@@ -75,14 +75,15 @@ class Group {
   MakeService make_service_ = nullptr;
 };
 
-// Returns the settings that certificates and evidence of this era are judged by. `group` is the group's id.
-pbft::Config judging_config(const Digest& group, const Era& era);
+// Returns the settings that certificates and evidence of this configuration are judged by. `group` is the group's id.
+pbft::Config judging_config(const Digest& group, const ChainEntry& chain_entry);
 
-// Adds the valid borders of `store` to `chain`. A store cannot prove a break.
-void follow_borders_in(const Store& store, Chain& chain);
-// Reports a border or a seat of `store` that is not in the group's chain.
-void note_foreign_borders(const Group& group, const Store& store, Findings& findings);
-// Returns the border that the store has not crossed yet, or null. Whatever it holds beyond that border is void.
-const Border* border_ahead_of(const Group& group, const Store& store);
+// Adds the valid reconfigurations of `store` to `chain`. A store cannot prove a break.
+void follow_reconfigurations_in(const Store& store, Chain& chain);
+// Reports a reconfiguration or a seat of `store` that is not in the group's chain.
+void note_foreign_reconfigurations(const Group& group, const Store& store, Findings& findings);
+// Returns the reconfiguration that the store has not crossed yet, or null. Whatever it holds beyond that
+// reconfiguration is void.
+const Reconfiguration* reconfiguration_ahead_of(const Group& group, const Store& store);
 
 }  // namespace breakwater::audit

@@ -55,7 +55,7 @@ std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& s
     if (evidence.first.statement.cluster == group.config.cluster) accuse(conflicts, evidence, false);
   }
 
-  Testimony testimony(group, std::move(disputed));
+  ContradictionFinder testimony(group, std::move(disputed));
   Findings known;  // the stores were read before
   for (const Store* store : stores) testimony.read(*store, known);
   for (const pbft::Evidence& evidence : testimony.contradictions()) {

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "replica/audit/store_report.hpp"
-#include "replica/reconfig/proof_envelope.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/merkle.hpp"
+#include "replica/audit/store_report.hpp"
 #include "replica/leaf_keys.hpp"
-#include "replica/past_history.hpp"
 #include "replica/membership/membership_record.hpp"
+#include "replica/past_history.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::audit {
@@ -25,39 +25,45 @@ Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
 
 std::string at(SequenceNumber n) { return "checkpoint " + std::to_string(n.value); }
 
-const Border* border_at(SequenceNumber n, const Chain& chain) {
-  const Border* const end = chain.end_of(chain.of_slot(n));
+const Reconfiguration* reconfiguration_at(SequenceNumber n, const Chain& chain) {
+  const Reconfiguration* const end = chain.end_of(chain.of_slot(n));
   return end != nullptr && end->slot == n ? end : nullptr;
 }
 
-// Returns the chain that the file's own borders lead to, if it is part of the history of `trusted`.
+// Returns the chain that the file's own reconfigurations lead to, if it is part of the history of `trusted`.
 std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, const Chain& trusted) {
-  Chain carried = trusted.up_to(trusted.eras().front());
-  for (const Border& border : file.borders) {
-    if (border.slot > file.sequence) return std::unexpected("it carries a border after its checkpoint");
+  Chain carried = trusted.up_to(trusted.entries().front());
+  for (const Reconfiguration& reconfiguration : file.reconfigurations) {
+    if (reconfiguration.slot > file.sequence)
+      return std::unexpected("it carries a reconfiguration after its checkpoint");
     // A second restore from this checkpoint has taken the place of the first one.
-    const Border* const again = border.slot == file.sequence ? border_at(file.sequence, trusted) : nullptr;
-    const bool is_restored_again = again != nullptr && again->is_break && again->previous == border.previous;
-    const bool is_confirmed = border.votes.empty() && (trusted.named(border.name()) != nullptr || is_restored_again);
-    const auto added = carried.add(border, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused);
+    const Reconfiguration* const again =
+        reconfiguration.slot == file.sequence ? reconfiguration_at(file.sequence, trusted) : nullptr;
+    const bool is_restored_again = again != nullptr && again->is_break && again->previous == reconfiguration.previous;
+    const bool is_confirmed =
+        reconfiguration.votes.empty() && (trusted.named(reconfiguration.name()) != nullptr || is_restored_again);
+    const auto added = carried.add(reconfiguration, is_confirmed ? Chain::Breaks::trusted : Chain::Breaks::refused);
     if (!added) return std::unexpected("its " + added.error());
   }
-  // A restore from a checkpoint at a border takes the place of that border. So only the root must be the same there.
+  // A restore from a checkpoint at a reconfiguration takes the place of that reconfiguration. So only the root must be
+  // the same there.
   const Chain known = chain_with(file, trusted);
   if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
     return std::unexpected("its configuration had ended before " + at(file.sequence) +
                            ", or a restore has given it up");
   }
-  for (const Border* const border : {file.border(), border_at(file.sequence, known)}) {
-    if (border == nullptr || border->root == file.root) continue;
-    return std::unexpected("configuration " + std::to_string(border->next.number) + " began with another state");
+  for (const Reconfiguration* const reconfiguration :
+       {file.reconfiguration(), reconfiguration_at(file.sequence, known)}) {
+    if (reconfiguration == nullptr || reconfiguration->root == file.root) continue;
+    return std::unexpected("configuration " + std::to_string(reconfiguration->next.number) +
+                           " began with another state");
   }
   // Leaked keys of an ended configuration can sign another end of it.
-  for (const Border& border : file.borders) {
-    const Era* const ending = trusted.named(border.previous);
-    const Border* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
-    if (real == nullptr || real->name() == border.name()) continue;
-    if (real->is_break && real->slot == border.slot && border.slot == file.sequence) continue;
+  for (const Reconfiguration& reconfiguration : file.reconfigurations) {
+    const ChainEntry* const ending = trusted.named(reconfiguration.previous);
+    const Reconfiguration* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
+    if (real == nullptr || real->name() == reconfiguration.name()) continue;
+    if (real->is_break && real->slot == reconfiguration.slot && reconfiguration.slot == file.sequence) continue;
     return std::unexpected("it carries another end of configuration " + std::to_string(ending->configuration.number) +
                            " than cluster.toml: a restore has given it up, or old keys have forged it");
   }
@@ -67,16 +73,17 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
 std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Period& period) {
   const std::optional<SignedGroup>& signers = period.signatures;
   if (!file.slot.empty()) {
-    if (!signers && file.border() != nullptr) return "it carries a last slot that its border does not vouch for";
+    if (!signers && file.reconfiguration() != nullptr)
+      return "it carries a last slot that its reconfiguration does not vouch for";
     const std::optional<DecidedSlot> slot = period.reading.decode(file.slot);
     if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
     if (signers && !certifies(*signers, *slot))
       return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
-  } else if (!signers && file.border() == nullptr) {
+  } else if (!signers && file.reconfiguration() == nullptr) {
     return "it lacks its last slot, which is needed to continue the log";
   }
   if (!signers && file.certificate) return "it carries a certificate, but this group signs nothing";
-  if (!signers || (file.border() != nullptr && !file.certificate)) return std::nullopt;
+  if (!signers || (file.reconfiguration() != nullptr && !file.certificate)) return std::nullopt;
   if (!file.certificate) return "nobody vouches for it: it carries no certificate";
   const Statement& vouched = file.certificate->statement;
   if (vouched.sequence != file.sequence || vouched.digest != file.root) return "its certificate is for another state";
@@ -111,7 +118,7 @@ Bytes encode(const CheckpointFile& file) {
   if (file.certificate) encode(out, *file.certificate);
   out.blob(file.slot).u64(file.leaves.size());
   for (const auto& [key, value] : file.leaves) out.blob(key).blob(value);
-  if (!file.borders.empty()) encode(out, std::span<const Border>(file.borders));
+  if (!file.reconfigurations.empty()) encode(out, std::span<const Reconfiguration>(file.reconfigurations));
   out.fixed(sum_of(out.bytes()));
   return out.take();
 }
@@ -140,7 +147,7 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
     const ByteView key = in.blob(kMaxBlob), value = in.blob(kMaxBlob);
     file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
   }
-  if (format == 2) file.borders = decode_borders(in, kMaxCarriedBytes);
+  if (format == 2) file.reconfigurations = decode_reconfigurations(in, kMaxCarriedBytes);
   in.fixed<Digest>();
   if (!in.finished() || encode(file) != Bytes(bytes.begin(), bytes.end())) {
     return std::unexpected("it does not decode");
@@ -151,13 +158,13 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted) {
   const Digest& cluster = trusted.group();
   if (file.cluster != cluster) {
-    return "it belongs to cluster " + to_hex(file.cluster.view()).substr(0, 16) + ", this harbor is cluster " +
+    return "it belongs to cluster " + to_hex(file.cluster.view()).substr(0, 16) + ", this cluster is cluster " +
            to_hex(cluster.view()).substr(0, 16);
   }
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
-  if (file.engine != engine) return "it is for engine " + file.engine + ", this harbor's is " + engine;
+  if (file.engine != engine) return "it is for engine " + file.engine + ", this cluster's is " + engine;
   StateTree tree;
   const Bytes* before = nullptr;
   for (const auto& [key, value] : file.leaves) {
@@ -175,22 +182,23 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   if (sequence->value == 0) {
     return std::unexpected(StoreError{store.where() + " holds no checkpoint yet; run the group until it makes one"});
   }
-  follow_borders_in(store, trusted);
+  follow_reconfigurations_in(store, trusted);
   const Configuration& configuration = trusted.of_slot(*sequence).configuration;
   const bool signs = configuration.kind().signs;
   CheckpointFile file{trusted.group(), configuration.engine, *sequence, {}, std::nullopt, {}, {}};
-  for (const Border& border : trusted.borders()) {
-    if (border.slot > *sequence) break;
-    file.borders.push_back(border);
-    if (border.is_break) file.borders.back().votes.clear();  // only the reader's own chain can confirm a break
+  for (const Reconfiguration& reconfiguration : trusted.reconfigurations()) {
+    if (reconfiguration.slot > *sequence) break;
+    file.reconfigurations.push_back(reconfiguration);
+    if (reconfiguration.is_break)
+      file.reconfigurations.back().votes.clear();  // only the reader's own chain can confirm a break
   }
-  if (file.border() == nullptr) {  // the next configuration needs nothing but the state
+  if (file.reconfiguration() == nullptr) {  // the next configuration needs nothing but the state
     const auto slot = store.get(Table::archive, sequence_key(*sequence));
     if (!slot) return std::unexpected(slot.error());
     file.slot = slot->value_or(Bytes{});
-    if (signs && !file.borders.empty() && decode_raft_slot(file.slot)) file.slot.clear();  // it is void
+    if (signs && !file.reconfigurations.empty() && decode_raft_slot(file.slot)) file.slot.clear();  // it is void
   }
-  if (file.border() == nullptr && signs) {
+  if (file.reconfiguration() == nullptr && signs) {
     const auto certificate = stable_certificate(store);
     if (!certificate) return std::unexpected(certificate.error());
     const std::string certified = *certificate ? at((*certificate)->statement.sequence) : "none";
@@ -214,14 +222,14 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
 }
 
 void forget_unproven_break(CheckpointFile& file, const Chain& trusted) {
-  const Border* const own = file.border();
+  const Reconfiguration* const own = file.reconfiguration();
   if (own == nullptr || !own->is_break || trusted.named(own->name()) != nullptr) return;
-  file.borders.back() = *border_at(file.sequence, trusted);
-  file.borders.back().votes.clear();
+  file.reconfigurations.back() = *reconfiguration_at(file.sequence, trusted);
+  file.reconfigurations.back().votes.clear();
 }
 
 Chain chain_with(const CheckpointFile& file, Chain trusted) {
-  static_cast<void>(trusted.follow(file.borders));  // where they differ, `trusted` holds
+  static_cast<void>(trusted.follow(file.reconfigurations));  // where they differ, `trusted` holds
   return trusted;
 }
 
@@ -237,21 +245,22 @@ std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const
 
 std::uint32_t operators_needed_at(const CheckpointFile& file, const Chain& trusted) {
   std::uint32_t needed = trusted.of_slot(file.sequence).configuration.protocol.operators_needed;
-  for (const Border* const border : {file.border(), border_at(file.sequence, trusted)}) {
-    if (border != nullptr) needed = std::max(needed, border->next.protocol.operators_needed);
+  for (const Reconfiguration* const reconfiguration :
+       {file.reconfiguration(), reconfiguration_at(file.sequence, trusted)}) {
+    if (reconfiguration != nullptr) needed = std::max(needed, reconfiguration->next.protocol.operators_needed);
   }
   return needed;
 }
 
 std::optional<std::string> refusal_of_break(const CheckpointFile& file, const Chain& trusted, const Clients& known) {
-  const Border* const border = border_at(file.sequence, trusted);
-  if (border == nullptr || !border->is_break) return std::nullopt;
+  const Reconfiguration* const reconfiguration = reconfiguration_at(file.sequence, trusted);
+  if (reconfiguration == nullptr || !reconfiguration->is_break) return std::nullopt;
   const auto clients = clients_in(file, known);
   if (!clients) return clients.error();
-  const auto signers = std::ranges::count_if(border->votes, [&](const auto& vote) {
+  const auto signers = std::ranges::count_if(reconfiguration->votes, [&](const auto& vote) {
     const auto signer = clients->find(ClientId(vote.first));
     return signer != clients->end() && signer->second.is_live_operator() &&
-           ed25519_holds(signer->second.key, border->statement(vote.first).encode(), vote.second);
+           ed25519_holds(signer->second.key, reconfiguration->statement(vote.first).encode(), vote.second);
   });
   const std::uint32_t needed = operators_needed_at(file, trusted);
   if (signers >= needed) return std::nullopt;
@@ -266,9 +275,10 @@ std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, c
   records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
   records.push_back(installed_states_record({{file.sequence, file.root}}));
   records.push_back(seat_record({chain.of_slot(file.sequence.next()).name, false, SequenceNumber(0)}));
-  for (const Border& border : chain.borders()) records.push_back(border_record(border));
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations())
+    records.push_back(reconfiguration_record(reconfiguration));
   // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.
-  const bool is_needed = border_at(file.sequence, chain) == nullptr || file.certificate;
+  const bool is_needed = reconfiguration_at(file.sequence, chain) == nullptr || file.certificate;
   if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
   const std::span<const Record> all(records);

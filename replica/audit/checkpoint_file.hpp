@@ -17,27 +17,28 @@ struct CheckpointFile {
   std::optional<Certificate> certificate;  // a quorum's signatures on the root; nothing where replicas sign nothing
   Bytes slot;                              // the archive's record of slot `sequence`
   std::vector<std::pair<Bytes, Bytes>> leaves;  // key and value, in key order
-  // From the first configuration on, all borders up to slot `sequence`. One at that very slot certifies the root.
-  std::vector<Border> borders = {};
+  // From the first configuration on, all reconfigurations up to slot `sequence`. One at that very slot certifies the
+  // root.
+  std::vector<Reconfiguration> reconfigurations = {};
 
-  std::uint32_t format() const { return borders.empty() ? 1 : 2; }
-  // Null unless the checkpoint is at a border.
-  const Border* border() const {
-    return !borders.empty() && borders.back().slot == sequence ? &borders.back() : nullptr;
+  std::uint32_t format() const { return reconfigurations.empty() ? 1 : 2; }
+  // Null unless the checkpoint is at a reconfiguration.
+  const Reconfiguration* reconfiguration() const {
+    return !reconfigurations.empty() && reconfigurations.back().slot == sequence ? &reconfigurations.back() : nullptr;
   }
 };
 
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
-// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | in format 2, the borders
-// | digest 32 of all before.
+// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | in format 2, the
+// reconfigurations | digest 32 of all before.
 Bytes encode(const CheckpointFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes);
 
 // Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
 // newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
-// its slot is not the checkpoint's, or it has too few valid signatures. Between its borders, a group that signs nothing
-// has to take the file's content on trust.
+// its slot is not the checkpoint's, or it has too few valid signatures. Between its reconfigurations, a group that
+// signs nothing has to take the file's content on trust.
 std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted);
 // Call this after refusal_of() has found nothing. Nothing proves a break that a second restore from the same checkpoint
 // has replaced, so the file gets the reader's own break instead.
@@ -49,7 +50,7 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
 
 // For the functions below, the file must have passed refusal_of().
 
-// Returns `trusted` with the borders that only the file has.
+// Returns `trusted` with the reconfigurations that only the file has.
 Chain chain_with(const CheckpointFile& file, Chain trusted);
 // Returns the clients in the checkpoint's state. `known` must have the founders.
 std::expected<Clients, std::string> clients_in(const CheckpointFile& file, const Clients& known);

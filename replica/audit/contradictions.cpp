@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "replica/audit/store_report.hpp"
 #include "crypto/digest.hpp"
 #include "pbft/limits.hpp"
 #include "pbft/validation.hpp"
+#include "replica/audit/store_report.hpp"
 #include "replica/past_history.hpp"
 
 namespace breakwater::audit {
@@ -18,7 +18,7 @@ constexpr std::size_t kKeptPerPlace = 6;
 
 }  // namespace
 
-void Testimony::read(const Store& store, Findings& findings) {
+void ContradictionFinder::read(const Store& store, Findings& findings) {
   const auto read_slot = [&](ByteView record) {
     const std::optional<DecidedSlot> slot = decode_pbft_slot(record);
     if (!slot || !disputed_.contains(slot->sequence) || !certifies(group_, *slot)) return;
@@ -50,7 +50,7 @@ void Testimony::read(const Store& store, Findings& findings) {
   });
 }
 
-bool Testimony::holds(const SignedStatement& s) {
+bool ContradictionFinder::holds(const SignedStatement& s) {
   const Digest name = hash("testimony", s.statement.encode(), s.signature.view());
   if (false_.contains(name)) return false;
   if (group_.config.knows(s.statement.signer) && group_.checker.holds(s)) return true;
@@ -58,7 +58,7 @@ bool Testimony::holds(const SignedStatement& s) {
   return false;
 }
 
-void Testimony::add(const SignedStatement& s) {
+void ContradictionFinder::add(const SignedStatement& s) {
   const Statement& statement = s.statement;
   Place place{statement.signer, 0, statement.view, statement.sequence};
   switch (statement.kind) {
@@ -79,17 +79,17 @@ void Testimony::add(const SignedStatement& s) {
 
 // The message itself becomes evidence, so its signature must be valid, even if the statement is already known. We read
 // it even if we have enough statements from its signer, because it may convict others.
-bool Testimony::add_header(const pbft::StatementMessage& message, StatementKind kind) {
+bool ContradictionFinder::add_header(const pbft::StatementMessage& message, StatementKind kind) {
   if (message.header.statement.kind != kind || !holds(message.header)) return false;
   add(message.header);
   return true;
 }
 
-void Testimony::add(const Certificate& certificate) {
+void ContradictionFinder::add(const Certificate& certificate) {
   for (const Certificate::Entry& entry : certificate.entries) add(certificate.signed_by(entry));
 }
 
-void Testimony::add(const pbft::ViewChangePtr& view_change) {
+void ContradictionFinder::add(const pbft::ViewChangePtr& view_change) {
   if (view_changes_.contains(view_change->header.statement) || !view_change->digests_match()) return;
   if (!add_header(*view_change, StatementKind::view_change)) return;
   view_changes_.emplace(view_change->header.statement, view_change);
@@ -101,7 +101,7 @@ void Testimony::add(const pbft::ViewChangePtr& view_change) {
   }
 }
 
-void Testimony::add(const std::shared_ptr<const pbft::NewView>& new_view) {
+void ContradictionFinder::add(const std::shared_ptr<const pbft::NewView>& new_view) {
   if (new_views_.contains(new_view->header.statement) || !add_header(*new_view, StatementKind::new_view)) return;
   new_views_.emplace(new_view->header.statement, new_view);
   std::set<ReplicaId> heard;
@@ -115,12 +115,12 @@ void Testimony::add(const std::shared_ptr<const pbft::NewView>& new_view) {
 }
 
 // True for the first slot in a run of disputed slots. The later slots differ as a result.
-bool Testimony::begins_a_conflict(SequenceNumber n) const {
+bool ContradictionFinder::begins_a_conflict(SequenceNumber n) const {
   return disputed_.contains(n) && !disputed_.contains(SequenceNumber(n.value - 1));
 }
 
 // With a commit, the signer promises to include the slot's certificate when it leaves the view.
-std::vector<SignedStatement> Testimony::commits_hidden_by(const pbft::ViewChange& view_change) const {
+std::vector<SignedStatement> ContradictionFinder::commits_hidden_by(const pbft::ViewChange& view_change) const {
   const auto carries = [&](const Statement& commit) {
     return std::ranges::any_of(view_change.body.prepared, [&](const pbft::PreparedCertificate& certificate) {
       return certificate.sequence() == commit.sequence && certificate.view() >= commit.view;
@@ -135,7 +135,7 @@ std::vector<SignedStatement> Testimony::commits_hidden_by(const pbft::ViewChange
   return hidden;
 }
 
-std::vector<pbft::Evidence> Testimony::contradictions() const {
+std::vector<pbft::Evidence> ContradictionFinder::contradictions() const {
   std::map<Bytes, pbft::Evidence> found;
   const auto note = [&](const std::optional<pbft::Evidence>& evidence) {
     if (evidence) found.emplace(pbft::evidence_key(*evidence), *evidence);

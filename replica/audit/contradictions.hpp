@@ -4,9 +4,9 @@
 #include <memory>
 #include <set>
 
+#include "pbft/messages.hpp"
 #include "replica/audit/records.hpp"
 #include "replica/audit/signatures.hpp"
-#include "pbft/messages.hpp"
 
 namespace breakwater::audit {
 
@@ -18,9 +18,9 @@ namespace breakwater::audit {
 // Anybody may have written a store. So each statement is verified once, when it is read, and only valid statements are
 // kept and compared. For each signer and subject, we keep only as many as a conviction needs. The work depends only on
 // the size of the stores. One thread; the group must outlive it.
-class Testimony {
+class ContradictionFinder {
  public:
-  Testimony(const SignedGroup& group, std::set<SequenceNumber> disputed)
+  ContradictionFinder(const SignedGroup& group, std::set<SequenceNumber> disputed)
       : group_(group), disputed_(std::move(disputed)) {}
 
   void read(const Store& store, Findings& findings);

@@ -31,7 +31,7 @@ Coverage coverage_of_ended(const Group& group, std::span<const Witness> witnesse
   std::map<ReplicaId, Unseen> unseen;
   for (const Period& period : group.periods()) {
     if (period.end == nullptr) break;
-    const Configuration& configuration = period.era->configuration;
+    const Configuration& configuration = period.chain_entry->configuration;
     for (const auto& [id, member] : configuration.replicas) {
       if (member.is_vacant() || period.end->slot == period.base()) continue;
       const auto seen = seen_from(period, id, witnesses);

@@ -1,7 +1,8 @@
 // Finds the slots that a store could contradict although the audit has not seen it.
 //
-// A member decides only slots of its own configuration, and the next configuration begins from the border's state. So
-// what a member of an ended configuration decided can contradict the slots up to that border, and no later ones.
+// A member decides only slots of its own configuration, and the next configuration begins from the reconfiguration's
+// state. So what a member of an ended configuration decided can contradict the slots up to that reconfiguration, and no
+// later ones.
 #pragma once
 
 #include <set>

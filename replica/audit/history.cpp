@@ -4,10 +4,10 @@
 #include <map>
 #include <utility>
 
-#include "replica/audit/store_report.hpp"
-#include "replica/past_history.hpp"
-#include "replica/membership/past_memberships.hpp"
 #include "core/mutant.hpp"
+#include "replica/audit/store_report.hpp"
+#include "replica/membership/past_memberships.hpp"
+#include "replica/past_history.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::audit {
@@ -37,7 +37,7 @@ class Walk {
         machine_(group.make_service()),
         clients_(founders_of(group.latest().reading.roster)),
         application_(*machine_, clients_, group.periods().front().reading.rules),
-        border_ahead_(border_ahead_of(group, store)) {}
+        reconfiguration_ahead_(reconfiguration_ahead_of(group, store)) {}
 
   HistoryReport run() {
     const auto checkpoint = checkpoint_of(store_);  // read it first, because a running replica keeps adding slots
@@ -79,7 +79,7 @@ class Walk {
     }
     const SequenceNumber state = is_whole_ && !taken_over_.empty() ? *taken_over_.rbegin() : SequenceNumber(0);
     if (state > report_.last) report_.last = std::max(report_.last, proven_part(state));
-    const bool is_at_its_end = border_ahead_ != nullptr && report_.last >= border_ahead_->slot;
+    const bool is_at_its_end = reconfiguration_ahead_ != nullptr && report_.last >= reconfiguration_ahead_->slot;
     if (report_.first && is_whole_ && !is_over_ && !is_at_its_end && checkpoint &&
         std::max(report_.last, state) < *checkpoint) {
       findings_.add(store_.where() + ": the archive ends at slot " + std::to_string(report_.last.value) +
@@ -100,7 +100,8 @@ class Walk {
     taken_over_.erase(taken_over_.upper_bound(*checkpoint), taken_over_.end());
   }
 
-  // Any store can claim that it installed a state. Only a border or a stable certificate proves how far the group got.
+  // Any store can claim that it installed a state. Only a reconfiguration or a stable certificate proves how far the
+  // group got.
   SequenceNumber proven_part(SequenceNumber state) const {
     const Period& period = group_.of_slot(state);
     if (!period.signatures || period.end != nullptr) return state;
@@ -117,8 +118,8 @@ class Walk {
 
   // True if a state was installed between the previous slot and this one.
   bool begins_another_history(SequenceNumber n) const {
-    const auto border = taken_over_.lower_bound(archived_);
-    return border != taken_over_.end() && *border < n;
+    const auto reconfiguration = taken_over_.lower_bound(archived_);
+    return reconfiguration != taken_over_.end() && *reconfiguration < n;
   }
 
   // The last slots of an abandoned history are stored separately if they come after the installed checkpoint.
@@ -154,7 +155,7 @@ class Walk {
     }
     // A Raft slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
     const bool missed_an_end = is_astray_ || !is_archived || (is_past && period.signatures) ||
-                               (border_ahead_ != nullptr && n > border_ahead_->slot);
+                               (reconfiguration_ahead_ != nullptr && n > reconfiguration_ahead_->slot);
     const auto is_raft = [](const Period& p) { return p.reading.decode == decode_raft_slot; };
     return missed_an_end && std::ranges::any_of(ended, is_raft) && decode_raft_slot(record);
   }
@@ -188,15 +189,17 @@ class Walk {
   void apply(HistorySlot& visited) {
     const DecidedSlot& slot = visited.slot;
     const Period& period = visited.period;
-    if (std::exchange(entered_, &period) != &period && period.era != nullptr) application_.enter(*period.era);
+    if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
+      application_.enter(*period.chain_entry);
     const bool ends_in_checkpoint = slot.sequence.value % period.reading.rules.checkpoint_interval == 0;
-    const bool is_at_border = period.end != nullptr && period.end->slot == slot.sequence;
+    const bool is_at_reconfiguration = period.end != nullptr && period.end->slot == slot.sequence;
     visited.answers = application_.apply({slot.sequence, slot.view, slot.batch, ends_in_checkpoint});
-    if (ends_in_checkpoint || is_at_border || application_.group().end() == slot.sequence ||
+    if (ends_in_checkpoint || is_at_reconfiguration || application_.group().end() == slot.sequence ||
         given_up_at_.contains(slot.sequence))
       visited.state = application_.root();
     visited.now = application_.now();
-    if (is_at_border && visited.state != period.end->root) {  // the next configuration began with another state
+    if (is_at_reconfiguration &&
+        visited.state != period.end->root) {  // the next configuration began with another state
       is_astray_ = true;
       can_apply_ = false;
     }
@@ -224,9 +227,9 @@ class Walk {
   std::unique_ptr<StateMachine> machine_;
   Roster clients_;
   Application application_;
-  const Border* border_ahead_;
+  const Reconfiguration* reconfiguration_ahead_;
   const Period* entered_ = nullptr;  // by the application
-  bool is_astray_ = false;           // this history reached a border with another state than the border's
+  bool is_astray_ = false;  // this history reached a reconfiguration with another state than the reconfiguration's
 
   std::set<SequenceNumber> taken_over_;
   std::set<SequenceNumber> given_up_at_;

@@ -4,10 +4,10 @@
 #include <functional>
 #include <vector>
 
+#include "replica/application.hpp"
 #include "replica/audit/audited_group.hpp"
 #include "replica/audit/records.hpp"
 #include "replica/audit/signatures.hpp"
-#include "replica/application.hpp"
 #include "store/store.hpp"
 
 namespace breakwater::audit {
@@ -19,7 +19,7 @@ struct HistorySlot {
   bool is_past;  // abandoned when the replica installed another state (replica/past_history.hpp)
   // The recomputed outcomes of the slot's requests. They are unknown if an earlier slot is missing or unproven.
   std::optional<std::vector<Application::Answer>> answers;
-  std::optional<Digest> state;  // recomputed, at a checkpoint, at a border, or where a state was given up
+  std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
   AgreedTime now;               // after the slot
 };
 

@@ -5,9 +5,9 @@
 #include <set>
 #include <vector>
 
+#include "pbft/evidence/evidence.hpp"
 #include "replica/audit/audited_group.hpp"
 #include "replica/audit/records.hpp"
-#include "pbft/evidence/evidence.hpp"
 
 namespace breakwater::audit {
 

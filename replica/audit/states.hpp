@@ -5,14 +5,15 @@
 #include <optional>
 #include <string>
 
-#include "crypto/digest.hpp"
 #include "core/ids.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater::audit {
 
 class States {
  public:
-  // `is_proof`: nothing is signed in that slot's configuration, and this is the word of a member or of its border.
+  // `is_proof`: nothing is signed in that slot's configuration, and this is the word of a member or of its
+  // reconfiguration.
   void note(SequenceNumber slot, const Digest& root, const std::string& where, bool is_proof) {
     if (is_proof) proofs_differ_ |= proofs_.try_emplace(slot, root).first->second != root;
     const auto& [first_root, first_place] = first_.try_emplace(slot, root, where).first->second;

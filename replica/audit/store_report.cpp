@@ -18,9 +18,9 @@ class StoreReading {
 
   StoreReport run() {
     read_checkpoint();
-    note_foreign_borders(group_, store_, findings_);
+    note_foreign_reconfigurations(group_, store_, findings_);
     if (group_.ever_signs()) read_certificate();
-    compare_with_border();
+    compare_with_reconfiguration();
     read_archive();
     if (group_.ever_signs()) read_evidence();
     report_.signatures = signatures_.counts();
@@ -75,8 +75,8 @@ class StoreReading {
     }
   }
 
-  void compare_with_border() {
-    const Border* const end = report_.checkpoint ? group_.of_slot(*report_.checkpoint).end : nullptr;
+  void compare_with_reconfiguration() {
+    const Reconfiguration* const end = report_.checkpoint ? group_.of_slot(*report_.checkpoint).end : nullptr;
     if (end == nullptr || end->slot != report_.checkpoint) return;
     report_.checkpoint_is_certified = report_.root == end->root;
     if (report_.checkpoint_is_certified) return;

@@ -10,7 +10,7 @@ struct StoreReport {
   std::optional<SequenceNumber> checkpoint;         // the checkpoint whose leaves the store holds
   std::optional<Digest> root;                       // the root that these leaves hash to
   std::optional<SequenceNumber> stable_checkpoint;  // the latest with a stored certificate; only if replicas sign
-  bool checkpoint_is_certified = false;             // that certificate, or a border, covers these leaves
+  bool checkpoint_is_certified = false;             // that certificate, or a reconfiguration, covers these leaves
 
   std::optional<SequenceNumber> first_slot, last_slot;  // in the archive, up to the first missing or unproven slot
   Signatures::Counts signatures;                        // all zero where replicas sign nothing

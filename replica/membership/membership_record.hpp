@@ -7,18 +7,18 @@
 namespace breakwater {
 
 // A store without this record has voted in the first configuration from the beginning.
-struct Seat {
-  Digest era;  // the name of the configuration that decides the slot after the store's state
-  bool votes;  // the journal holds all that this replica has promised in that configuration
+struct MembershipRecord {
+  Digest chain_entry;  // the name of the configuration that decides the slot after the store's state
+  bool votes;          // the journal holds all that this replica has promised in that configuration
   // The store holds this replica's decisions from this slot on. It knows earlier slots only from others. 0: none yet.
   SequenceNumber votes_from;
-  bool operator==(const Seat&) const = default;
+  bool operator==(const MembershipRecord&) const = default;
 };
-Record seat_record(const Seat& seat);
-std::expected<Seat, StoreError> seat_of(const Store& store);
+Record seat_record(const MembershipRecord& seat);
+std::expected<MembershipRecord, StoreError> seat_of(const Store& store);
 
-Record border_record(const Border& border);
-// Returns the store's borders in order, unchecked.
-std::expected<std::vector<Border>, StoreError> borders_of(const Store& store);
+Record reconfiguration_record(const Reconfiguration& reconfiguration);
+// Returns the store's reconfigurations in order, unchecked.
+std::expected<std::vector<Reconfiguration>, StoreError> reconfigurations_of(const Store& store);
 
 }  // namespace breakwater

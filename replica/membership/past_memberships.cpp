@@ -14,7 +14,7 @@ std::expected<Record, StoreError> give_up_state(const Store& store, const GivenU
   if (!value) return std::unexpected(value.error());
   // A replica that missed the end of its configuration has a present state that nothing can be compared with.
   const std::optional<Digest> root = *value ? Digest::from(**value) : std::nullopt;
-  if (root && *checkpoint != present.slot) states->push_back({present.era, *checkpoint, *root});
+  if (root && *checkpoint != present.slot) states->push_back({present.chain_entry, *checkpoint, *root});
   states->push_back(present);
   std::erase_if(*states, [&](const GivenUpState& state) { return state.slot < first_kept; });
   return given_up_states_record(*states);

@@ -10,29 +10,30 @@ namespace breakwater {
 inline constexpr std::string_view kVotedInKey = "voted in ";  // and the name of a configuration
 
 // Goes into the transaction in which the store stops voting in that configuration.
-inline Record voted_in_record(const Digest& era) {
-  return {Table::meta, Writer().raw(as_bytes(kVotedInKey)).fixed(era).take(), Bytes{1}};
+inline Record voted_in_record(const Digest& chain_entry) {
+  return {Table::meta, Writer().raw(as_bytes(kVotedInKey)).fixed(chain_entry).take(), Bytes{1}};
 }
 
 // Returns the names of the configurations in which the replica voted with this store. In between, its id may have voted
 // on another host. Older programs kept no list, so their stores show only the first and the present configuration.
-inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const Seat& seat, const Chain& chain) {
-  std::set<Digest> eras;
-  if (seat.votes) eras.insert(seat.era);
-  if (seat.votes_from.value > 0) eras.insert(chain.of_slot(seat.votes_from).name);
+inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const MembershipRecord& seat,
+                                                            const Chain& chain) {
+  std::set<Digest> entries;
+  if (seat.votes) entries.insert(seat.chain_entry);
+  if (seat.votes_from.value > 0) entries.insert(chain.of_slot(seat.votes_from).name);
   const auto read = store.scan(Table::meta, as_bytes(kVotedInKey), [&](ByteView key, ByteView) {
     if (!as_text(key).starts_with(kVotedInKey)) return false;
-    if (const auto era = Digest::from(key.subspan(kVotedInKey.size()))) eras.insert(*era);
+    if (const auto chain_entry = Digest::from(key.subspan(kVotedInKey.size()))) entries.insert(*chain_entry);
     return true;
   });
   if (!read) return std::unexpected(read.error());
-  return eras;
+  return entries;
 }
 
 // A state that the replica computed itself, and gave up for another. Under Raft, clients believed its answers from that
 // state. Its slots do not show if the state was wrong, and an installation erases its roots.
 struct GivenUpState {
-  Digest era;  // the configuration that the replica took itself to be in
+  Digest chain_entry;  // the configuration that the replica took itself to be in
   SequenceNumber slot;
   Digest root;
 };
@@ -51,7 +52,7 @@ inline std::expected<std::vector<GivenUpState>, StoreError> given_up_states(cons
 
 inline Record given_up_states_record(const std::vector<GivenUpState>& states) {
   Writer value;
-  for (const auto& [era, slot, root] : states) value.fixed(era).u64(slot.value).fixed(root);
+  for (const auto& [chain_entry, slot, root] : states) value.fixed(chain_entry).u64(slot.value).fixed(root);
   return {Table::meta, given_up_states_key(), value.take()};
 }
 

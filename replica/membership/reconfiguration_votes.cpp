@@ -1,39 +1,41 @@
-// What a replica signs about a border: that it is ready for the next configuration, and that its own has ended.
+// What a replica signs about a reconfiguration: that it is ready for the next configuration, and that its own has
+// ended.
 #include <algorithm>
 #include <utility>
 
-#include "replica/reconfig/proof_of_possession.hpp"
-#include "replica/membership/reconfigurator.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "replica/membership/reconfigurator.hpp"
+#include "replica/reconfig/proof_of_possession.hpp"
 
 namespace breakwater {
 
 // The caller guarantees that all executed slots are durable. The vote follows from the state alone, so a replica that
 // restarts signs the same again.
-void Succession::vote_for_end() {
+void Reconfigurator::vote_for_end() {
   const GroupState& group = replica_->group();
   if (duty_ != Duty::votes || !group.end() || ticks_ < next_vote_tick_ || replica_->status().quarantined) return;
   next_vote_tick_ = ticks_ + kVoteTicks;
-  const Border border{seat_.era, *group.end(), replica_->state_digest(), group.plan()->next};
-  if (!ending_ || ending_->name() != border.name()) {
-    const Signature signature = SigningKey::from_seed(keys_.seed).sign(border.statement(parts_.self.value).encode());
-    end_votes_[parts_.self] = {border.slot, border.name(), signature};
-    ending_ = border;
+  const Reconfiguration reconfiguration{seat_.chain_entry, *group.end(), replica_->state_digest(), group.plan()->next};
+  if (!ending_ || ending_->name() != reconfiguration.name()) {
+    const Signature signature =
+        SigningKey::from_seed(keys_.seed).sign(reconfiguration.statement(parts_.self.value).encode());
+    end_votes_[parts_.self] = {reconfiguration.slot, reconfiguration.name(), signature};
+    ending_ = reconfiguration;
   }
-  parts_.outlet.send(std::nullopt, std::make_shared<ChainMessage>(parts_.self, end_votes_.at(parts_.self)));
+  parts_.message_sender.send(std::nullopt, std::make_shared<ChainMessage>(parts_.self, end_votes_.at(parts_.self)));
   count_end_votes();
 }
 
 // A vote may come before this replica has executed the last slot. It keeps one for each member.
-bool Succession::take(ReplicaId from, const EndVote& vote) {
-  const Member* const member = era().configuration.member(from);
+bool Reconfigurator::take(ReplicaId from, const EndVote& vote) {
+  const Member* const member = chain_entry().configuration.member(from);
   std::optional<RejectReason> refusal;
   if (duty_ != Duty::votes || move_ || member == nullptr || from == parts_.self) {
     refusal = RejectReason::unexpected_message;
   } else if (const auto held = end_votes_.find(from); held != end_votes_.end() && held->second.next == vote.next) {
     refusal = RejectReason::duplicate;
-  } else if (!ed25519_holds(member->key, end_statement(seat_.era, from, vote.slot, vote.next).encode(),
+  } else if (!ed25519_holds(member->key, end_statement(seat_.chain_entry, from, vote.slot, vote.next).encode(),
                             vote.signature)) {
     refusal = RejectReason::bad_signature;
   }
@@ -46,19 +48,19 @@ bool Succession::take(ReplicaId from, const EndVote& vote) {
   return is_first;
 }
 
-void Succession::count_end_votes() {
-  if (!ending_ || heard_.latest().name != seat_.era) return;
+void Reconfigurator::count_end_votes() {
+  if (!ending_ || heard_.latest().name != seat_.chain_entry) return;
   const Digest name = ending_->name();
-  const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : era().configuration.quorums().quorum;
-  Border border = *ending_;
+  const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : chain_entry().configuration.quorums().quorum;
+  Reconfiguration reconfiguration = *ending_;
   for (const auto& [id, vote] : end_votes_) {
-    if (vote.slot == border.slot && vote.next == name && border.votes.size() < needed)
-      border.votes[id.value] = vote.signature;
+    if (vote.slot == reconfiguration.slot && vote.next == name && reconfiguration.votes.size() < needed)
+      reconfiguration.votes[id.value] = vote.signature;
   }
-  if (border.votes.size() == needed) BW_ASSERT(heard_.add(border, Chain::Breaks::refused));
+  if (reconfiguration.votes.size() == needed) BW_ASSERT(heard_.add(reconfiguration, Chain::Breaks::refused));
 }
 
-GroupReport Succession::answer(const GroupQuestion& question) {
+GroupReport Reconfigurator::answer(const GroupQuestion& question) {
   const GroupState& group = replica_->group();
   GroupReport report;
   report.latest = chain_.latest().name;
@@ -81,25 +83,26 @@ GroupReport Succession::answer(const GroupQuestion& question) {
 
 // A new plan gets new keys: an old spare may have been stolen from the disk long ago. But where several operators must
 // agree, the same command must lead each of them to the same plan.
-std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQuestion& question) {
+std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const GroupQuestion& question) {
   const std::vector<PublicKeys> planned = replica_->group().affairs().planned_keys_of(parts_.self);
   if (!question.challenge || chain_.latest().configuration.protocol.operators_needed > 1) {
     const std::vector<SecretKeys> spares = planned.empty() ? std::vector<SecretKeys>{} : parts_.keys.spares();
     for (const PublicKeys& keys : planned) {
       const auto spare = std::ranges::find(spares, keys, &SecretKeys::public_keys);
-      if (spare != spares.end() && chain_.era_with(keys.curve_key) == nullptr) return *spare;
+      if (spare != spares.end() && chain_.chain_entry_with(keys.curve_key) == nullptr) return *spare;
     }
   }
   // A newcomer learns under its spare, and must find the same one after a restart.
   if (!question.challenge || !is_member_) return parts_.keys.next_or_new(chain_);
   const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
   if (known != offers_.end()) return known->keys;
-  // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the border.
+  // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the
+  // reconfiguration.
   const auto is_unused = [&](const Offer& offer) {
     const PublicKeys keys = offer.keys.public_keys();
     return std::ranges::count(planned, keys) == 0 && !ready_keys_.contains(keys.key);
   };
-  if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMostOffers)) {
+  if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMaxOffers)) {
     // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
     const auto oldest = std::ranges::find_if(offers_, is_unused);
     if (wall_clock_ < oldest->made.plus(kOfferLastsUs)) return offers_.back().keys;
@@ -111,7 +114,7 @@ std::expected<SecretKeys, std::string> Succession::keys_to_offer(const GroupQues
   return keys;
 }
 
-void Succession::say_if_ready(GroupReport& report) {
+void Reconfigurator::say_if_ready(GroupReport& report) {
   const PlannedChange* const plan = replica_->group().plan();
   const Member* const self = plan == nullptr ? nullptr : plan->next.member(parts_.self);
   if (self == nullptr) return;

@@ -2,40 +2,41 @@
 // socket and no clock, so both a process and the simulator run it.
 #pragma once
 
-#include "replica/reconfig/messages.hpp"
-#include "replica/reconfig/key_ring.hpp"
 #include "replica/learner.hpp"
+#include "replica/reconfig/key_ring.hpp"
+#include "replica/reconfig/messages.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
 
 enum class Duty : std::uint8_t {
   votes,   // in the latest configuration
-  learns,  // a newcomer, a member that is not at the border yet, or a reader
+  learns,  // a newcomer, a member that is not at the reconfiguration yet, or a reader
   leaves,  // it only serves what it has, until the latest configuration has begun
 };
 
 // What a replica is now.
 struct Station {
   const Chain& chain;
-  const Era& era;  // decides the slot after its state; the latest era if it votes
+  const ChainEntry& chain_entry;  // decides the slot after its state; the latest configuration if it votes
   Duty duty;
   SecretKeys keys;  // for its connections. Only a replica that votes signs with them.
-  // Set for a member that is not at the border yet: those who left there. They may be the only ones that have the last
-  // slot. The host must connect to them as a learner too, under their ids and old keys, and deliver their answers.
+  // Set for a member that is not at the reconfiguration yet: those who left there. They may be the only ones that have
+  // the last slot. The host must connect to them as a learner too, under their ids and old keys, and deliver their
+  // answers.
   std::vector<Member> leavers = {};
 };
 
 // The parts of a replica that depend on its station.
 struct Equipment {
   const Roster& roster;
-  EngineFactory& factory;                       // the era's engine; for a learner, it only reads the archive
+  EngineFactory& factory;                       // the configuration's engine; for a learner, it only reads the archive
   Signer* signer;                               // of replies; null if they are unsigned, or the replica has no vote
   std::function<bool(ByteView record)> proves;  // see Learner::Parts
   std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};  // only used with a vote
 };
 
-// The process or the simulated world around a succession.
+// The process or the simulated world around a reconfigurator.
 class Host {
  public:
   virtual ~Host() = default;
@@ -49,7 +50,7 @@ class Host {
 };
 
 // One thread. The parts must outlive it.
-class Succession {
+class Reconfigurator {
  public:
   static constexpr std::uint64_t kVoteTicks = 5;  // between two copies of an end vote
 
@@ -57,17 +58,17 @@ class Succession {
     ReplicaId self;
     Store& store;
     StateMachine& machine;
-    Outlet& outlet;
+    MessageSender& message_sender;
     KeyRing& keys;
     Host& host;
     std::optional<SecretKeys> reader = {};  // set for a learner that is no member; `keys` is then not used
-    std::string mend_of_a_lost_store = {};
+    std::string fix_of_a_lost_store = {};
     std::uint64_t far_behind = 2048;  // see Learner::Parts
     std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
   };
   // `known` is the chain that the host trusts; the store may know more. An empty store stays empty if its replica is a
   // founding member: the caller must then find out whether the group is new. An error is one line.
-  static std::expected<std::unique_ptr<Succession>, StoreError> recover(Parts parts, Chain known);
+  static std::expected<std::unique_ptr<Reconfigurator>, StoreError> recover(Parts parts, Chain known);
 
   // The same object in every configuration. Give it all input but that below, and call tick() and run() here instead.
   Replica& replica() { return *replica_; }
@@ -75,7 +76,7 @@ class Succession {
   const Chain& chain() const { return chain_; }
   Duty duty() const { return duty_; }
   const Learner* learner() const { return learner_; }  // null while it votes
-  const Era& era() const { return *chain_.named(seat_.era); }
+  const ChainEntry& chain_entry() const { return *chain_.named(seat_.chain_entry); }
 
   // From a member of the latest configuration, over its authenticated channel. Returns whether it was useful.
   bool take(ReplicaId from, const EndVote& vote);
@@ -95,24 +96,24 @@ class Succession {
  private:
   // Where this replica belongs.
   struct Move {
-    Seat seat;
+    MembershipRecord seat;
     Duty duty;
     SecretKeys keys;
   };
 
-  // A spare for a plan that would end the latest era.
+  // A spare for a plan that would end the latest configuration.
   struct Offer {
     CurvePublicKey challenge;
     SecretKeys keys;
     AgreedTime made;
   };
-  static constexpr std::size_t kMostOffers = 8;
+  static constexpr std::size_t kMaxOffers = 8;
   static constexpr std::uint64_t kOfferLastsUs = 30'000'000;
 
-  Succession(Parts parts, Chain chain) : parts_(std::move(parts)), chain_(std::move(chain)), heard_(chain_) {}
+  Reconfigurator(Parts parts, Chain chain) : parts_(std::move(parts)), chain_(std::move(chain)), heard_(chain_) {}
   std::expected<void, StoreError> read_store();
-  std::expected<Move, StoreError> choose(Seat seat) const;
-  Seat seat_now();
+  std::expected<Move, StoreError> choose(MembershipRecord seat) const;
+  MembershipRecord seat_now();
   bool may_have_to_move() const;
   std::expected<void, StoreError> begin_move();
   std::expected<void, StoreError> finish_move();
@@ -142,8 +143,8 @@ class Succession {
   Parts parts_;
   Chain chain_;  // as the engine knows it
   Chain heard_;  // the same, or longer until the next move
-  std::size_t saved_borders_ = 0;
-  Seat seat_{};
+  std::size_t saved_reconfigurations_ = 0;
+  MembershipRecord seat_{};
   Duty duty_ = Duty::learns;
   SecretKeys keys_{};
   bool is_member_ = false;    // these keys are in the latest configuration
@@ -152,7 +153,7 @@ class Succession {
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes
   std::unique_ptr<Replica> replica_;
 
-  std::optional<Border> ending_;  // what this replica voted for, with the matching votes
+  std::optional<Reconfiguration> ending_;  // what this replica voted for, with the matching votes
   std::map<ReplicaId, EndVote> end_votes_;
   std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
   AgreedTime wall_clock_;

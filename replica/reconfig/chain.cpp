@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "core/mutant.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/keys.hpp"
-#include "core/mutant.hpp"
 
 namespace breakwater {
 
@@ -12,20 +12,23 @@ namespace {
 
 bool end_vote_names_successor() { return !mutant(Mutant::end_vote_unnamed); }
 
-bool is_end_certificate(const Border& border, const Configuration& ending) {
+bool is_end_certificate(const Reconfiguration& reconfiguration, const Configuration& ending) {
   const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : ending.quorums().quorum;
-  const Digest name = border.name();
-  return border.votes.size() >= needed && std::ranges::all_of(border.votes, [&](const auto& vote) {
+  const Digest name = reconfiguration.name();
+  return reconfiguration.votes.size() >= needed && std::ranges::all_of(reconfiguration.votes, [&](const auto& vote) {
            const Member* const signer = ending.member(ReplicaId(vote.first));
            if (signer == nullptr) return false;
-           const Statement statement = end_statement(border.previous, signer->id, border.slot, name);
+           const Statement statement = end_statement(reconfiguration.previous, signer->id, reconfiguration.slot, name);
            return ed25519_holds(signer->key, statement.encode(), vote.second);
          });
 }
 
-void encode_content(Writer& out, const Border& border) {
-  out.fixed(border.previous).u64(border.slot.value).fixed(border.root).u8(border.is_break ? 1 : 0);
-  encode(out, border.next);
+void encode_content(Writer& out, const Reconfiguration& reconfiguration) {
+  out.fixed(reconfiguration.previous)
+      .u64(reconfiguration.slot.value)
+      .fixed(reconfiguration.root)
+      .u8(reconfiguration.is_break ? 1 : 0);
+  encode(out, reconfiguration.next);
 }
 
 }  // namespace
@@ -37,7 +40,7 @@ void encode(Writer& out, const Signatures& signatures) {
 
 Signatures decode_signatures(Reader& in) {
   Signatures signatures;
-  for (std::uint32_t left = in.count(kMostReplicas, 4 + Signature::kSize); left > 0; --left) {
+  for (std::uint32_t left = in.count(kMaxReplicas, 4 + Signature::kSize); left > 0; --left) {
     const std::uint32_t signer = in.u32();
     if (!signatures.empty() && signer <= signatures.rbegin()->first) in.fail();
     signatures[signer] = in.fixed<Signature>();
@@ -45,7 +48,7 @@ Signatures decode_signatures(Reader& in) {
   return signatures;
 }
 
-Digest Border::name() const {
+Digest Reconfiguration::name() const {
   Writer out;
   encode_content(out, *this);
   return hash("configuration", out.bytes());
@@ -56,109 +59,110 @@ Statement end_statement(const Digest& configuration, ReplicaId signer, SequenceN
   return {StatementKind::end_vote, configuration, {SignerRole::replica, signer.value}, ViewNumber(0), slot, named};
 }
 
-Statement Border::statement(std::uint32_t signer) const {
+Statement Reconfiguration::statement(std::uint32_t signer) const {
   Statement statement = end_statement(previous, ReplicaId(signer), slot, name());
   if (is_break) statement.signer.role = SignerRole::client;
   return statement;
 }
 
-void encode(Writer& out, const Border& border) {
-  encode_content(out, border);
-  encode(out, border.votes);
+void encode(Writer& out, const Reconfiguration& reconfiguration) {
+  encode_content(out, reconfiguration);
+  encode(out, reconfiguration.votes);
 }
 
-Border decode_border(Reader& in) {
-  Border border;
-  border.previous = in.fixed<Digest>();
-  border.slot = SequenceNumber(in.u64());
-  border.root = in.fixed<Digest>();
-  border.is_break = in.flag();
-  border.next = decode_configuration(in);
-  border.votes = decode_signatures(in);
-  return border;
+Reconfiguration decode_reconfiguration(Reader& in) {
+  Reconfiguration reconfiguration;
+  reconfiguration.previous = in.fixed<Digest>();
+  reconfiguration.slot = SequenceNumber(in.u64());
+  reconfiguration.root = in.fixed<Digest>();
+  reconfiguration.is_break = in.flag();
+  reconfiguration.next = decode_configuration(in);
+  reconfiguration.votes = decode_signatures(in);
+  return reconfiguration;
 }
 
-void encode(Writer& out, std::span<const Border> borders) {
-  out.u32(static_cast<std::uint32_t>(borders.size()));
-  for (const Border& border : borders) encode(out, border);
+void encode(Writer& out, std::span<const Reconfiguration> reconfigurations) {
+  out.u32(static_cast<std::uint32_t>(reconfigurations.size()));
+  for (const Reconfiguration& reconfiguration : reconfigurations) encode(out, reconfiguration);
 }
 
-std::vector<Border> decode_borders(Reader& in, std::size_t most) {
-  constexpr std::size_t kLeastBorderBytes = 200;
-  std::vector<Border> borders;
-  for (std::uint32_t left = in.count(most, kLeastBorderBytes); left > 0 && !in.failed(); --left) {
-    borders.push_back(decode_border(in));
+std::vector<Reconfiguration> decode_reconfigurations(Reader& in, std::size_t limit) {
+  constexpr std::size_t kMinReconfigurationBytes = 200;
+  std::vector<Reconfiguration> reconfigurations;
+  for (std::uint32_t left = in.count(limit, kMinReconfigurationBytes); left > 0 && !in.failed(); --left) {
+    reconfigurations.push_back(decode_reconfiguration(in));
   }
-  return borders;
+  return reconfigurations;
 }
 
-Roster Era::roster(const Roster& group) const {
+Roster ChainEntry::roster(const Roster& group) const {
   Roster roster = group.without_replicas(name);
   for (const auto& [id, member] : configuration.replicas) roster.add_replica(id, member.key);
   return roster;
 }
 
-const Era* Chain::named(const Digest& name) const {
-  const auto found = std::ranges::find(eras_, name, &Era::name);
-  return found == eras_.end() ? nullptr : &*found;
+const ChainEntry* Chain::named(const Digest& name) const {
+  const auto found = std::ranges::find(entries_, name, &ChainEntry::name);
+  return found == entries_.end() ? nullptr : &*found;
 }
 
-const Era& Chain::of_slot(SequenceNumber n) const {
-  const auto later = std::ranges::lower_bound(eras_, n, {}, &Era::base);
-  return later == eras_.begin() ? *later : *std::prev(later);
+const ChainEntry& Chain::of_slot(SequenceNumber n) const {
+  const auto later = std::ranges::lower_bound(entries_, n, {}, &ChainEntry::base);
+  return later == entries_.begin() ? *later : *std::prev(later);
 }
 
-std::span<const Border> Chain::after(const Digest& name) const {
-  return {std::ranges::find(borders_, name, &Border::previous), borders_.end()};
+std::span<const Reconfiguration> Chain::after(const Digest& name) const {
+  return {std::ranges::find(reconfigurations_, name, &Reconfiguration::previous), reconfigurations_.end()};
 }
 
-const Border* Chain::end_of(const Era& era) const {
-  const std::span<const Border> later = after(era.name);
+const Reconfiguration* Chain::end_of(const ChainEntry& chain_entry) const {
+  const std::span<const Reconfiguration> later = after(chain_entry.name);
   return later.empty() ? nullptr : &later.front();
 }
 
-const Era* Chain::era_with(const CurvePublicKey& key) const {
+const ChainEntry* Chain::chain_entry_with(const CurvePublicKey& key) const {
   const auto has_key = [&](const auto& entry) { return entry.second.curve_key == key; };
-  for (auto era = eras_.rbegin(); era != eras_.rend(); ++era) {
-    if (std::ranges::any_of(era->configuration.replicas, has_key)) return &*era;
+  for (auto chain_entry = entries_.rbegin(); chain_entry != entries_.rend(); ++chain_entry) {
+    if (std::ranges::any_of(chain_entry->configuration.replicas, has_key)) return &*chain_entry;
   }
   return nullptr;
 }
 
-std::expected<void, std::string> Chain::add(const Border& border, Breaks breaks) {
-  const Era& ending = latest();
-  const std::string name = "configuration " + std::to_string(border.next.number);
+std::expected<void, std::string> Chain::add(const Reconfiguration& reconfiguration, Breaks breaks) {
+  const ChainEntry& ending = latest();
+  const std::string name = "configuration " + std::to_string(reconfiguration.next.number);
   const std::uint32_t before = ending.configuration.number;
   // A restore may give up some configurations. Their numbers are not used again.
-  const bool is_next = border.is_break ? border.next.number > before : border.next.number == before + 1;
-  if (border.previous != ending.name || border.slot <= ending.base || !is_next) {
+  const bool is_next =
+      reconfiguration.is_break ? reconfiguration.next.number > before : reconfiguration.next.number == before + 1;
+  if (reconfiguration.previous != ending.name || reconfiguration.slot <= ending.base || !is_next) {
     return std::unexpected(name + " does not follow configuration " + std::to_string(before));
   }
-  if (const auto fault = fault_in(border.next)) return std::unexpected(name + " is not valid: " + *fault);
-  if (border.is_break && breaks == Breaks::refused) {
+  if (const auto fault = fault_in(reconfiguration.next)) return std::unexpected(name + " is not valid: " + *fault);
+  if (reconfiguration.is_break && breaks == Breaks::refused) {
     return std::unexpected(name + " comes from a restore, which only an operator's cluster.toml can confirm");
   }
-  if (!border.is_break && !is_end_certificate(border, ending.configuration)) {
+  if (!reconfiguration.is_break && !is_end_certificate(reconfiguration, ending.configuration)) {
     return std::unexpected(name + " lacks a valid end certificate of configuration " + std::to_string(before));
   }
-  eras_.push_back({border.next, border.name(), border.slot});
-  borders_.push_back(border);
+  entries_.push_back({reconfiguration.next, reconfiguration.name(), reconfiguration.slot});
+  reconfigurations_.push_back(reconfiguration);
   return {};
 }
 
-std::expected<void, std::string> Chain::follow(std::span<const Border> borders, Breaks breaks) {
-  for (const Border& border : borders) {
-    if (named(border.name()) != nullptr) continue;
-    if (auto added = add(border, breaks); !added) return added;
+std::expected<void, std::string> Chain::follow(std::span<const Reconfiguration> reconfigurations, Breaks breaks) {
+  for (const Reconfiguration& reconfiguration : reconfigurations) {
+    if (named(reconfiguration.name()) != nullptr) continue;
+    if (auto added = add(reconfiguration, breaks); !added) return added;
   }
   return {};
 }
 
-Chain Chain::up_to(const Era& last) const {
+Chain Chain::up_to(const ChainEntry& last) const {
   Chain part = *this;
   while (part.latest().name != last.name) {
-    part.eras_.pop_back();
-    part.borders_.pop_back();
+    part.entries_.pop_back();
+    part.reconfigurations_.pop_back();
   }
   return part;
 }

@@ -21,14 +21,14 @@ static_assert(kReasonNames.size() == static_cast<std::size_t>(GroupReason::not_r
 // One bit for each id.
 void write_ids(Writer& out, const std::set<ReplicaId>& ids) {
   std::uint64_t bits = 0;
-  for (const ReplicaId id : ids) bits |= std::uint64_t{1} << id.value % kMostReplicas;
+  for (const ReplicaId id : ids) bits |= std::uint64_t{1} << id.value % kMaxReplicas;
   out.u64(bits);
 }
 
 std::set<ReplicaId> read_ids(Reader& in) {
   const std::uint64_t bits = in.u64();
   std::set<ReplicaId> ids;
-  for (std::uint32_t id = 0; id < kMostReplicas; ++id) {
+  for (std::uint32_t id = 0; id < kMaxReplicas; ++id) {
     if ((bits >> id & 1) != 0) ids.emplace(id);
   }
   return ids;

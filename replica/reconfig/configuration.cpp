@@ -18,7 +18,7 @@ std::optional<std::string> fault_in_members(const std::map<ReplicaId, Member>& m
   std::set<CurvePublicKey> curve_keys;
   for (const auto& [id, member] : members) {
     const std::string name = "replica " + std::to_string(id.value);
-    if (id.value >= kMostReplicas) return name + " must have an id below " + std::to_string(kMostReplicas);
+    if (id.value >= kMaxReplicas) return name + " must have an id below " + std::to_string(kMaxReplicas);
     if (!is_plain_host(member.host)) return name + " needs the name or the address of a host";
     for (const std::uint16_t port : {member.replica_port, member.client_port}) {
       if (port == 0 || !addresses.emplace(member.host, port).second) {
@@ -69,8 +69,8 @@ std::optional<std::string> fault_in_rules(std::uint32_t rules) {
 
 std::optional<std::string> fault_in(const Configuration& c) {
   if (engine_kind(c.engine) == nullptr) return "the engine must be " + engine_names();
-  if (c.replicas.size() < c.kind().least_replicas) {
-    return "a " + c.engine + " group needs at least " + std::to_string(c.kind().least_replicas) + " replicas (" +
+  if (c.replicas.size() < c.kind().min_replicas) {
+    return "a " + c.engine + " group needs at least " + std::to_string(c.kind().min_replicas) + " replicas (" +
            std::string(c.kind().sizes) + ")";
   }
   if (auto fault = fault_in_rules(c.rules)) return fault;
@@ -90,7 +90,7 @@ void encode(Writer& out, const Configuration& c) {
 }
 
 Configuration decode_configuration(Reader& in) {
-  constexpr std::size_t kMaxEngineName = 32, kLeastMemberBytes = 76;
+  constexpr std::size_t kMaxEngineName = 32, kMinMemberBytes = 76;
   Configuration c;
   c.number = in.u32();
   c.engine = in.text(kMaxEngineName);
@@ -101,7 +101,7 @@ Configuration decode_configuration(Reader& in) {
     if (setting.get(c.protocol) != value) in.fail();
   }
   c.first = ReplicaId(in.u32());
-  for (std::uint32_t left = in.count(kMostReplicas, kLeastMemberBytes); left > 0; --left) {
+  for (std::uint32_t left = in.count(kMaxReplicas, kMinMemberBytes); left > 0; --left) {
     const Member m{ReplicaId(in.u32()),   in.text(kMaxHostBytes),    in.u16(), in.u16(),
                    in.fixed<PublicKey>(), in.fixed<CurvePublicKey>()};
     if (!c.replicas.empty() && m.id <= c.replicas.rbegin()->first) in.fail();

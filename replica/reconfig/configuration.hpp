@@ -1,5 +1,5 @@
-// replica/reconfig/ describes a group as a chain of configurations (docs/protocol.md, "Configurations"). It has no I/O. This file:
-// one configuration. Nothing in it changes while it lasts.
+// replica/reconfig/ describes a group as a chain of configurations (docs/protocol.md, "Configurations"). It has no I/O.
+// This file: one configuration. Nothing in it changes while it lasts.
 #pragma once
 
 #include <map>
@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
+#include "crypto/roster.hpp"
 #include "replica/reconfig/engine_kind.hpp"
 #include "replica/reconfig/settings.hpp"
-#include "crypto/roster.hpp"
 
 namespace breakwater {
 

@@ -1,4 +1,4 @@
-// The engines a harbor may run, and what a reader of cluster.toml must know of each. What a replica process does
+// The engines a cluster may run, and what a reader of cluster.toml must know of each. What a replica process does
 // differently for each is in app/node/engines/engine_adapter.hpp.
 #pragma once
 
@@ -11,7 +11,7 @@ namespace breakwater {
 
 struct EngineKind {
   std::string_view name;  // as cluster.toml writes it
-  std::uint32_t least_replicas;
+  std::uint32_t min_replicas;
   std::uint32_t default_replicas;
   std::string_view sizes;  // says in words how many replicas survive how many faults
   Quorums (*quorums)(std::uint32_t n);
@@ -31,7 +31,7 @@ inline constexpr EngineKind kEngineKinds[] = {
     {"raft", 3, 3, "2f+1 survive f crashes", Quorums::crash, "may crash; none may lie", "leader", "follower", true,
      false},
 };
-inline constexpr std::uint32_t kMostReplicas = Quorums::kIdLimit;
+inline constexpr std::uint32_t kMaxReplicas = Quorums::kIdLimit;
 
 // Null for a name that no engine has.
 constexpr const EngineKind* engine_kind(std::string_view name) {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "crypto/keys.hpp"
 #include "core/mutant.hpp"
+#include "crypto/keys.hpp"
 
 namespace breakwater {
 
@@ -74,13 +74,13 @@ Affairs GroupState::affairs() const {
     if (const auto* const drop = std::get_if<DropPlan>(&approval.second))
       return !present.plan || present.plan->digest() != drop->plan;
     const auto* const change = std::get_if<PlannedChange>(&approval.second);
-    return change != nullptr && change->ends != era_.name;
+    return change != nullptr && change->ends != chain_entry_.name;
   });
   return present;
 }
 
 const PlannedChange* GroupState::plan() const {
-  return affairs_.plan && affairs_.plan->ends == era_.name ? &*affairs_.plan : nullptr;
+  return affairs_.plan && affairs_.plan->ends == chain_entry_.name ? &*affairs_.plan : nullptr;
 }
 
 std::optional<SequenceNumber> GroupState::end() const {
@@ -110,7 +110,7 @@ GroupResult GroupState::approve(const Proposal& proposal, ClientId by) {
   affairs_.approvals.insert_or_assign(by, proposal);
   const auto is_for_it = [&](const auto& approval) { return approval.second == proposal; };
   const auto count = static_cast<std::uint32_t>(std::ranges::count_if(affairs_.approvals, is_for_it));
-  if (count < era_.configuration.protocol.operators_needed && !mutant(Mutant::one_operator_enough)) {
+  if (count < chain_entry_.configuration.protocol.operators_needed && !mutant(Mutant::one_operator_enough)) {
     return {GroupReason::approvals_missing, count};
   }
   std::erase_if(affairs_.approvals, is_for_it);
@@ -144,13 +144,15 @@ bool GroupState::is_in_effect(const PlannedChange& change) const { return plan()
 
 GroupReason GroupState::refusal(const PlannedChange& change) const {
   const Configuration& next = change.next;
-  if (change.ends != era_.name || next.number != era_.configuration.number + 1) return GroupReason::configuration_ended;
-  const bool goes_back = next.rules < era_.configuration.rules ||
-                         next.protocol.lowest_request != era_.configuration.protocol.lowest_request;
+  if (change.ends != chain_entry_.name || next.number != chain_entry_.configuration.number + 1)
+    return GroupReason::configuration_ended;
+  const bool goes_back = next.rules < chain_entry_.configuration.rules ||
+                         next.protocol.lowest_request != chain_entry_.configuration.protocol.lowest_request;
   if (goes_back || fault_in(next) || change.absent.size() > next.quorums().f || change.absent.contains(next.first)) {
     return GroupReason::cannot_start;
   }
-  if (moved_members(era_.configuration, next).size() > era_.configuration.quorums().f) return GroupReason::cannot_start;
+  if (moved_members(chain_entry_.configuration, next).size() > chain_entry_.configuration.quorums().f)
+    return GroupReason::cannot_start;
   if (!std::ranges::all_of(change.absent, [&](ReplicaId id) { return next.replicas.contains(id); })) {
     return GroupReason::cannot_start;
   }
@@ -226,8 +228,8 @@ bool GroupState::is_in_effect(const RevokeClient& revoke) const {
 GroupReason GroupState::refusal(const RevokeClient& revoke) const {
   const auto known = client_named(clients_, revoke.name);
   if (known == clients_.end()) return GroupReason::unknown_client;
-  const bool is_needed =
-      known->second.role == ClientRole::operator_role && operators() <= era_.configuration.protocol.operators_needed;
+  const bool is_needed = known->second.role == ClientRole::operator_role &&
+                         operators() <= chain_entry_.configuration.protocol.operators_needed;
   return is_needed ? GroupReason::too_few_operators : GroupReason::none;
 }
 
@@ -246,9 +248,9 @@ void GroupState::withdraw_trust_in(ClientId id) {
   affairs_.plan.reset();
 }
 
-// By a member of this era, or by any client at any time.
+// By a member of this configuration, or by any client at any time.
 bool GroupState::is_taken(const PublicKeys& keys) const {
-  if (keys.key.is_zero() || keys.curve_key.is_zero() || has_key(era_.configuration, keys)) return true;
+  if (keys.key.is_zero() || keys.curve_key.is_zero() || has_key(chain_entry_.configuration, keys)) return true;
   const auto is_it = [&](const PublicKeys& other) { return share_a_key(other, keys); };
   return std::ranges::any_of(clients_, [&](const auto& client) {
     return is_it(client.second.keys()) || std::ranges::any_of(client.second.earlier, is_it);

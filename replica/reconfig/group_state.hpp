@@ -23,15 +23,16 @@ struct Affairs {
 void encode(Writer& out, const Affairs& affairs);
 Affairs decode_affairs(Reader& in);
 
-// Deterministic: it depends only on the executed commands, the founding clients and the era. Entering an era changes
-// no leaf, so an era begins with exactly the root that the last one ended with. One thread.
+// Deterministic: it depends only on the executed commands, the founding clients and the configuration. Entering a
+// configuration changes no leaf, so a configuration begins with exactly the root that the last one ended with. One
+// thread.
 class GroupState {
  public:
   // Takes the founding clients from `roster`, and tells it of each later key.
   explicit GroupState(Roster roster);
 
-  // Later slots belong to this era.
-  void enter(const Era& era) { era_ = era; }
+  // Later slots belong to this configuration.
+  void enter(const ChainEntry& chain_entry) { chain_entry_ = chain_entry; }
   // The caller guarantees is_group_command(command). `is_first`: it is the first command of its request.
   GroupResult apply(ByteView command, const CommandContext& context, SequenceNumber slot, bool is_first);
 
@@ -41,12 +42,12 @@ class GroupState {
   bool accepts(ClientId id, KeyVersion version) const;
   // Whether it never will.
   bool is_outdated(ClientId id, KeyVersion version) const;
-  // Without what was meant for an earlier era.
+  // Without what was meant for an earlier configuration.
   Affairs affairs() const;
-  // Null unless a change of this era was approved.
+  // Null unless a change of this configuration was approved.
   const PlannedChange* plan() const;
   SequenceNumber roll_call() const { return roll_call_; }
-  // The last slot of this era, once it has executed. plan() then names what follows.
+  // The last slot of this configuration, once it has executed. plan() then names what follows.
   std::optional<SequenceNumber> end() const;
   // Returns the clients whose keys stopped counting since the last call.
   std::vector<ClientId> take_dismissed() { return std::exchange(dismissed_, {}); }
@@ -87,12 +88,12 @@ class GroupState {
   void withdraw_trust_in(ClientId id);
 
   Roster roster_;
-  Era era_;
+  ChainEntry chain_entry_;
   Clients clients_;
   Affairs affairs_;
   SequenceNumber roll_call_;
   AgreedTime roll_call_time_;
-  SequenceNumber end_;  // of the era that the plan ends; 0 while it lasts
+  SequenceNumber end_;  // of the configuration that the plan ends; 0 while it lasts
   std::vector<ClientId> dismissed_;
   std::set<Bytes> changed_;
   std::uint64_t changes_ = 0;

@@ -3,8 +3,8 @@
 
 #include <expected>
 
-#include "replica/reconfig/chain.hpp"
 #include "crypto/keys.hpp"
+#include "replica/reconfig/chain.hpp"
 
 namespace breakwater {
 
@@ -28,7 +28,7 @@ class KeyRing {
   // Returns a spare that no configuration of the chain has used.
   std::optional<SecretKeys> next(const Chain& chain) const {
     for (const SecretKeys& keys : spares()) {
-      if (chain.era_with(keys.public_keys().curve_key) == nullptr) return keys;
+      if (chain.chain_entry_with(keys.public_keys().curve_key) == nullptr) return keys;
     }
     return std::nullopt;
   }

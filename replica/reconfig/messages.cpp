@@ -10,7 +10,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
-constexpr std::size_t kMostAnswerBytes = kMaxUnreadByGuest - 1024;  // of borders; the frame adds a little
+constexpr std::size_t kMaxAnswerBytes = kMaxUnreadByGuest - 1024;  // of reconfigurations; the frame adds a little
 constexpr std::size_t kMaxComplaintBytes = 1024;
 
 Writer& flag(Writer& out, bool value) { return out.u8(value ? 1 : 0); }
@@ -27,7 +27,9 @@ std::optional<Fixed> read_last(Reader& in) {
 
 void write(Writer& out, const EndVote& m) { out.u64(m.slot.value).fixed(m.next).fixed(m.signature); }
 void write(Writer& out, const ChainQuestion& m) { out.fixed(m.known); }
-void write(Writer& out, const ChainAnswer& m) { encode(out.u32(m.votes_in), std::span<const Border>(m.borders)); }
+void write(Writer& out, const ChainAnswer& m) {
+  encode(out.u32(m.votes_in), std::span<const Reconfiguration>(m.reconfigurations));
+}
 void write(Writer& out, const Follow& m) { flag(flag(out.u64(m.after.value), m.with_slots), m.with_checkpoint); }
 
 void write(Writer& out, const GroupQuestion& m) {
@@ -58,7 +60,7 @@ void write(Writer& out, const GroupReport& m) {
 
 ChainAnswer read_chain_answer(Reader& in) {
   const std::uint32_t votes_in = in.u32();
-  return {decode_borders(in, kMaxBordersPerAnswer), votes_in};
+  return {decode_reconfigurations(in, kMaxReconfigurationsPerAnswer), votes_in};
 }
 
 Followed read_followed(Reader& in) {
@@ -127,11 +129,12 @@ std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes) {
 ChainAnswer answer_from(const Chain& chain, const Digest& known) {
   ChainAnswer answer;
   Writer size;
-  for (const Border& border : chain.after(known)) {
-    encode(size, border);
-    const bool is_full = answer.borders.size() == kMaxBordersPerAnswer || size.bytes().size() > kMostAnswerBytes;
-    if (is_full && !answer.borders.empty()) break;
-    answer.borders.push_back(border);
+  for (const Reconfiguration& reconfiguration : chain.after(known)) {
+    encode(size, reconfiguration);
+    const bool is_full =
+        answer.reconfigurations.size() == kMaxReconfigurationsPerAnswer || size.bytes().size() > kMaxAnswerBytes;
+    if (is_full && !answer.reconfigurations.empty()) break;
+    answer.reconfigurations.push_back(reconfiguration);
   }
   return answer;
 }

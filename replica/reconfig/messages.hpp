@@ -3,12 +3,12 @@
 
 #include <variant>
 
-#include "replica/reconfig/group_state.hpp"
 #include "core/engine.hpp"
+#include "replica/reconfig/group_state.hpp"
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxBordersPerAnswer = 32;
+inline constexpr std::size_t kMaxReconfigurationsPerAnswer = 32;
 inline constexpr std::size_t kMaxSlotsPerAnswer = 256;
 
 // Member to member: I executed the last slot, and this is the name of what follows.
@@ -23,7 +23,7 @@ struct ChainQuestion {
   Digest known;
 };
 struct ChainAnswer {
-  std::vector<Border> borders;
+  std::vector<Reconfiguration> reconfigurations;
   std::uint32_t votes_in = 0;  // the configuration that the sender has begun, or 0; only the channel vouches for this
 };
 
@@ -43,8 +43,9 @@ struct Followed {
 // Client to replica.
 struct GroupQuestion {
   bool with_clients = false;
-  bool with_next_keys = false;                   // for operators: the replica makes them if it has none
-  std::optional<CurvePublicKey> challenge = {};  // asks for a proof that it has them (replica/reconfig/proof_of_possession.hpp)
+  bool with_next_keys = false;  // for operators: the replica makes them if it has none
+  std::optional<CurvePublicKey> challenge =
+      {};  // asks for a proof that it has them (replica/reconfig/proof_of_possession.hpp)
 };
 struct Readiness {
   Digest plan;

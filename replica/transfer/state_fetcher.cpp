@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "replica/leaf_keys.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
+#include "replica/leaf_keys.hpp"
 
 namespace breakwater {
 
@@ -402,13 +402,13 @@ bool StateFetcher::is_usable(const Donor& donor) const {
 // single part, so a donor that owes an answer does not get that part while another donor has room.
 std::optional<ReplicaId> StateFetcher::choose_donor() {
   std::optional<ReplicaId> chosen;
-  std::pair<std::uint32_t, std::size_t> least(kMaxStrikes, kWindow);
+  std::pair<std::uint32_t, std::size_t> minimum(kMaxStrikes, kWindow);
   const auto count = static_cast<std::uint32_t>(donors_.size());
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto& [id, donor] = *std::next(donors_.begin(), (next_donor_ + i) % count);
     const std::pair load(donor.strikes, donor.under_way);
-    if (!is_usable(donor) || donor.under_way == kWindow || load >= least || !has_room(id)) continue;
-    least = load;
+    if (!is_usable(donor) || donor.under_way == kWindow || load >= minimum || !has_room(id)) continue;
+    minimum = load;
     chosen = id;
   }
   if (chosen) ++next_donor_;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "replica/leaf_keys.hpp"
 #include "core/assert.hpp"
+#include "replica/leaf_keys.hpp"
 
 namespace breakwater {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 
-#include "crypto/merkle.hpp"
 #include "core/transfer_messages.hpp"
+#include "crypto/merkle.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {

@@ -18,7 +18,7 @@ std::optional<RejectReason> StateTransfer::step(const TransferMessage& message) 
 std::expected<std::size_t, StoreError> StateTransfer::answer(const StateRequest& request) {
   const auto answer = source_.answer(request);
   if (!answer) return std::unexpected(answer.error());
-  outlet_.send(request.sender(), answer->message);
+  sender_.send(request.sender(), answer->message);
   return answer->cost;
 }
 
@@ -45,7 +45,7 @@ std::expected<std::optional<StateTransfer::Outcome>, StoreError> StateTransfer::
   }
   const auto state = fetcher_.advance(source_.latest(), store_);
   if (!state) return std::unexpected(state.error());
-  for (const StateFetcher::Outgoing& outgoing : fetcher_.take_requests()) outlet_.send(outgoing.to, outgoing.request);
+  for (const StateFetcher::Outgoing& outgoing : fetcher_.take_requests()) sender_.send(outgoing.to, outgoing.request);
   if (*state == StateFetcher::State::working) return std::nullopt;
   is_over_ = true;
   return Outcome{fetcher_.target()->sequence, *state == StateFetcher::State::complete};

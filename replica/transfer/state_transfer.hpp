@@ -1,19 +1,19 @@
 // Both directions of a replica's state transfer: serving peers, and fetching from them.
 #pragma once
 
+#include "core/verified.hpp"
 #include "replica/transfer/state_fetcher.hpp"
 #include "replica/transfer/state_source.hpp"
-#include "core/verified.hpp"
 
 namespace breakwater {
 
-class Outlet;
+class MessageSender;
 
-// One thread. The store and the outlet must outlive it.
+// One thread. The store and the sender must outlive it.
 class StateTransfer {
  public:
-  StateTransfer(ReplicaId self, const std::vector<ReplicaId>& donors, Store& store, Outlet& outlet)
-      : store_(store), outlet_(outlet), source_(self), fetcher_(self, donors) {}
+  StateTransfer(ReplicaId self, const std::vector<ReplicaId>& donors, Store& store, MessageSender& message_sender)
+      : store_(store), sender_(message_sender), source_(self), fetcher_(self, donors) {}
 
   // Cheap checks for the gate.
   std::optional<RejectReason> admit(const TransferMessage& message) const;
@@ -53,7 +53,7 @@ class StateTransfer {
 
  private:
   Store& store_;
-  Outlet& outlet_;
+  MessageSender& sender_;
   StateSource source_;
   StateFetcher fetcher_;
   bool is_over_ = true;  // nothing more is fetched until the engine asks for it

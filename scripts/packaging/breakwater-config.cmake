@@ -16,7 +16,7 @@ pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 include(${CMAKE_CURRENT_LIST_DIR}/targets.cmake)
 
 add_library(breakwater::client INTERFACE IMPORTED)
-target_link_libraries(breakwater::client INTERFACE breakwater::bw_harbor)
+target_link_libraries(breakwater::client INTERFACE breakwater::bw_cluster)
 add_library(breakwater::program INTERFACE IMPORTED)
 target_link_libraries(breakwater::program INTERFACE breakwater::bw_cli)
 set_target_properties(breakwater::client breakwater::program PROPERTIES INTERFACE_COMPILE_FEATURES cxx_std_23)

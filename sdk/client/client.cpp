@@ -12,10 +12,10 @@
 
 namespace breakwater {
 
-class Teller::Inner {
+class Client::Inner {
  public:
-  Inner(TellerOptions options, Harbor harbor)
-      : options_(std::move(options)), harbor_(std::move(harbor)), thread_([this] { work(); }) {}
+  Inner(ClientOptions options, ClusterDir cluster)
+      : options_(std::move(options)), cluster_(std::move(cluster)), thread_([this] { work(); }) {}
   ~Inner() {
     {
       const std::lock_guard lock(mutex_);
@@ -30,18 +30,18 @@ class Teller::Inner {
     for (const Bytes& command : commands)
       bytes += command.size() > kMaxCommandBytes ? kMaxRequestBodyBytes : command.size();
     if (commands.empty() || commands.size() > kMaxCommandsPerRequest || bytes > kMaxRequestBodyBytes / 2)
-      return done({Fate::not_sent, "malformed"});  // it would spoil its whole bundle
+      return done({Status::not_sent, "malformed"});  // it would spoil its whole bundle
     std::unique_lock lock(mutex_);
-    if (waiting_.size() >= kMostWaiting) {
+    if (waiting_.size() >= kMaxWaiting) {
       lock.unlock();
-      return done({Fate::not_sent, "overloaded"});
+      return done({Status::not_sent, "overloaded"});
     }
     waiting_.push_back({std::move(commands), std::move(done), Clock::now()});
     has_news_.notify_one();
   }
 
  private:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
   struct Order {
     std::vector<Bytes> commands;
     Done done;
@@ -62,7 +62,7 @@ class Teller::Inner {
         give_up(Clock::now() - options_.timeout, has_quorum() ? "overloaded" : "no_quorum");
         if (Clock::now() > had_quorum_at_ + kReconnect) look_for_new_key();
       } catch (
-          const std::runtime_error& trouble) {  // the harbor's files cannot be used now; the next order tries again
+          const std::runtime_error& trouble) {  // the cluster's files cannot be used now; the next order tries again
         if (std::exchange(told_, trouble.what()) != trouble.what() && options_.on_trouble) options_.on_trouble(told_);
         end_all("no_key");
       }
@@ -80,9 +80,9 @@ class Teller::Inner {
   }
 
   void connect() {
-    const Harbor harbor = open_again(harbor_);
-    keys_ = keys_of_client(harbor, options_.client);
-    client_.emplace(harbor, options_.client, nullptr, 16);
+    const ClusterDir cluster = open_again(cluster_);
+    keys_ = keys_of_client(cluster, options_.client);
+    client_.emplace(cluster, options_.client, nullptr, 16);
     if (options_.wants_receipts) client_->want_receipts(std::chrono::seconds(3));
     had_quorum_at_ = Clock::now();
   }
@@ -90,7 +90,7 @@ class Teller::Inner {
   // With a key that was replaced, the requests under way would never get an answer.
   void look_for_new_key() {
     had_quorum_at_ = Clock::now();
-    if (under_way_.empty() || keys_of_client(open_again(harbor_), options_.client) != keys_) hang_up("no_quorum");
+    if (under_way_.empty() || keys_of_client(open_again(cluster_), options_.client) != keys_) hang_up("no_quorum");
   }
 
   // Without a quorum, orders stay here. Their callers then learn for sure that nothing has happened.
@@ -102,7 +102,7 @@ class Teller::Inner {
   Bundle take_bundle() {
     const std::lock_guard lock(mutex_);
     const bool bundles = options_.bundles && !options_.wants_receipts;
-    if (waiting_.empty() || under_way_.size() >= (bundles ? kMostRequests : 4)) return {};
+    if (waiting_.empty() || under_way_.size() >= (bundles ? kMaxRequests : 4)) return {};
     if (bundles && under_way_.size() >= 2 && Clock::now() < std::max(waiting_.front().since, last_sent_) + kGathering)
       return {};
     Bundle bundle;
@@ -135,16 +135,17 @@ class Teller::Inner {
   void answer(const Bundle& bundle, const Outcome& outcome) {
     std::size_t commands = 0;
     for (const Order& order : bundle) commands += order.commands.size();
-    if (outcome.status == ReplyStatus::key_refused) return tell_all(bundle, {Fate::not_sent, "no_key"});
+    if (outcome.status == ReplyStatus::key_refused) return tell_all(bundle, {Status::not_sent, "no_key"});
     if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
-      return tell_all(bundle, {outcome.number.value == 0 ? Fate::not_sent : Fate::unknown, "no_quorum"});
+      return tell_all(bundle, {outcome.number.value == 0 ? Status::not_sent : Status::unknown, "no_quorum"});
     const Chain& chain = client_->chain();
-    const Bytes receipt =
-        outcome.receipt ? with_borders(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt)) : Bytes();
+    const Bytes receipt = outcome.receipt
+                              ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
+                              : Bytes();
     auto next = outcome.results.begin();
     for (const Order& order : bundle) {
       const auto first = std::exchange(next, next + std::ssize(order.commands));
-      order.done({Fate::executed, "", outcome.sequence, {first, next}, receipt});
+      order.done({Status::executed, "", outcome.sequence, {first, next}, receipt});
     }
   }
 
@@ -159,12 +160,12 @@ class Teller::Inner {
       for (; !waiting_.empty() && waiting_.front().since < before; waiting_.pop_front())
         late.push_back(std::move(waiting_.front()));
     }
-    tell_all(late, {Fate::not_sent, why});
+    tell_all(late, {Status::not_sent, why});
   }
 
   void hang_up(const std::string& why) {
     client_.reset();
-    for (const Bundle& bundle : std::exchange(under_way_, {})) tell_all(bundle, {Fate::unknown, why});
+    for (const Bundle& bundle : std::exchange(under_way_, {})) tell_all(bundle, {Status::unknown, why});
   }
 
   void end_all(const std::string& why) {
@@ -172,56 +173,56 @@ class Teller::Inner {
     give_up(Clock::time_point::max(), why);
   }
 
-  const TellerOptions options_;
-  const Harbor harbor_;  // as it was at the start
-  std::mutex mutex_;     // for the next two
+  const ClientOptions options_;
+  const ClusterDir cluster_;  // as it was at the start
+  std::mutex mutex_;          // for the next two
   std::deque<Order> waiting_;
   bool is_stopping_ = false;
   std::condition_variable has_news_;
   std::list<Bundle> under_way_;
-  std::optional<HarborClient> client_;
+  std::optional<ClusterClient> client_;
   std::string told_;  // the last trouble
   SecretKeys keys_;   // that `client_` uses
   Clock::time_point had_quorum_at_, last_sent_;
   std::thread thread_;
 };
 
-std::optional<booking::Result> Teller::Answer::result(std::size_t command) const {
+std::optional<booking::Result> Client::Answer::result(std::size_t command) const {
   return command < results.size() ? booking::decode_result(results[command]) : std::nullopt;
 }
 
 namespace {
-Harbor start_and_open(const std::filesystem::path& dir) {
+ClusterDir start_and_open(const std::filesystem::path& dir) {
   if (const auto failure = crypto_start()) throw UserError("this machine's cryptography does not work: " + *failure);
-  return open_harbor(dir);
+  return open_cluster(dir);
 }
 }  // namespace
 
-Teller::Teller(const TellerOptions& options) : Teller(start_and_open(options.harbor), options) {}
+Client::Client(const ClientOptions& options) : Client(start_and_open(options.cluster), options) {}
 
-Teller::Teller(const Harbor& harbor, TellerOptions options) {
-  keys_of_client(harbor, options.client);
-  inner_ = std::make_unique<Inner>(std::move(options), harbor);
+Client::Client(const ClusterDir& cluster, ClientOptions options) {
+  keys_of_client(cluster, options.client);
+  inner_ = std::make_unique<Inner>(std::move(options), cluster);
 }
 
-Teller::~Teller() = default;
+Client::~Client() = default;
 
-void Teller::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
+void Client::send(std::vector<Bytes> commands, Done done) { inner_->send(std::move(commands), std::move(done)); }
 
 namespace {
-std::future<Teller::Answer> answer_of(Teller& teller, std::vector<Bytes> commands) {
-  const auto answer = std::make_shared<std::promise<Teller::Answer>>();
-  std::future<Teller::Answer> later = answer->get_future();
-  teller.send(std::move(commands), [answer](Teller::Answer given) { answer->set_value(std::move(given)); });
+std::future<Client::Answer> answer_of(Client& client, std::vector<Bytes> commands) {
+  const auto answer = std::make_shared<std::promise<Client::Answer>>();
+  std::future<Client::Answer> later = answer->get_future();
+  client.send(std::move(commands), [answer](Client::Answer given) { answer->set_value(std::move(given)); });
   return later;
 }
 }  // namespace
 
-Teller::Answer Teller::ask(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
+Client::Answer Client::ask(std::vector<Bytes> commands) { return answer_of(*this, std::move(commands)).get(); }
 
-Teller::Answer Teller::ask(const booking::Command& command, std::chrono::milliseconds patience) {
+Client::Answer Client::ask(const booking::Command& command, std::chrono::milliseconds patience) {
   std::future<Answer> later = answer_of(*this, {booking::encode(command)});
-  return later.wait_for(patience) == std::future_status::ready ? later.get() : Answer{Fate::unknown, "no_quorum"};
+  return later.wait_for(patience) == std::future_status::ready ? later.get() : Answer{Status::unknown, "no_quorum"};
 }
 
 }  // namespace breakwater

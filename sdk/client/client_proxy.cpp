@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "sdk/client/receipts.hpp"
-#include "crypto/batch.hpp"
 #include "core/mutant.hpp"
 #include "core/timing.hpp"
+#include "crypto/batch.hpp"
+#include "sdk/client/receipts.hpp"
 
 namespace breakwater {
 
@@ -24,7 +24,7 @@ constexpr auto kReceiptPause = std::chrono::milliseconds(100);  // before replic
 constexpr auto kBetweenEchoes = std::chrono::milliseconds(500);
 constexpr int kRoundTripsOfRequest = 3;  // PBFT needs two and a half
 
-std::uint64_t stamp_of(Client::Clock::time_point time) {
+std::uint64_t stamp_of(ClientProxy::Clock::time_point time) {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
 }
@@ -37,22 +37,23 @@ bool agree(const Reply& a, const Reply& b) {
 }
 }  // namespace
 
-Client::Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer)
+ClientProxy::ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy,
+                         ClientTransport& transport, Signer& signer)
     : identity_(identity),
-      guide_(std::move(guide)),
-      quorums_(guide_->quorums()),
-      respondents_(quorums_),
+      routing_policy_(std::move(routing_policy)),
+      quorums_(routing_policy_->quorums()),
+      repliers_(quorums_),
       transport_(transport),
       signer_(signer) {}
 
-void Client::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
-                           std::optional<Signers> signers) {
+void ClientProxy::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration patience,
+                                std::optional<Signers> signers) {
   if (!signers) signers = {SequenceNumber(0), quorums_.weak};
   receipts_wanted_.erase(signers->base);
   receipts_wanted_.emplace(signers->base, ReceiptsWanted{roster, checker, patience, signers->needed});
 }
 
-const Client::ReceiptsWanted* Client::receipt_for(const Reply& agreed) const {
+const ClientProxy::ReceiptsWanted* ClientProxy::receipt_for(const Reply& agreed) const {
   const auto later = receipts_wanted_.lower_bound(std::max(agreed.sequence, SequenceNumber(1)));
   if (later == receipts_wanted_.begin()) return nullptr;
   const ReceiptsWanted& wanted = std::prev(later)->second;
@@ -60,10 +61,10 @@ const Client::ReceiptsWanted* Client::receipt_for(const Reply& agreed) const {
 }
 
 // Replies of two configurations must never be counted together: each may have its own liars.
-void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
-  guide_ = std::move(guide);
-  quorums_ = guide_->quorums();
-  respondents_ = Respondents(quorums_);
+void ClientProxy::follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now) {
+  routing_policy_ = std::move(routing_policy);
+  quorums_ = routing_policy_->quorums();
+  repliers_ = Repliers(quorums_);
   routes_ = {};
   claimed_views_.clear();
   round_trips_ = {};
@@ -78,8 +79,8 @@ void Client::follow(std::unique_ptr<Guide> guide, Clock::time_point now) {
   }
 }
 
-void Client::seal(Pending& pending) {
-  if (guide_->signs_requests()) {
+void ClientProxy::seal(Pending& pending) {
+  if (routing_policy_->signs_requests()) {
     pending.request.signature = signer_.sign(request_statement(identity_.cluster, pending.request));
   }
   pending.frame = encode_frame(pending.request);
@@ -87,7 +88,7 @@ void Client::seal(Pending& pending) {
 
 // Returns the highest number that a weak quorum claims or exceeds, or 0 if fewer replicas have made a claim.
 template <class Number>
-Number Client::believed(const std::map<ReplicaId, Number>& claimed) const {
+Number ClientProxy::believed(const std::map<ReplicaId, Number>& claimed) const {
   if (claimed.size() < quorums_.weak) return Number(0);
   std::vector<Number> claims;
   claims.reserve(claimed.size());
@@ -96,22 +97,22 @@ Number Client::believed(const std::map<ReplicaId, Number>& claimed) const {
   return claims[quorums_.weak - 1];
 }
 
-ViewNumber Client::believed_view() const { return believed(claimed_views_); }
+ViewNumber ClientProxy::believed_view() const { return believed(claimed_views_); }
 
-void Client::greet() {
+void ClientProxy::greet() {
   last_requests_.clear();
   greet_again();
 }
 
-void Client::greet_again() { send_to_all(encode_frame(StatusQuery{false})); }
+void ClientProxy::greet_again() { send_to_all(encode_frame(StatusQuery{false})); }
 
-std::optional<RequestNumber> Client::spent() const {
+std::optional<RequestNumber> ClientProxy::spent() const {
   if (last_requests_.size() < quorums_.quorum) return std::nullopt;
   return believed(last_requests_);
 }
 
-void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
-                    Clock::duration timeout, Done done) {
+void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
+                         Clock::duration timeout, Done done) {
   Pending pending;
   pending.request =
       make_request(identity_.id, number, encode_commands(commands, identity_.nonce, identity_.version), {});
@@ -133,16 +134,16 @@ void Client::submit(RequestNumber number, const std::vector<Bytes>& commands, Cl
 
 // A message with one notice costs nearly as much as the check that it saves. Over distance, notices wait a quarter of a
 // round trip for each other, because the proposal takes half of one more to reach the backups.
-void Client::add_notice(const Request& request, Clock::time_point now) {
-  if (!sends_hints_ || !guide_->sends_notices()) return;
+void ClientProxy::add_notice(const Request& request, Clock::time_point now) {
+  if (!sends_hints_ || !routing_policy_->sends_notices()) return;
   if (notices_.empty()) notices_due_ = now + way_ / (4 * kRoundTripsOfRequest);
   notices_.push_back(encode_frame(notice_of(request)));
   if (now >= notices_due_) send_notices();
 }
 
 // A program that returns no echo does not know notices either.
-void Client::send_notices() {
-  const std::optional<ReplicaId> primary = guide_->first_choice(believed_view());
+void ClientProxy::send_notices() {
+  const std::optional<ReplicaId> primary = routing_policy_->first_choice(believed_view());
   for (const ReplicaId id : quorums_.ids()) {
     if (id == primary || !round_trips_.has_answered(id)) continue;
     for (const Bytes& frame : notices_) transport_.send(id, frame);
@@ -150,13 +151,13 @@ void Client::send_notices() {
   notices_.clear();
 }
 
-void Client::measure_distance(Clock::time_point now) {
+void ClientProxy::measure_distance(Clock::time_point now) {
   if (!sends_hints_ || now < next_echo_) return;
   next_echo_ = now + kBetweenEchoes;
   send_to_all(encode_frame(Echo{stamp_of(now)}));
 }
 
-Client::Clock::duration Client::first_pause() const {
+ClientProxy::Clock::duration ClientProxy::first_pause() const {
   if (usual_latency_ == Clock::duration::zero()) return kFirstPause + way_;
   const auto pause =
       std::clamp<Clock::duration>(kUsualLatencies * usual_latency_, kShortestPause + way_, kFirstPause + way_);
@@ -164,7 +165,7 @@ Client::Clock::duration Client::first_pause() const {
   return std::max(pause, std::min<Clock::duration>(2 * usual_latency_ - way_, kBusyPause + way_));
 }
 
-void Client::receive(Clock::time_point now) {
+void ClientProxy::receive(Clock::time_point now) {
   transport_.poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
     if (is_chain_frame(frame)) return take_about_chain(from, frame);
     if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
@@ -178,30 +179,32 @@ void Client::receive(Clock::time_point now) {
     } else if (const auto* report = std::get_if<StatusReport>(&*answer); report != nullptr && report->replica == from) {
       claimed_views_[from] = report->view;
       last_requests_[from] = report->last_request;
-      if (guide_->heard(from, *report)) redirect();
+      if (routing_policy_->heard(from, *report)) redirect();
     }
   });
 }
 
-void Client::on_echo(ReplicaId from, const Echo& echo, Clock::time_point now) {
+void ClientProxy::on_echo(ReplicaId from, const Echo& echo, Clock::time_point now) {
   round_trips_.returned(from, echo.sent, stamp_of(now));
-  const Pace pace{.round_trip = round_trips_.to_quorum(quorums_, quorums_.n, stamp_of(now))};
+  const Timing pace{.round_trip = round_trips_.to_quorum(quorums_, quorums_.n, stamp_of(now))};
   way_ = std::chrono::microseconds(pace.is_far() ? kRoundTripsOfRequest * pace.round_trip : 0);
 }
 
-void Client::take_about_chain(ReplicaId from, ByteView frame) {
+void ClientProxy::take_about_chain(ReplicaId from, ByteView frame) {
   const auto body = decode_chain_frame(frame);
   if (!body) return;
-  if (const auto* borders = std::get_if<ChainAnswer>(&*body); borders != nullptr && on_borders) on_borders(*borders);
+  if (const auto* reconfigurations = std::get_if<ChainAnswer>(&*body);
+      reconfigurations != nullptr && on_reconfigurations)
+    on_reconfigurations(*reconfigurations);
   if (const auto* report = std::get_if<GroupReport>(&*body); report != nullptr && on_report) on_report(from, *report);
 }
 
-void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
+void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   // The connection says who answers; a replica speaks for itself only.
   if (reply.replica != from || reply.client != identity_.id) return;
   claimed_views_[from] = reply.view;
-  respondents_.heard(from);
-  if (guide_->heard(from, reply)) redirect();
+  repliers_.heard(from);
+  if (routing_policy_->heard(from, reply)) redirect();
   const auto it = pending_.find(reply.number);
   if (it == pending_.end()) return;
   Pending& pending = it->second;
@@ -216,13 +219,13 @@ void Client::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
   if (conclude(pending, last, now)) {
     pending_.erase(it);
-  } else if (!pending.outcome && respondents_.has_choice() && pending.replies.size() >= quorums_.weak) {
+  } else if (!pending.outcome && repliers_.has_choice() && pending.replies.size() >= quorums_.weak) {
     ask_everybody(pending, now);  // the chosen replicas have answered, but they disagree
   }
 }
 
 // Returns true if the request is finished and its outcome was reported.
-bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
+bool ClientProxy::conclude(Pending& pending, const Reply& last, Clock::time_point now) {
   if (pending.outcome ? !agree(last, pending.agreed) : !is_agreed(pending, last, now)) return false;
   if (receipt_for(pending.agreed) != nullptr && pending.outcome->status == ReplyStatus::executed) {
     look_for_receipt(pending);
@@ -233,7 +236,7 @@ bool Client::conclude(Pending& pending, const Reply& last, Clock::time_point now
 }
 
 // True if a weak quorum of distinct replicas say the same. At least one of them is correct.
-bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point now) {
+bool ClientProxy::is_agreed(Pending& pending, const Reply& last, Clock::time_point now) {
   Outcome outcome;
   for (const auto& [replica, reply] : pending.replies) {
     if (agree(reply, last)) outcome.replicas.push_back(replica);
@@ -248,7 +251,7 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
   learn_from(pending, now);
   pending.outcome = std::move(outcome);
   pending.agreed = last;
-  judge_respondents(pending, now);
+  judge_repliers(pending, now);
   if (const ReceiptsWanted* const wanted = receipt_for(last)) {
     pending.deadline = std::min(pending.deadline, now + wanted->patience);
     pending.pause = kReceiptPause;
@@ -260,7 +263,7 @@ bool Client::is_agreed(Pending& pending, const Reply& last, Clock::time_point no
 
 // Sending to all replicas helped if the answer then took about its usual time. If the answer came much sooner, it was
 // already on its way and the group is just busy.
-void Client::learn_from(const Pending& pending, Clock::time_point now) {
+void ClientProxy::learn_from(const Pending& pending, Clock::time_point now) {
   const Clock::duration took = now - pending.told_all.value_or(pending.started);
   const bool has_helped = pending.told_all && took >= usual_latency_ / 2;
   using enum Confidence::Help;
@@ -274,22 +277,22 @@ void Client::learn_from(const Pending& pending, Clock::time_point now) {
 }
 
 // One of the agreeing replicas is correct, so a replica that answered differently is wrong.
-void Client::judge_respondents(const Pending& pending, Clock::time_point now) {
+void ClientProxy::judge_repliers(const Pending& pending, Clock::time_point now) {
   for (const auto& [replica, reply] : pending.replies) {
-    if (!agree(reply, pending.agreed)) respondents_.doubt(replica);
+    if (!agree(reply, pending.agreed)) repliers_.doubt(replica);
   }
-  const bool wants_all = respondents_.completed(pending.agreed.replica, {pending.started, *pending.first_reply, now});
-  if (respondents_.agreed(guide_->first_choice(believed_view())) || wants_all) tell_respondents();
+  const bool wants_all = repliers_.completed(pending.agreed.replica, {pending.started, *pending.first_reply, now});
+  if (repliers_.agreed(routing_policy_->first_choice(believed_view())) || wants_all) tell_repliers();
 }
 
 // Called when an outcome or a receipt is late, or when the answers disagree.
-void Client::ask_everybody(Pending& pending, Clock::time_point now) {
-  if (!pending.outcome && respondents_.has_choice()) {
+void ClientProxy::ask_everybody(Pending& pending, Clock::time_point now) {
+  if (!pending.outcome && repliers_.has_choice()) {
     for (const ReplicaId replica : quorums_.ids()) {
-      if (respondents_.is_wanted(replica) && !pending.replies.contains(replica)) respondents_.doubt(replica);
+      if (repliers_.is_wanted(replica) && !pending.replies.contains(replica)) repliers_.doubt(replica);
     }
-    respondents_.want_all();
-    tell_respondents();
+    repliers_.want_all();
+    tell_repliers();
     pending.pause = kFirstPause / 2;
   }
   if (!pending.outcome && !pending.told_all) pending.told_all = now;
@@ -301,7 +304,7 @@ void Client::ask_everybody(Pending& pending, Clock::time_point now) {
 
 // Lower request numbers are ordered first. While their answers keep coming, this request is not late, and sending it to
 // all replicas would only slow the group. A liar can gain at most kBusyPause from this.
-void Client::wait_while_line_moves(Pending& pending) const {
+void ClientProxy::wait_while_line_moves(Pending& pending) const {
   const auto& [number, at] = last_served_;
   if (pending.told_all) return;
   pending.next_send = std::max(pending.next_send, pending.started + way_);  // the distance may have been unknown
@@ -310,17 +313,17 @@ void Client::wait_while_line_moves(Pending& pending) const {
 }
 
 // Records the earliest time at which drive() has work to do.
-void Client::note_due(const Pending& pending) {
+void ClientProxy::note_due(const Pending& pending) {
   next_due_ = std::min({next_due_, pending.next_send, pending.deadline});
 }
 
-void Client::tell_respondents() {
+void ClientProxy::tell_repliers() {
   for (const ReplicaId id : quorums_.ids()) {
-    transport_.send(id, encode_frame(StatusQuery{false, !respondents_.is_wanted(id)}));
+    transport_.send(id, encode_frame(StatusQuery{false, !repliers_.is_wanted(id)}));
   }
 }
 
-void Client::look_for_receipt(Pending& pending) const {
+void ClientProxy::look_for_receipt(Pending& pending) const {
   std::vector<Reply> agreeing;
   for (const auto& [replica, reply] : pending.replies) {
     if (agree(reply, pending.agreed)) agreeing.push_back(reply);
@@ -333,9 +336,9 @@ void Client::look_for_receipt(Pending& pending) const {
   pending.outcome->receipt = make_receipt(pending.request, proved, wanted.signers, wanted.roster);
 }
 
-void Client::drive(Clock::time_point now) {
+void ClientProxy::drive(Clock::time_point now) {
   if (!notices_.empty() && now >= notices_due_) send_notices();
-  if (!pending_.empty() && guide_->is_looking() && now >= next_look_) {
+  if (!pending_.empty() && routing_policy_->is_looking() && now >= next_look_) {
     send_to_all(encode_frame(StatusQuery{false}));
     next_look_ = now + kLookPause;
   }
@@ -367,25 +370,25 @@ void Client::drive(Clock::time_point now) {
   }
 }
 
-void Client::send_to_first_choice(const Bytes& frame) {
-  const std::optional<ReplicaId> choice = guide_->first_choice(believed_view());
+void ClientProxy::send_to_first_choice(const Bytes& frame) {
+  const std::optional<ReplicaId> choice = routing_policy_->first_choice(believed_view());
   if (!choice) return send_to_all(frame);
   transport_.send(*choice, frame);
 }
 
 // One of f+1 replicas is correct, and orders or relays the request. The backups take turns, because each checks what it
 // gets and relays only so much in a tick.
-void Client::send_to_helpers(RequestNumber number, const Bytes& frame) {
+void ClientProxy::send_to_helpers(RequestNumber number, const Bytes& frame) {
   std::vector<ReplicaId> backups = quorums_.ids();
-  std::erase(backups, guide_->first_choice(believed_view()));
+  std::erase(backups, routing_policy_->first_choice(believed_view()));
   for (std::uint32_t i = 0; i < quorums_.f; ++i) transport_.send(backups[(number.value + i) % backups.size()], frame);
 }
 
-void Client::redirect() {
+void ClientProxy::redirect() {
   for (const auto& [number, pending] : pending_) send_to_first_choice(pending.frame);
 }
 
-void Client::send_to_all(const Bytes& frame) {
+void ClientProxy::send_to_all(const Bytes& frame) {
   for (const ReplicaId id : quorums_.ids()) transport_.send(id, frame);
 }
 

@@ -7,14 +7,14 @@
 #include <memory>
 #include <set>
 
-#include "sdk/client/routing_policy.hpp"
-#include "sdk/client/repliers.hpp"
-#include "sdk/client/routes.hpp"
+#include "core/round_trip_estimator.hpp"
 #include "crypto/receipt.hpp"
 #include "crypto/signer.hpp"
 #include "net/codec/codec.hpp"
 #include "net/transport/transport.hpp"
-#include "core/round_trip_estimator.hpp"
+#include "sdk/client/repliers.hpp"
+#include "sdk/client/routes.hpp"
+#include "sdk/client/routing_policy.hpp"
 
 namespace breakwater {
 
@@ -35,19 +35,20 @@ struct Outcome {
 struct ClientIdentity {
   ClientId id;
   Digest cluster;
-  std::uint64_t nonce = 0;  // random per Client, to tell its requests from another Client's (encode_commands)
+  std::uint64_t nonce = 0;  // random per ClientProxy, to tell its requests from another ClientProxy's (encode_commands)
   KeyVersion version = {};  // of its key
 };
 
 // Sends one client's requests; several may be outstanding. The caller passes in the time. One thread. The transport and
 // the signer must outlive the client.
-class Client {
+class ClientProxy {
  public:
   using Clock = std::chrono::steady_clock;
   using Done = std::function<void(const Outcome&)>;
 
-  // `guide` must match the group's engine and size.
-  Client(ClientIdentity identity, std::unique_ptr<Guide> guide, ClientTransport& transport, Signer& signer);
+  // `routing policy` must match the group's engine and size.
+  ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
+              Signer& signer);
 
   // From now on, an executed request is done only when f+1 agreeing replies carry a valid proof part. The client keeps
   // asking for them until `patience` after the outcome is known, or until the request's timeout. `roster` and `checker`
@@ -65,11 +66,11 @@ class Client {
   void send_hints() { sends_hints_ = true; }
 
   // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
-  std::function<void(const ChainAnswer&)> on_borders;
+  std::function<void(const ChainAnswer&)> on_reconfigurations;
   std::function<void(ReplicaId, const GroupReport&)> on_report;
   void take_about_chain(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
   // Goes on in another configuration, to which the transport must already lead. Sends all waiting requests again.
-  void follow(std::unique_ptr<Guide> guide, Clock::time_point now);
+  void follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
@@ -82,9 +83,9 @@ class Client {
   // nothing until a quorum has answered since the last greet().
   std::optional<RequestNumber> spent() const;
 
-  // Sends the commands under `number`, which the caller has reserved durably (sdk/client/request_numbers.hpp). The request
-  // goes to the presumed primary or leader. It goes to all replicas if that replica is unknown, is slow to answer, or
-  // has often been slow lately. Every retry sends the same bytes. Calls `done` once.
+  // Sends the commands under `number`, which the caller has reserved durably (sdk/client/request_numbers.hpp). The
+  // request goes to the presumed primary or leader. It goes to all replicas if that replica is unknown, is slow to
+  // answer, or has often been slow lately. Every retry sends the same bytes. Calls `done` once.
   void submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now, Clock::duration timeout,
               Done done);
 
@@ -133,20 +134,20 @@ class Client {
   void learn_from(const Pending& pending, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void look_for_receipt(Pending& pending) const;
-  void judge_respondents(const Pending& pending, Clock::time_point now);
+  void judge_repliers(const Pending& pending, Clock::time_point now);
   void ask_everybody(Pending& pending, Clock::time_point now);
   void wait_while_line_moves(Pending& pending) const;
   void note_due(const Pending& pending);
-  void tell_respondents();
+  void tell_repliers();
   template <class Number>
   Number believed(const std::map<ReplicaId, Number>& claimed) const;
   ViewNumber believed_view() const;
   void send_to_all(const Bytes& frame);
 
   ClientIdentity identity_;
-  std::unique_ptr<Guide> guide_;
+  std::unique_ptr<RoutingPolicy> routing_policy_;
   Quorums quorums_;
-  Respondents respondents_;
+  Repliers repliers_;
   Routes routes_;
   Clock::duration usual_latency_{};                          // a moving average; 0 before the first outcome
   std::pair<RequestNumber, Clock::time_point> last_served_;  // the last request served without asking all replicas
@@ -159,7 +160,7 @@ class Client {
   bool sends_hints_ = false;
   std::vector<Bytes> notices_;  // not sent yet
   Clock::time_point notices_due_;
-  RoundTrips round_trips_;
+  RoundTripEstimator round_trips_;
   Clock::duration way_{};  // what distance adds to each pause
   Clock::time_point next_echo_;
   Clock::time_point next_look_;

@@ -23,7 +23,7 @@ class Confidence {
       --told_at_once_;
       return false;
     }
-    return doubt_ < kMost - kMiss || !std::exchange(is_trying_, true);
+    return doubt_ < kLimit - kMiss || !std::exchange(is_trying_, true);
   }
   enum class Help {
     none,     // the request went to no other replica
@@ -40,15 +40,15 @@ class Confidence {
       if (doubt_ > 0) --doubt_;
     } else {
       doubt_ += kMiss;
-      if (doubt_ < kMost) return;
-      doubt_ = kMost - kMiss;
+      if (doubt_ < kLimit) return;
+      doubt_ = kLimit - kMiss;
       told_at_once_ = next_;
       next_ = std::min(2 * next_, kLongest);
     }
   }
 
  private:
-  static constexpr std::uint32_t kMiss = 32, kMost = 4 * kMiss;  // a few misses may be chance
+  static constexpr std::uint32_t kMiss = 32, kLimit = 4 * kMiss;  // a few misses may be chance
 
   std::uint32_t doubt_ = 0, told_at_once_ = 0, next_ = kShortest;
   bool is_trying_ = false;

@@ -4,9 +4,9 @@ namespace breakwater {
 
 namespace {
 
-class PbftGuide final : public Guide {
+class PbftRoutingPolicy final : public RoutingPolicy {
  public:
-  explicit PbftGuide(const Quorums& quorums) : quorums_(quorums) {}
+  explicit PbftRoutingPolicy(const Quorums& quorums) : quorums_(quorums) {}
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return true; }
@@ -22,6 +22,8 @@ class PbftGuide final : public Guide {
 
 }  // namespace
 
-std::unique_ptr<Guide> pbft_guide(const Quorums& quorums) { return std::make_unique<PbftGuide>(quorums); }
+std::unique_ptr<RoutingPolicy> pbft_routing_policy(const Quorums& quorums) {
+  return std::make_unique<PbftRoutingPolicy>(quorums);
+}
 
 }  // namespace breakwater

@@ -5,9 +5,9 @@ namespace breakwater {
 namespace {
 
 // A term has at most one leader. News about a later term replaces news about an earlier one.
-class RaftGuide final : public Guide {
+class RaftRoutingPolicy final : public RoutingPolicy {
  public:
-  explicit RaftGuide(const Quorums& quorums) : quorums_(quorums) {}
+  explicit RaftRoutingPolicy(const Quorums& quorums) : quorums_(quorums) {}
 
   Quorums quorums() const override { return quorums_; }
   bool signs_requests() const override { return false; }
@@ -69,6 +69,8 @@ class RaftGuide final : public Guide {
 
 }  // namespace
 
-std::unique_ptr<Guide> raft_guide(const Quorums& quorums) { return std::make_unique<RaftGuide>(quorums); }
+std::unique_ptr<RoutingPolicy> raft_routing_policy(const Quorums& quorums) {
+  return std::make_unique<RaftRoutingPolicy>(quorums);
+}
 
 }  // namespace breakwater

@@ -1,8 +1,8 @@
 // Builds a receipt from signed replies.
 #pragma once
 
-#include "crypto/receipt.hpp"
 #include "core/reply.hpp"
+#include "crypto/receipt.hpp"
 
 namespace breakwater {
 

@@ -5,8 +5,8 @@
 
 namespace breakwater {
 
-bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
-  // Another replica orders requests now, and it may be one of the chosen respondents.
+bool Repliers::agreed(std::optional<ReplicaId> first_choice) {
+  // Another replica orders requests now, and it may be one of the chosen repliers.
   if (chosen_ && first_choice != first_choice_) {
     want_all();
     return true;
@@ -32,7 +32,7 @@ bool Respondents::agreed(std::optional<ReplicaId> first_choice) {
   return true;
 }
 
-Respondents::Clock::duration Respondents::note_late(Stretch stretch) {
+Repliers::Clock::duration Repliers::note_late(Stretch stretch) {
   constexpr std::size_t kStretchesKept = 256;
   if (stretch.from >= stretch.to) return {};
   Clock::duration known{};
@@ -48,7 +48,7 @@ Respondents::Clock::duration Respondents::note_late(Stretch stretch) {
 // An answer is late after 1.5 times the time of the first answer. This counts the time on the clock in which any answer
 // is late, because one late answer may hold up a whole window of requests. That time may be a fifth of the time in
 // which the client waits. So the client keeps more than half of its throughput. The limit allows for a single stall.
-bool Respondents::completed(ReplicaId last, const Times& times) {
+bool Repliers::completed(ReplicaId last, const Times& times) {
   const Clock::duration passed = times.outcome - std::max(times.sent, std::exchange(last_outcome_, times.outcome));
   if (!chosen_) return false;
   const Clock::duration first = times.first_answer - times.sent;
@@ -60,7 +60,7 @@ bool Respondents::completed(ReplicaId last, const Times& times) {
   return true;
 }
 
-void Respondents::want_all() {
+void Repliers::want_all() {
   outcomes_ = 0;
   lost_ = {};
   heard_.clear();

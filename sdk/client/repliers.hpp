@@ -18,7 +18,7 @@ namespace breakwater {
 // answer until the client has made a new choice.
 //
 // The choice affects only how soon an outcome is known, never the outcome itself. One thread.
-class Respondents {
+class Repliers {
  public:
   // How many outcomes to observe before choosing. The number doubles after each bad choice, up to kLongestTrial.
   static constexpr std::uint32_t kFirstTrial = 32;
@@ -29,7 +29,7 @@ class Respondents {
     Clock::time_point sent, first_answer, outcome;
   };
 
-  explicit Respondents(Quorums quorums) : quorums_(quorums) {}
+  explicit Repliers(Quorums quorums) : quorums_(quorums) {}
 
   // Records that `from` replied to one of this client's requests.
   void heard(ReplicaId from) { heard_.insert(from); }

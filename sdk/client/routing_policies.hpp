@@ -9,6 +9,6 @@
 namespace breakwater {
 
 // The client signs requests if the engine requires it, unless `bench` overrides that to measure its cost.
-std::unique_ptr<Guide> guide_of(const Configuration& configuration, const BenchSettings& bench);
+std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configuration, const BenchSettings& bench);
 
 }  // namespace breakwater

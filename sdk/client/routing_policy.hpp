@@ -4,16 +4,16 @@
 #include <memory>
 #include <optional>
 
-#include "net/codec/codec.hpp"
 #include "core/quorum.hpp"
 #include "core/reply.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater {
 
 // One per client and engine. Learns from everything that the client hears. One thread.
-class Guide {
+class RoutingPolicy {
  public:
-  virtual ~Guide() = default;
+  virtual ~RoutingPolicy() = default;
 
   virtual Quorums quorums() const = 0;
   // Whether replicas want a client's signature on its requests.
@@ -34,10 +34,10 @@ class Guide {
 
 // A PBFT client signs its requests and needs f+1 matching answers. It never searches for the primary: the view
 // determines the primary, and backups forward requests.
-std::unique_ptr<Guide> pbft_guide(const Quorums& quorums);
+std::unique_ptr<RoutingPolicy> pbft_routing_policy(const Quorums& quorums);
 
 // A Raft client does not sign its requests and needs one answer. It learns the leader from redirections and status
 // reports. Until then, it guesses that the replica that answers is the leader.
-std::unique_ptr<Guide> raft_guide(const Quorums& quorums);
+std::unique_ptr<RoutingPolicy> raft_routing_policy(const Quorums& quorums);
 
 }  // namespace breakwater

@@ -9,7 +9,7 @@ constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // a question m
 }
 
 void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
-                           Client::Done done) {
+                           ClientProxy::Done done) {
   ++outstanding_;
   waiting_.push_back({std::move(commands), now, now + timeout, std::move(done)});
 }

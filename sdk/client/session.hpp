@@ -14,18 +14,18 @@ namespace breakwater {
 // caller gets "expired" as its outcome.
 //
 // A request waits here until the group has answered that question, and while its number would move the window past one
-// in use (sdk/client/request_numbers.hpp). One thread. The Client and its parts must outlive the session.
+// in use (sdk/client/request_numbers.hpp). One thread. The ClientProxy and its parts must outlive the session.
 class ClientSession {
  public:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
 
-  ClientSession(Client& client, RequestNumbers& numbers) : client_(client), numbers_(numbers) {}
+  ClientSession(ClientProxy& client, RequestNumbers& numbers) : client_(client), numbers_(numbers) {}
 
-  // `done` is called once, from drive() or Client::receive(); it may submit again. When a request was given up before
-  // it was sent, its outcome has the number 0: it did not run.
-  void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, Client::Done done);
+  // `done` is called once, from drive() or ClientProxy::receive(); it may submit again. When a request was given up
+  // before it was sent, its outcome has the number 0: it did not run.
+  void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, ClientProxy::Done done);
   // Sends the requests that are ready and gives up those that timed out. It is cheap; call it every few milliseconds,
-  // with Client::drive(). Returns a one-line error if it cannot take request numbers.
+  // with ClientProxy::drive(). Returns a one-line error if it cannot take request numbers.
   std::expected<void, std::string> drive(Clock::time_point now);
 
   // It asks the group again before its next request.
@@ -38,13 +38,13 @@ class ClientSession {
   struct Waiting {
     std::vector<Bytes> commands;
     Clock::time_point submitted, deadline;
-    Client::Done done;
+    ClientProxy::Done done;
   };
   void ask_for_spent(Clock::time_point now);
   void give_up_late(Clock::time_point now);
   void send(RequestNumber number, Waiting request, Clock::time_point now);
 
-  Client& client_;
+  ClientProxy& client_;
   RequestNumbers& numbers_;
   std::deque<Waiting> waiting_;  // in sending order
   std::size_t outstanding_ = 0;

@@ -12,11 +12,11 @@
 #include <sstream>
 
 #include "booking/limits.hpp"
-#include "crypto/certificate.hpp"
-#include "sdk/config/toml_section.hpp"
-#include "pbft/limits.hpp"
 #include "core/printable.hpp"
 #include "core/sessions.hpp"
+#include "crypto/certificate.hpp"
+#include "pbft/limits.hpp"
+#include "sdk/config/toml_section.hpp"
 
 namespace breakwater {
 
@@ -51,12 +51,13 @@ void read_bench(const toml::table& table, ClusterConfig& config, std::string& fa
   b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests", false);
 }
 
-// The first item is the first configuration, and each other item is a border. They must lead to what the file says.
+// The first item is the first configuration, and each other item is a reconfiguration. They must lead to what the file
+// says.
 void read_chain(const toml::table& table, ClusterConfig& config, std::string& fault) {
   Section s(table, "chain", fault);
   const std::vector<Bytes> links = s.blobs("links");
   if (!fault.empty() || (links.empty() && config.number == 1)) return;
-  const std::string mend = "; take cluster.toml from another host";
+  const std::string fix = "; take cluster.toml from another host";
   Reader first(links.empty() ? ByteView() : ByteView(links.front()));
   Chain chain(config.cluster, decode_configuration(first));
   if (const auto too_old = fault_in_rules(chain.latest().configuration.rules); too_old && first.finished()) {
@@ -64,14 +65,14 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fa
     return;
   }
   if (!first.finished() || chain.latest().configuration.number != 1 || fault_in(chain.latest().configuration)) {
-    return s.complain("links", "lacks the first configuration" + mend);
+    return s.complain("links", "lacks the first configuration" + fix);
   }
   for (const Bytes& link : std::span(links).subspan(1)) {
     Reader in(link);
-    const Border border = decode_border(in);
-    if (!in.finished()) return s.complain("links", "is damaged" + mend);
-    const auto added = chain.add(border, Chain::Breaks::trusted);
-    if (!added) return s.complain("links", "is damaged: " + added.error() + mend);
+    const Reconfiguration reconfiguration = decode_reconfiguration(in);
+    if (!in.finished()) return s.complain("links", "is damaged" + fix);
+    const auto added = chain.add(reconfiguration, Chain::Breaks::trusted);
+    if (!added) return s.complain("links", "is damaged: " + added.error() + fix);
   }
   if (chain.latest().configuration != static_cast<const Configuration&>(config)) {
     fault = "its engine, [protocol] or [[replica]] are not those of configuration " +
@@ -112,9 +113,9 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
     }
     for (const std::uint16_t port : {other.replica_port, other.client_port}) {
       if (other.host != r.host) continue;
-      const std::string mend = "is taken by replica " + std::to_string(id.value) + " on that host; choose another";
-      if (port == r.replica_port) s.complain("replica_port", mend);
-      if (port == r.client_port) s.complain("client_port", mend);
+      const std::string fix = "is taken by replica " + std::to_string(id.value) + " on that host; choose another";
+      if (port == r.replica_port) s.complain("replica_port", fix);
+      if (port == r.client_port) s.complain("client_port", fix);
     }
   }
   if (r.replica_port == r.client_port) s.complain("client_port", "must differ from replica_port");
@@ -196,7 +197,7 @@ std::string misfit(const Configuration& configuration, const TransportLimits& li
 }
 
 void ClusterConfig::move_to(const Chain& later) {
-  if (later.borders().empty()) return;
+  if (later.reconfigurations().empty()) return;
   static_cast<Configuration&>(*this) = later.latest().configuration;
   history = later;
 }
@@ -254,7 +255,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX, 1));  // absent: 1
     if (fault.empty()) fault = fault_in_rules(config.rules).value_or("");
     config.first =
-        ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMostReplicas - 1 : 0, 0)));
+        ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
     s.flag("began_with_changes", true);  // a file may have this key, which has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
@@ -270,8 +271,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     fault = "lists " + std::to_string(config.replicas.size()) + " of the group's " + std::to_string(size) +
             " replicas; take the group's whole cluster.toml";
   }
-  if (fault.empty() && config.replicas.size() < config.kind().least_replicas) {
-    fault = "a " + config.engine + " group needs at least " + std::to_string(config.kind().least_replicas) +
+  if (fault.empty() && config.replicas.size() < config.kind().min_replicas) {
+    fault = "a " + config.engine + " group needs at least " + std::to_string(config.kind().min_replicas) +
             " replicas (" + std::string(config.kind().sizes) + "); list the others";
   }
   read_chain(table("chain"), config, fault);
@@ -288,7 +289,7 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
   std::ifstream in(file);
   if (!in) {
     return std::unexpected(
-        in_file(file, "cannot be read; check the path (--dir or --roster), or make a harbor with 'breakwater init'"));
+        in_file(file, "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'"));
   }
   std::string text;
   for (char block[65536]; in && text.size() <= kMaxFileBytes;) {
@@ -338,14 +339,15 @@ static void write_client(std::ostream& out, ClientId id, const ClientEntry& c) {
 
 static void write_chain(std::ostream& out, const Chain& chain) {
   Writer first;
-  encode(first, chain.eras().front().configuration);
+  encode(first, chain.entries().front().configuration);
   std::vector<Bytes> links{first.take()};
-  for (const Border& border : chain.borders()) {
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
     Writer link;
-    encode(link, border);
+    encode(link, reconfiguration);
     links.push_back(link.take());
   }
-  out << "\n# The first configuration, and the signed borders that lead from it to the one above. 'breakwater group "
+  out << "\n# The first configuration, and the signed reconfigurations that lead from it to the one above. 'breakwater "
+         "group "
          "show'\n"
          "# reads them.\n[chain]\n";
   write_blobs(out, "links", links);
@@ -354,7 +356,7 @@ static void write_chain(std::ostream& out, const Chain& chain) {
 std::string to_toml(const ClusterConfig& config) {
   std::ostringstream out;
   const ProtocolSettings& p = config.protocol;
-  out << "# A Breakwater harbor: who belongs to the group, and the settings that all replicas must "
+  out << "# A Breakwater cluster: who belongs to the group, and the settings that all replicas must "
          "share.\n\n[cluster]\n"
       << "id = \"" << to_hex(config.cluster.view()) << "\"\nservice = \"" << config.service << "\"\nengine = \""
       << config.engine << "\"\nreplicas = " << config.replicas.size() << "\n"
@@ -422,13 +424,13 @@ std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::files
   auto config = load_cluster_config(file);
   if (config) {
     Chain known = config->chain();
-    const std::size_t borders = known.borders().size();
+    const std::size_t reconfigurations = known.reconfigurations().size();
     // After a restore, the file and the caller may have different histories, with different clients.
     const bool is_same =
-        known.follow(chain.borders(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
+        known.follow(chain.reconfigurations(), Chain::Breaks::trusted) && known.latest().name == chain.latest().name;
     config->move_to(known);
     const bool has_clients = is_same && merge(config->clients, clients);
-    if (has_clients || known.borders().size() > borders) {
+    if (has_clients || known.reconfigurations().size() > reconfigurations) {
       if (const auto saved = save_cluster_config(file, *config); !saved) config = std::unexpected(saved.error());
     }
   }

@@ -1,4 +1,4 @@
-// cluster.toml: the public description of a harbor. Comments in that file explain the settings.
+// cluster.toml: the public description of a cluster. Comments in that file explain the settings.
 #pragma once
 
 #include <expected>
@@ -6,12 +6,12 @@
 #include <map>
 #include <string>
 
-#include "replica/reconfig/chain.hpp"
-#include "replica/reconfig/engine_kind.hpp"
+#include "app/node/program.hpp"
 #include "crypto/keys.hpp"
 #include "net/transport/transport.hpp"
-#include "app/node/program.hpp"
 #include "replica/application.hpp"
+#include "replica/reconfig/chain.hpp"
+#include "replica/reconfig/engine_kind.hpp"
 
 namespace breakwater {
 
@@ -29,7 +29,7 @@ struct BenchSettings {
   bool in_memory = false;                   // stores end with their processes; nothing is synced
 
   bool operator==(const BenchSettings&) const = default;
-  // Returns one line that says why this harbor is insecure, or an empty string if it is not.
+  // Returns one line that says why this cluster is insecure, or an empty string if it is not.
   std::string warning() const;
 };
 

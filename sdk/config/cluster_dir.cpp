@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-std::set<ReplicaId> Harbor::homes() const {
+std::set<ReplicaId> ClusterDir::homes() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, replica] : config.replicas) ids.insert(id);
   std::error_code unreadable;
@@ -32,22 +32,22 @@ void expect_cluster_file_of(const std::filesystem::path& dir) {
   }
 }
 
-Harbor open_harbor(const std::filesystem::path& dir) {
+ClusterDir open_cluster(const std::filesystem::path& dir) {
   expect_cluster_file_of(dir);
   if (!std::filesystem::exists(dir / "cluster.toml")) {
-    throw UserError("no harbor at " + dir.string() + "; start one with: " + command_for(dir, "start --detach") +
+    throw UserError("no cluster at " + dir.string() + "; start one with: " + command_for(dir, "start --detach") +
                     ", or name yours with --dir");
   }
   if (!std::filesystem::is_regular_file(dir / "cluster.toml")) {  // reading a pipe could block forever
-    throw UserError((dir / "cluster.toml").string() + " is not a file; put the harbor's cluster.toml there");
+    throw UserError((dir / "cluster.toml").string() + " is not a file; put the cluster's cluster.toml there");
   }
   auto config = load_cluster_config(dir / "cluster.toml");
   if (!config) throw UserError(config.error().message);
   return {dir, std::move(*config)};
 }
 
-Harbor open_again(const Harbor& known) {
-  Harbor found = open_harbor(known.dir);
+ClusterDir open_again(const ClusterDir& known) {
+  ClusterDir found = open_cluster(known.dir);
   if (found.config.cluster != known.config.cluster)
     throw UserError(known.dir.string() + " holds another group now; put the old one back, or start this program again");
   return found;
@@ -59,16 +59,16 @@ FileStamp stamp_of(const std::filesystem::path& file) {
   return {found.st_ino, found.st_ctim.tv_sec, found.st_ctim.tv_nsec};
 }
 
-std::string start_command(const Harbor& harbor) { return command_for(harbor.dir, "start --detach"); }
+std::string start_command(const ClusterDir& cluster) { return command_for(cluster.dir, "start --detach"); }
 
-SecretKeys keys_of_client(const Harbor& harbor, const std::string& name) {
-  const auto* const client = harbor.config.client_named(name);
+SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name) {
+  const auto* const client = cluster.config.client_named(name);
   if (client == nullptr) {
-    throw UserError("no client '" + name + "' in " + harbor.cluster_file().string() +
+    throw UserError("no client '" + name + "' in " + cluster.cluster_file().string() +
                     "; it has 'operator' and desks such as 'desk-1'");
   }
   if (client->second.is_revoked) throw UserError("the client " + name + " was revoked; name another one");
-  KeyFiles files(harbor.client_dir(name));
+  KeyFiles files(cluster.client_dir(name));
   for (const SecretKeys& spare : files.spares()) {
     if (spare.public_keys() != client->second.keys()) continue;
     // Only the keys that a snapshot names can restore it, so an operator keeps its earlier ones.
@@ -77,7 +77,7 @@ SecretKeys keys_of_client(const Harbor& harbor, const std::string& name) {
     return spare;
   }
   // A restore brings back the keys of its snapshot.
-  if (std::ranges::any_of(harbor.config.chain().borders(), &Border::is_break)) {
+  if (std::ranges::any_of(cluster.config.chain().reconfigurations(), &Reconfiguration::is_break)) {
     if (const std::optional<SecretKeys> found = files.find(client->second.keys())) return *found;
   }
   const auto keys = load_secret_keys(files.where());
@@ -88,100 +88,102 @@ SecretKeys keys_of_client(const Harbor& harbor, const std::string& name) {
   return *keys;
 }
 
-HarborClient::HarborClient(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io,
-                           std::uint64_t numbers)
+ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io,
+                             std::uint64_t numbers)
     : name_(name),
-      cluster_file_(harbor.cluster_file()),
+      cluster_file_(cluster.cluster_file()),
       io_(io),
-      bench_(harbor.config.bench),
-      limits_(harbor.config.limits),
-      chain_(harbor.config.chain()),
-      group_(harbor.config.roster()),
-      followed_(harbor.config.number) {
-  const SecretKeys keys = keys_of_client(harbor, name);
-  const auto& [id, entry] = *harbor.config.client_named(name);
+      bench_(cluster.config.bench),
+      limits_(cluster.config.limits),
+      chain_(cluster.config.chain()),
+      group_(cluster.config.roster()),
+      followed_(cluster.config.number) {
+  const SecretKeys keys = keys_of_client(cluster, name);
+  const auto& [id, entry] = *cluster.config.client_named(name);
   signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
                                             Signatory{SignerRole::client, id.value, entry.version});
   auto transport =
-      ClientTransport::open({io, keys.channel(), servers_of(harbor.config), limits_, harbor.quorums().weak - 1});
+      ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_, cluster.quorums().weak - 1});
   if (!transport) throw UserError(transport.error().message);
   transport_ = std::move(*transport);
   const std::uint64_t nonce = Reader(SigningKey::random_seed().view()).u64();
-  const ClientIdentity identity{id, harbor.config.cluster, nonce, entry.version};
-  client_ = std::make_unique<Client>(identity, guide_of(harbor.config, bench_), *transport_, *signer_);
+  const ClientIdentity identity{id, cluster.config.cluster, nonce, entry.version};
+  client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
   client_->send_hints();
-  client_->on_borders = [this](const ChainAnswer& answer) {
-    std::ignore = chain_.follow(answer.borders);  // a false border changes nothing
+  client_->on_reconfigurations = [this](const ChainAnswer& answer) {
+    std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
     has_news_ |= chain_.latest().configuration.number != followed_;
   };
-  numbers_ = std::make_unique<RequestNumbers>(harbor.client_dir(name), numbers);
+  numbers_ = std::make_unique<RequestNumbers>(cluster.client_dir(name), numbers);
   session_ = std::make_unique<ClientSession>(*client_, *numbers_);
 }
 
-HarborClient::~HarborClient() {
+ClusterClient::~ClusterClient() {
   if (has_news_) std::ignore = update_cluster_config(cluster_file_, chain_);  // if that fails, the next run asks again
 }
 
-void HarborClient::drive(Client::Clock::time_point now, bool may_inquire) {
+void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_inquire) {
   if (may_inquire) inquire(now);
   if (chain_.latest().configuration.number != followed_) follow(now);
   if (const auto driven = session_->drive(now); !driven) throw UserError(driven.error());
   client_->drive(now);
 }
 
-void HarborClient::inquire(Client::Clock::time_point now) {
+void ClusterClient::inquire(ClientProxy::Clock::time_point now) {
   constexpr std::chrono::seconds kBetweenInquiries{5};
   const Quorums quorums = chain_.latest().configuration.quorums();
-  // A correct member tells of a border by itself. While one is heard, links to new members get time to open.
+  // A correct member tells of a reconfiguration by itself. While one is heard, links to new members get time to open.
   const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
   const std::chrono::milliseconds patience(hears_correct ? 800 : 0);
   if (transport_->open_links() >= quorums.quorum) {
     inquiry_.reset();
-    next_inquiry_ = now + Inquiry::kAfter;
+    next_inquiry_ = now + Discovery::kAfter;
   } else if (now >= next_inquiry_ + patience) {
     // Only the file can tell of a restore, or of a group that has left all its hosts.
     if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
-    inquiry_.emplace(chain_, Inquiry::Asks::anybody, limits_, io_);
+    inquiry_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
     next_inquiry_ = now + kBetweenInquiries;
   }
-  if (inquiry_) inquiry_->poll(now, {}, [this](ReplicaId, const ChainAnswer& answer) { client_->on_borders(answer); });
+  if (inquiry_)
+    inquiry_->poll(now, {}, [this](ReplicaId, const ChainAnswer& answer) { client_->on_reconfigurations(answer); });
 }
 
-void HarborClient::learn(const Chain& checked) {
-  if (checked.eras().size() > chain_.eras().size() && checked.named(chain_.latest().name) != nullptr) chain_ = checked;
+void ClusterClient::learn(const Chain& checked) {
+  if (checked.entries().size() > chain_.entries().size() && checked.named(chain_.latest().name) != nullptr)
+    chain_ = checked;
 }
 
-void HarborClient::follow(Client::Clock::time_point now) {
+void ClusterClient::follow(ClientProxy::Clock::time_point now) {
   const Configuration& latest = chain_.latest().configuration;
   if (const auto error = transport_->renew(servers_of(latest), latest.quorums().weak - 1))
     throw UserError(error->message);
   followed_ = latest.number;
   inquiry_.reset();
-  next_inquiry_ = now + Inquiry::kAfter;
+  next_inquiry_ = now + Discovery::kAfter;
   if (receipt_patience_) want_receipts(*receipt_patience_);
-  client_->follow(guide_of(latest, bench_), now);
+  client_->follow(routing_policy_of(latest, bench_), now);
 }
 
-void HarborClient::want_receipts(Client::Clock::duration patience) {
+void ClusterClient::want_receipts(ClientProxy::Clock::duration patience) {
   receipt_patience_ = patience;
-  while (judges_.size() < chain_.eras().size()) {
-    const Era& era = chain_.eras()[judges_.size()];
-    const Judge& judge = judges_.emplace_back(era.roster(group_));
-    const std::size_t needed = era.configuration.kind().signs ? era.configuration.quorums().weak : 0;
-    client_->want_receipts(judge.roster, judge.checker, patience, Client::Signers{era.base, needed});
+  while (judges_.size() < chain_.entries().size()) {
+    const ChainEntry& chain_entry = chain_.entries()[judges_.size()];
+    const Judge& judge = judges_.emplace_back(chain_entry.roster(group_));
+    const std::size_t needed = chain_entry.configuration.kind().signs ? chain_entry.configuration.quorums().weak : 0;
+    client_->want_receipts(judge.roster, judge.checker, patience, ClientProxy::Signers{chain_entry.base, needed});
   }
 }
 
-void pump(const std::vector<HarborClient*>& clients, std::chrono::milliseconds patience) {
+void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds patience) {
   std::vector<ClientTransport*> transports;
   transports.reserve(clients.size());
-  for (HarborClient* c : clients) transports.push_back(&c->transport());
+  for (ClusterClient* c : clients) transports.push_back(&c->transport());
   const std::vector<ClientTransport*> ready = ClientTransport::wait_any(transports, patience);
-  const auto now = Client::Clock::now();
-  HarborClient* first = clients.empty() ? nullptr : clients.front();
-  for (HarborClient* c : clients) {
+  const auto now = ClientProxy::Clock::now();
+  ClusterClient* first = clients.empty() ? nullptr : clients.front();
+  for (ClusterClient* c : clients) {
     if (std::ranges::find(ready, &c->transport()) != ready.end()) c->client().receive(now);
-    // One client inquires, and checks a border, for all.
+    // One client inquires, and checks a reconfiguration, for all.
     if (c->chain().group() != first->chain().group()) first = c;
     first->learn(c->chain());
     c->learn(first->chain());

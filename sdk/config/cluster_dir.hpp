@@ -4,16 +4,16 @@
 #include <memory>
 #include <tuple>
 
-#include "sdk/client/session.hpp"
 #include "crypto/keys.hpp"
-#include "sdk/config/user_error.hpp"
 #include "net/discovery.hpp"
+#include "sdk/client/session.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 
-struct Harbor {
+struct ClusterDir {
   std::filesystem::path dir;
   ClusterConfig config;
 
@@ -26,56 +26,57 @@ struct Harbor {
   std::set<ReplicaId> homes() const;
 };
 
-// Throws UserError if a harbor lost its cluster.toml. Creating a new harbor in its place would lose the bookings.
+// Throws UserError if a cluster lost its cluster.toml. Creating a new cluster in its place would lose the bookings.
 void expect_cluster_file_of(const std::filesystem::path& dir);
 
-// Throws UserError. If there is no harbor, the error says how to start one.
-Harbor open_harbor(const std::filesystem::path& dir);
+// Throws UserError. If there is no cluster, the error says how to start one.
+ClusterDir open_cluster(const std::filesystem::path& dir);
 
-// Reads the harbor again, for a program that runs long. Also throws UserError if another group has taken its directory.
-Harbor open_again(const Harbor& known);
+// Reads the cluster again, for a program that runs long. Also throws UserError if another group has taken its
+// directory.
+ClusterDir open_again(const ClusterDir& known);
 
 // It changes with a file's content or rights: the inode and its time of change, which no tool can set back.
 using FileStamp = std::tuple<std::uint64_t, std::int64_t, std::int64_t>;
 FileStamp stamp_of(const std::filesystem::path& file);  // all zero if the file is missing
 
-// Returns the command that starts the harbor.
-std::string start_command(const Harbor& harbor);
+// Returns the command that starts the cluster.
+std::string start_command(const ClusterDir& cluster);
 
 // Returns the keys that cluster.toml names for this client. Throws UserError.
-SecretKeys keys_of_client(const Harbor& harbor, const std::string& name);
+SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name);
 
 // A client of the group with its keys and connections. It follows the group from configuration to configuration, and
 // adds those to cluster.toml when it ends. Not movable: parts refer to each other.
-class HarborClient {
+class ClusterClient {
  public:
   // `numbers`: how many request numbers it takes at a time; kOne for commands that send one request. Throws UserError
   // for an unknown client or an unreadable key.
   static constexpr std::uint64_t kOne = 1, kMany = 64;
-  HarborClient(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
-               std::uint64_t numbers = kMany);
-  ~HarborClient();
-  HarborClient(const HarborClient&) = delete;
-  HarborClient& operator=(const HarborClient&) = delete;
+  ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
+                std::uint64_t numbers = kMany);
+  ~ClusterClient();
+  ClusterClient(const ClusterClient&) = delete;
+  ClusterClient& operator=(const ClusterClient&) = delete;
 
-  Client& client() { return *client_; }
+  ClientProxy& client() { return *client_; }
   ClientTransport& transport() { return *transport_; }
   const std::string& name() const { return name_; }
   // Like ClientSession::submit(), with the timeout starting now. pump() sends the request.
-  void submit(std::vector<Bytes> commands, Client::Clock::duration timeout, Client::Done done) {
-    session_->submit(std::move(commands), Client::Clock::now(), timeout, std::move(done));
+  void submit(std::vector<Bytes> commands, ClientProxy::Clock::duration timeout, ClientProxy::Done done) {
+    session_->submit(std::move(commands), ClientProxy::Clock::now(), timeout, std::move(done));
   }
   std::size_t outstanding() const { return session_->outstanding(); }
   void forget_spent() { session_->forget_spent(); }
   // Sends the requests that are due. Throws UserError if it cannot take a request number.
-  // With `may_inquire`, a client that reaches no quorum asks whether it has missed a border.
-  void drive(Client::Clock::time_point now, bool may_inquire = true);
+  // With `may_inquire`, a client that reaches no quorum asks whether it has missed a reconfiguration.
+  void drive(ClientProxy::Clock::time_point now, bool may_inquire = true);
 
   const Chain& chain() const { return chain_; }
-  // Takes borders that the caller has checked.
+  // Takes reconfigurations that the caller has checked.
   void learn(const Chain& checked);
-  // See Client::want_receipts().
-  void want_receipts(Client::Clock::duration patience);
+  // See ClientProxy::want_receipts().
+  void want_receipts(ClientProxy::Clock::duration patience);
 
  private:
   struct Judge {
@@ -83,8 +84,8 @@ class HarborClient {
     Roster roster;
     Ed25519Checker checker{roster};
   };
-  void inquire(Client::Clock::time_point now);
-  void follow(Client::Clock::time_point now);
+  void inquire(ClientProxy::Clock::time_point now);
+  void follow(ClientProxy::Clock::time_point now);
 
   std::string name_;
   std::filesystem::path cluster_file_;
@@ -95,18 +96,19 @@ class HarborClient {
   Roster group_;
   std::uint32_t followed_;  // the configuration that the connections lead to
   bool has_news_ = false;   // for cluster.toml
-  std::optional<Inquiry> inquiry_;
-  Client::Clock::time_point next_inquiry_ = Client::Clock::now() + Inquiry::kAfter;
-  std::optional<Client::Clock::duration> receipt_patience_;
-  std::deque<Judge> judges_;  // one for each era
+  std::optional<Discovery> inquiry_;
+  ClientProxy::Clock::time_point next_inquiry_ = ClientProxy::Clock::now() + Discovery::kAfter;
+  std::optional<ClientProxy::Clock::duration> receipt_patience_;
+  std::deque<Judge> judges_;  // one for each configuration
   std::unique_ptr<Ed25519Signer> signer_;
   std::unique_ptr<ClientTransport> transport_;
-  std::unique_ptr<Client> client_;
+  std::unique_ptr<ClientProxy> client_;
   std::unique_ptr<RequestNumbers> numbers_;
   std::unique_ptr<ClientSession> session_;
 };
 
 // Waits for input of any of the clients, at most `patience`; then receives and drives all of them.
-void pump(const std::vector<HarborClient*>& clients, std::chrono::milliseconds patience = std::chrono::milliseconds(5));
+void pump(const std::vector<ClusterClient*>& clients,
+          std::chrono::milliseconds patience = std::chrono::milliseconds(5));
 
 }  // namespace breakwater

@@ -10,7 +10,7 @@ namespace breakwater {
 
 // It reads the files each time, because an operator's command may add a spare. A file that cannot be read counts as
 // missing. Erased keys are overwritten, but a disk or a backup may still hold them. If its directory is moved away, it
-// has no keys and changes nothing: another harbor may now be at that path.
+// has no keys and changes nothing: another cluster may now be at that path.
 class KeyFiles final : public KeyRing {
  public:
   explicit KeyFiles(std::filesystem::path home);
@@ -42,7 +42,7 @@ class KeyFiles final : public KeyRing {
   std::optional<std::uint64_t> inode_;  // of the directory, if it existed at the start
 };
 
-// Returns the name of a client that is not revoked, has that role, and has keys in the harbor at `dir`.
+// Returns the name of a client that is not revoked, has that role, and has keys in the cluster at `dir`.
 std::optional<std::string> client_here(const std::filesystem::path& dir, const Clients& clients,
                                        std::optional<ClientRole> role = std::nullopt);
 

@@ -24,7 +24,7 @@ std::string lost_store_request(ReplicaId id) {
   return "group request replica-" + number + ".request --id " + number + " --lost";
 }
 
-// The store is in the replica's directory, which is in the harbor.
+// The store is in the replica's directory, which is in the cluster.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id) {
   const std::filesystem::path dir = store_directory.parent_path().parent_path();
   const auto config = load_cluster_config(dir / "cluster.toml");

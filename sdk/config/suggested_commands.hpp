@@ -10,11 +10,11 @@ namespace breakwater {
 
 // Quotes `text` as one shell word, so that a user can paste it.
 std::string shell_word(const std::string& text);
-// "breakwater COMMAND --dir D", for the harbor at `dir`.
+// "breakwater COMMAND --dir D", for the cluster at `dir`.
 std::string command_for(const std::filesystem::path& dir, const std::string& command);
 // The words with which a host asks an operator to replace its replica.
 std::string lost_store_request(ReplicaId id);
-// Returns the command for a replica whose store at `store_directory` is lost or must not be used. It reads the harbor:
+// Returns the command for a replica whose store at `store_directory` is lost or must not be used. It reads the cluster:
 // without an operator's key there, the command is a request.
 std::string rejoin_command(const std::filesystem::path& store_directory, ReplicaId id);
 

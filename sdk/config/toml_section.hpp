@@ -82,8 +82,8 @@ class Section {
     if (items == nullptr || all.size() != items->size()) complain(key, "must be a list of hexadecimal texts");
     return all;
   }
-  void complain(const std::string& key, const std::string& mend) {
-    if (fault_.empty()) fault_ = where_ + "." + key + " " + mend;
+  void complain(const std::string& key, const std::string& fix) {
+    if (fault_.empty()) fault_ = where_ + "." + key + " " + fix;
   }
 
  private:

@@ -8,7 +8,7 @@
 #include "app/cli/app.hpp"
 #include "core/text_state_machine.hpp"
 
-class Counters final : public breakwater::TextService {
+class Counters final : public breakwater::TextStateMachine {
  public:
   // A cluster records this name, and other programs refuse that cluster.
   static constexpr std::string_view kName = "counter";

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "sdk/verify/evidence_by_roster.hpp"
-#include "replica/audit/audited_group.hpp"
 #include "crypto/keys.hpp"
+#include "replica/audit/audited_group.hpp"
+#include "sdk/verify/evidence_by_roster.hpp"
 
 namespace breakwater::audit {
 
@@ -12,20 +12,22 @@ namespace {
 
 template <class Proof>
 std::expected<Opened<Proof>, std::string> open(ByteView file, Chain& trusted, std::optional<Proof> (*decode)(ByteView),
-                                               std::size_t most_bytes, const std::string& kind) {
+                                               std::size_t max_bytes, const std::string& kind) {
   const auto carried = open_carried(file, trusted);
   if (!carried) return std::unexpected(carried.error());
-  if (carried->proof.size() > most_bytes) return std::unexpected("the file is longer than any such proof");
+  if (carried->proof.size() > max_bytes) return std::unexpected("the file is longer than any such proof");
   std::optional<Proof> proof = decode(carried->proof);
   if (!proof || !std::ranges::equal(encode(*proof), carried->proof)) return std::unexpected("the file is not " + kind);
   return Opened<Proof>{std::move(*proof), *trusted.named(carried->made_in)};
 }
 
-std::string name_of(const Era& era) { return "configuration " + std::to_string(era.configuration.number); }
+std::string name_of(const ChainEntry& chain_entry) {
+  return "configuration " + std::to_string(chain_entry.configuration.number);
+}
 
-std::string signs_no(const std::string& what, const Era& era, const Chain& chain) {
-  const std::string who = chain.borders().empty() ? "the roster's group" : name_of(era);
-  return who + " signs no " + what + ": its engine is " + era.configuration.engine;
+std::string signs_no(const std::string& what, const ChainEntry& chain_entry, const Chain& chain) {
+  const std::string who = chain.reconfigurations().empty() ? "the roster's group" : name_of(chain_entry);
+  return who + " signs no " + what + ": its engine is " + chain_entry.configuration.engine;
 }
 
 }  // namespace
@@ -39,25 +41,27 @@ std::expected<Opened<pbft::Evidence>, std::string> open_evidence(ByteView file, 
 }
 
 std::expected<void, std::string> judge(const Opened<Receipt>& receipt, const Chain& trusted) {
-  const Era& era = receipt.era;
-  if (!era.configuration.kind().signs) return std::unexpected(signs_no("replies", era, trusted));
-  const Roster roster = era.roster(Roster(trusted.group()));
+  const ChainEntry& chain_entry = receipt.chain_entry;
+  if (!chain_entry.configuration.kind().signs) return std::unexpected(signs_no("replies", chain_entry, trusted));
+  const Roster roster = chain_entry.roster(Roster(trusted.group()));
   if (auto judged = breakwater::judge(receipt.proof, roster, Ed25519Checker(roster)); !judged) return judged;
   const SequenceNumber slot = receipt.proof.sequence();
-  if (const Era& deciding = trusted.of_slot(slot); deciding.name != era.name) {
-    return std::unexpected(name_of(era) + " signed it, but slot " + std::to_string(slot.value) + " belongs to " +
-                           name_of(deciding));
+  if (const ChainEntry& deciding = trusted.of_slot(slot); deciding.name != chain_entry.name) {
+    return std::unexpected(name_of(chain_entry) + " signed it, but slot " + std::to_string(slot.value) +
+                           " belongs to " + name_of(deciding));
   }
   return {};
 }
 
 std::expected<pbft::Conviction, std::string> judge(const Opened<pbft::Evidence>& evidence, const Chain& trusted,
                                                    const Clients& clients) {
-  const Era& era = evidence.era;
+  const ChainEntry& chain_entry = evidence.chain_entry;
   Roster group(trusted.group());
   for (const auto& [id, client] : clients) group.add_client(id, client);
-  auto judged = judge_by_roster(evidence.proof, era.roster(group), judging_config(trusted.group(), era));
-  if (judged && !era.configuration.kind().signs) return std::unexpected(signs_no("votes", era, trusted));
+  auto judged =
+      judge_by_roster(evidence.proof, chain_entry.roster(group), judging_config(trusted.group(), chain_entry));
+  if (judged && !chain_entry.configuration.kind().signs)
+    return std::unexpected(signs_no("votes", chain_entry, trusted));
   return judged;
 }
 

@@ -1,9 +1,9 @@
 // Checks a receipt or a piece of evidence by the configuration in which it was made, using only a chain.
 #pragma once
 
-#include "replica/reconfig/proof_envelope.hpp"
 #include "crypto/receipt.hpp"
 #include "pbft/evidence/evidence.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
 
 namespace breakwater::audit {
 
@@ -12,10 +12,11 @@ inline constexpr std::size_t kMaxEvidenceBytes = pbft::kMaxProofBodyBytes + 4096
 template <class Proof>
 struct Opened {
   Proof proof;
-  const Era& era;  // the one that the file's borders lead to; it belongs to the reader's chain
+  const ChainEntry& chain_entry;  // the one that the file's reconfigurations lead to; it belongs to the reader's chain
 };
 
-// These check the file's form and its borders, and add the new borders to `trusted`. Each error is a few words.
+// These check the file's form and its reconfigurations, and add the new reconfigurations to `trusted`. Each error is a
+// few words.
 std::expected<Opened<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted);
 std::expected<Opened<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted);
 

@@ -26,9 +26,9 @@ struct FileCheck {
 //   Otherwise a damaged number could bring back a state from before the last promise.
 // The check skips bytes that are never read: in free pages, after the last page, and between the nodes of a page.
 //
-// `last_good` is the last transaction before a write that is known to have failed (store/lmdb/salvage.hpp). If the write of
-// a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the newest
-// transaction is still that one, only the number of the other meta page is checked.
+// `last_good` is the last transaction before a write that is known to have failed (store/lmdb/salvage.hpp). If the
+// write of a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the
+// newest transaction is still that one, only the number of the other meta page is checked.
 FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt);
 
 void encode(Writer& out, const FileCheck& check);

@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "core/mutant.hpp"
-#include "store/lmdb/preallocator.hpp"
-#include "store/lmdb/sparse_file.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
 #include "store/lmdb/mapped_pages.hpp"
+#include "store/lmdb/preallocator.hpp"
+#include "store/lmdb/sparse_file.hpp"
 
 namespace breakwater {
 
@@ -29,10 +29,10 @@ bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
 constexpr std::size_t kRoomAhead = std::size_t{4} << 20;
 
 // How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
-constexpr std::size_t kMostMappedBytes = std::size_t{64} << 20;
+constexpr std::size_t kMaxMappedBytes = std::size_t{64} << 20;
 constexpr std::size_t kCommitsBetweenLooks = 64;
 // An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
-constexpr std::size_t kReadBetweenLooks = std::size_t{8} << 20, kLeastRead = std::size_t{64} << 10;
+constexpr std::size_t kReadBetweenLooks = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
 
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
@@ -88,7 +88,7 @@ struct LmdbDisk::Environment {
   mutable std::size_t read_since_look = 0;
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
-  FileRoom room;           // for data.mdb: LMDB's pages and the space reserved after them
+  Preallocator room;       // for data.mdb: LMDB's pages and the space reserved after them
   bool tight = false;      // the disk is full: the map ends where the file does
   std::size_t wanted = 0;  // the most bytes that the last commit could need
   bool starved = false;    // the last commit found no room, and none was freed since
@@ -115,7 +115,7 @@ struct LmdbDisk::Environment {
   std::size_t used_bytes() const;
   std::size_t page_bytes() const;
   std::size_t bytes_there() const { return room.bytes() / page_bytes() * page_bytes(); }
-  std::size_t most_bytes_of(std::span<const Record> records) const;
+  std::size_t max_bytes_of(std::span<const Record> records) const;
   int set_map(std::size_t bytes);
   int make_room(std::size_t bytes);
   int grow();
@@ -126,13 +126,13 @@ struct LmdbDisk::Environment {
   void note_read(std::size_t bytes) const;
 
   StoreError error(const std::string& doing, int status) const {
-    std::string mend = "check the disk and its permissions";
-    if (status == ENOSPC || status == EDQUOT || status == MDB_MAP_FULL) mend = "free space on this disk";
-    if (status == EACCES) mend = "run as the owner of the files";
+    std::string fix = "check the disk and its permissions";
+    if (status == ENOSPC || status == EDQUOT || status == MDB_MAP_FULL) fix = "free space on this disk";
+    if (status == EACCES) fix = "run as the owner of the files";
     if (status == MDB_INVALID || status == MDB_VERSION_MISMATCH || status == MDB_CORRUPTED) {
-      mend = "it is not a store of this program, or it is damaged";
+      fix = "it is not a store of this program, or it is damaged";
     }
-    return {(directory / "data.mdb").string() + ": " + doing + ": " + mdb_strerror(status) + "; " + mend};
+    return {(directory / "data.mdb").string() + ": " + doing + ": " + mdb_strerror(status) + "; " + fix};
   }
   StoreError no_room() const {
     if (tight) return {directory.string() + ": the disk is full; free space on it", true};
@@ -195,7 +195,7 @@ std::size_t LmdbDisk::Environment::used_bytes() const {
 // - the overflow pages of values that are too large for one page;
 // - a new copy of the list of free pages.
 // If the estimate is ever too low, LMDB extends the file itself.
-std::size_t LmdbDisk::Environment::most_bytes_of(std::span<const Record> records) const {
+std::size_t LmdbDisk::Environment::max_bytes_of(std::span<const Record> records) const {
   struct Tree {
     std::size_t touches = 0, puts = 0, bytes = 0;
   };
@@ -243,8 +243,8 @@ int LmdbDisk::Environment::make_room(std::size_t bytes) {
 // Returns 0 if the map has grown, or MDB_MAP_FULL if it cannot grow. Call it only after MDB_MAP_FULL, because growing
 // is costly for readers.
 int LmdbDisk::Environment::grow() {
-  const std::size_t most = tight ? bytes_there() : size.max_map_bytes;
-  return map_bytes >= most ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, most));
+  const std::size_t limit = tight ? bytes_there() : size.max_map_bytes;
+  return map_bytes >= limit ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, limit));
 }
 
 int LmdbDisk::Environment::write(std::span<const Record> records) {
@@ -300,7 +300,7 @@ void LmdbDisk::Environment::note_read(std::size_t bytes) const {
   if (read_since_look < kReadBetweenLooks) return;
   read_since_look = 0;
   mdb_filehandle_t file;
-  if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMostMappedBytes);
+  if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMaxMappedBytes);
 }
 
 LmdbDisk::LmdbDisk(std::unique_ptr<Environment> environment) : environment_(std::move(environment)) {}
@@ -413,7 +413,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   if (!writes) return {};
   mdb_filehandle_t file;
   mdb_env_get_fd(env, &file);
-  room = FileRoom(file);
+  room = Preallocator(file);
   status = room.cut_at_hole(used_bytes());
   if (status == 0) status = make_room(kRoomAhead);
   if (status != 0) return std::unexpected(error("cannot take space", status));
@@ -444,7 +444,7 @@ std::expected<void, StoreError> LmdbDisk::commit(std::span<const Record> records
   if (!may_have_room()) return std::unexpected(e.no_room());
   const auto begun = std::chrono::steady_clock::now();
   const std::uint64_t last_good = last_transaction(e.env);
-  e.wanted = std::max(kRoomAhead, e.most_bytes_of(records));
+  e.wanted = std::max(kRoomAhead, e.max_bytes_of(records));
   int status = e.make_room(e.wanted);
   if (status == 0) status = e.write(records);
   while (status == MDB_MAP_FULL) {
@@ -542,7 +542,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::scan(
   MDB_val key = view_of(from);
   MDB_val value{};
   int status = cursor.move(key, value, from.empty() ? MDB_FIRST : MDB_SET_RANGE);
-  note_read(kLeastRead);
+  note_read(kMinRead);
   while (status == 0) {
     note_read(value.mv_size);
     if (!visit(bytes_of(key), bytes_of(value))) break;

@@ -43,8 +43,8 @@ void release(int file) {
 
 }  // namespace
 
-void limit_mapped_pages(int file, std::size_t most_bytes) {
-  if (mapped_bytes() > most_bytes) release(file);
+void limit_mapped_pages(int file, std::size_t max_bytes) {
+  if (mapped_bytes() > max_bytes) release(file);
 }
 
 }  // namespace breakwater

@@ -14,10 +14,10 @@ namespace {
 bool says_full(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }
 }  // namespace
 
-FileRoom::FileRoom(int file)
+Preallocator::Preallocator(int file)
     : file_(file), bytes_(static_cast<std::size_t>(std::max<off_t>(0, ::lseek(file, 0, SEEK_END)))) {}
 
-int FileRoom::cut_at_hole(std::size_t used) {
+int Preallocator::cut_at_hole(std::size_t used) {
   if (used >= bytes_) return 0;
   const off_t hole = ::lseek(file_, static_cast<off_t>(used), SEEK_HOLE);
   if (hole < 0 || static_cast<std::size_t>(hole) >= bytes_) return 0;  // no hole, or the file system reports none
@@ -26,7 +26,7 @@ int FileRoom::cut_at_hole(std::size_t used) {
   return 0;
 }
 
-std::expected<bool, int> FileRoom::reach(std::size_t bytes) {
+std::expected<bool, int> Preallocator::reach(std::size_t bytes) {
   // Allocate in steps: XFS needs as much free space as we ask for, even if the file already has all of it.
   while (without_holes_ < bytes_) {
     const std::size_t step = std::min(kStep, bytes_ - without_holes_);
@@ -41,7 +41,7 @@ std::expected<bool, int> FileRoom::reach(std::size_t bytes) {
   return true;
 }
 
-std::expected<bool, int> FileRoom::take(std::size_t from, std::size_t bytes) {
+std::expected<bool, int> Preallocator::take(std::size_t from, std::size_t bytes) {
   int error = 0;
   do {
     error = ::fallocate(file_, 0, static_cast<off_t>(from), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
@@ -53,7 +53,7 @@ std::expected<bool, int> FileRoom::take(std::size_t from, std::size_t bytes) {
 
 // Reserves the space, then fills it with zeros. A later write into space that is only reserved would cost as much as a
 // write that extends the file. If the file system cannot reserve space, the zeros allocate it.
-std::expected<bool, int> FileRoom::take_step() {
+std::expected<bool, int> Preallocator::take_step() {
   static const std::vector<char> zeros(kStep);
   const std::expected<bool, int> taken = take(bytes_, kStep);
   if (!taken || !*taken) return taken;

@@ -9,13 +9,13 @@ namespace breakwater {
 
 // Keeps the file longer than its content, padded with zeros. A write within that length needs no more space, so this
 // class detects a full disk before any real data is written. One thread.
-class FileRoom {
+class Preallocator {
  public:
   static constexpr std::size_t kStep = std::size_t{1} << 20;
 
-  FileRoom() = default;
+  Preallocator() = default;
   // `file` must stay open as long as this lives.
-  explicit FileRoom(int file);
+  explicit Preallocator(int file);
   std::size_t bytes() const { return bytes_; }
   // Truncates the file at the first hole at or after `used`, where its content ends. Otherwise we would have to fill
   // all of the unallocated length. Returns 0 or an errno.

@@ -6,12 +6,12 @@ namespace breakwater {
 
 std::optional<StoreError> hollow(const std::filesystem::path& data_file) {
   // A copy may be sparse, and some file systems compress data. Some count new blocks only after a delay.
-  constexpr std::uint64_t kMostPacked = 64, kNotCountedYet = std::uint64_t{1} << 30;
+  constexpr std::uint64_t kMaxPacked = 64, kNotCountedYet = std::uint64_t{1} << 30;
   struct stat file{};
   if (::stat(data_file.c_str(), &file) != 0) return std::nullopt;
   const std::uint64_t length = static_cast<std::uint64_t>(file.st_size);
   const std::uint64_t taken = static_cast<std::uint64_t>(file.st_blocks) * 512;
-  if (length <= kMostPacked * taken + kNotCountedYet) return std::nullopt;
+  if (length <= kMaxPacked * taken + kNotCountedYet) return std::nullopt;
   return StoreError{data_file.string() + " is " + std::to_string(length >> 20) + " MiB long, but only " +
                     std::to_string(taken >> 10) + " KiB of it are on disk: no replica writes such a file"};
 }

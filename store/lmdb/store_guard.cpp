@@ -207,7 +207,7 @@ std::string damage_report(const std::filesystem::path& directory, const FileChec
 }
 
 // Drops only data that the replica need not remember. Returns a log line that says what was dropped.
-std::expected<std::string, StoreError> mend(Store& store, const FileCheck& check) {
+std::expected<std::string, StoreError> fix(Store& store, const FileCheck& check) {
   const std::string damage = damage_report(store.where(), check);
   const auto checkpoint = checkpoint_of(store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
@@ -271,14 +271,14 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
   if (!store) return std::unexpected(std::move(store.error()));
   TrustedStore trusted{std::move(disk), *store, {}};
   if (const auto& salvaged = trusted.disk->salvaged()) {
-    trusted.mended.push_back(
+    trusted.fixed.push_back(
         "an earlier write or sync of the store failed: copied what the disk holds to a fresh file (" +
         std::to_string(salvaged->bytes >> 20) + " MiB)");
   }
   if (found.sound()) return trusted;
-  auto mended = mend(trusted.store, found);
-  if (!mended) return std::unexpected(std::move(mended.error()));
-  trusted.mended.push_back(std::move(*mended));
+  auto fixed = fix(trusted.store, found);
+  if (!fixed) return std::unexpected(std::move(fixed.error()));
+  trusted.fixed.push_back(std::move(*fixed));
   return trusted;
 }
 

@@ -16,10 +16,10 @@ struct GuardVerdict {
   bool exists = false;  // the store's file exists
 };
 
-// Checks the store's file in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an unreadable
-// sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks others out while
-// it reads. Polls `give_up` and kills the child if it returns true. This process must have no LMDB environment open,
-// and only one thread, because the function forks.
+// Checks the store's file in `directory` (store/lmdb/lmdb_check.hpp) in a child process. A crash, even from an
+// unreadable sector, ends only the child and counts as damage. Refuses a store that a process has open, and locks
+// others out while it reads. Polls `give_up` and kills the child if it returns true. This process must have no LMDB
+// environment open, and only one thread, because the function forks.
 std::expected<GuardVerdict, StoreError> check_apart(const std::filesystem::path& directory,
                                                     const std::function<bool()>& give_up);
 
@@ -43,7 +43,7 @@ std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path&
 struct TrustedStore {
   std::unique_ptr<LmdbDisk> disk;
   Store store;
-  std::vector<std::string> mended;  // one log line per repair
+  std::vector<std::string> fixed;  // one log line per repair
 };
 
 // Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks

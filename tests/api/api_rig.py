@@ -1,4 +1,4 @@
-"""A harbor with gateways, and the books that a site would keep from the feed."""
+"""A cluster with gateways, and the books that a site would keep from the feed."""
 import http.client
 import json
 import pathlib

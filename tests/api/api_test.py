@@ -125,7 +125,7 @@ class Bookings(DoorsTest):
         self.ask("client", "revoke", "desk-2")
         self.call(503, "GET", "/readyz")
 
-    def test_it_outlives_a_harbor_that_cannot_be_read(self):
+    def test_it_outlives_a_cluster_that_cannot_be_read(self):
         self.start()
         self.start_gateway()
         wait_until(lambda: self.exchange("GET", "/v1/voyages")[0] == 200, "it follows")

@@ -38,7 +38,7 @@ class Feed(DoorsTest):
         self.assertEqual(told, [("held", 2, "desk-1"), ("hold_expired", 1, "desk-1"), ("hold_expired", 2, "desk-1")])
         self.assertEqual(self.call(404, "GET", "/v1/bookings/1"), "hold_expired")
 
-    def test_one_member_is_enough_also_across_a_border_and_after_damage(self):
+    def test_one_member_is_enough_also_across_a_reconfiguration_and_after_damage(self):
         self.start()
         self.reserve(1)
         self.change("--rotate", 1)

@@ -61,7 +61,7 @@ class FastScratch {
 
 // Runs enough bookings on a real group, stops it, and returns one replica's store. The bytes after LMDB's last page are
 // cut off: they are zeros that nobody reads.
-Bytes store_of(const testing::HarborRig& rig) {
+Bytes store_of(const testing::ClusterRig& rig) {
   rig.start();
   const auto file = rig.replica_dir(kReplica) / "store" / "data.mdb";
   Bytes content;
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_SUITE(damage)
 
 BOOST_AUTO_TEST_CASE(a_flipped_byte_is_without_effect_or_repaired_or_a_clean_stop) {
   const Arguments a = arguments();
-  const testing::HarborRig rig;
+  const testing::ClusterRig rig;
   const Bytes file = store_of(rig);
   const std::vector<Area> areas = map_of(file);
   std::vector<std::size_t> offsets;

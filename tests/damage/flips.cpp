@@ -36,7 +36,7 @@ T* share(std::size_t count) {
 }
 
 struct Task {
-  const std::filesystem::path& harbor;
+  const std::filesystem::path& cluster;
   ReplicaId id;
   std::filesystem::path scratch;
   ByteView file;
@@ -67,7 +67,7 @@ Verdict try_one(Restart& restart, const Bytes& flipped, const Restart::Outcome& 
   ::setrlimit(RLIMIT_CORE, &no_core);
   const std::filesystem::path scratch = task.scratch / std::to_string(self);
   std::filesystem::create_directories(scratch);
-  Restart restart(task.harbor, task.id, scratch);
+  Restart restart(task.cluster, task.id, scratch);
   const Restart::Outcome sound = restart.run(task.file, check_file(task.file)).value().value();
   Bytes flipped(task.file.begin(), task.file.end());
   Shared::Worker& worker = shared.workers[self];
@@ -98,10 +98,10 @@ std::uint8_t mask_at(std::size_t offset, std::uint64_t seed) {
   return choice == 8 ? 0xff : static_cast<std::uint8_t>(1u << choice);
 }
 
-Flips flip_each(const std::filesystem::path& harbor, ReplicaId id, const std::filesystem::path& scratch, ByteView file,
+Flips flip_each(const std::filesystem::path& cluster, ReplicaId id, const std::filesystem::path& scratch, ByteView file,
                 const std::vector<std::size_t>& offsets, std::uint64_t seed, std::uint32_t jobs) {
   BW_ASSERT(jobs >= 1 && jobs <= std::size(Shared{}.workers));
-  const Task task{harbor, id, scratch, file, offsets, seed, jobs};
+  const Task task{cluster, id, scratch, file, offsets, seed, jobs};
   auto* const shared = share<Shared>(1);
   auto* const verdicts = share<Verdict>(offsets.size());
   std::vector<pid_t> pids(jobs);

@@ -22,7 +22,7 @@ struct Flips {
 
 // At each offset, flips one bit or the whole byte, as chosen by the offset and the seed. `jobs` processes run at a
 // time. The caller guarantees that the replica starts correctly from `file`, and that `scratch` is an empty directory.
-Flips flip_each(const std::filesystem::path& harbor, ReplicaId id, const std::filesystem::path& scratch, ByteView file,
+Flips flip_each(const std::filesystem::path& cluster, ReplicaId id, const std::filesystem::path& scratch, ByteView file,
                 const std::vector<std::size_t>& offsets, std::uint64_t seed, std::uint32_t jobs);
 
 std::uint8_t mask_at(std::size_t offset, std::uint64_t seed);

@@ -6,29 +6,29 @@
 #include <algorithm>
 #include <cstring>
 
+#include "app/node/engines/engine_config.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/digest.hpp"
-#include "app/node/engines/engine_config.hpp"
-#include "store/lmdb/store_guard.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
+#include "store/lmdb/store_guard.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::damage {
 
 namespace {
 
-constexpr std::uint64_t kNowUs = 1'900'000'000'000'000;  // later than any harbor's run
+constexpr std::uint64_t kNowUs = 1'900'000'000'000'000;  // later than any cluster's run
 constexpr int kTicks = 3;
 constexpr std::size_t kMapBytes = std::size_t{64} << 20;
 constexpr std::size_t kRetried = 4;
 
 // Everything that leaves the replica, in order.
-class Recorder final : public Outlet {
+class Recorder final : public MessageSender {
  public:
-  explicit Recorder(const EngineKit& kit) : kit_(kit) {}
+  explicit Recorder(const EngineAdapter& adapter) : adapter_(adapter) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
-    said_.u32(to ? to->value : ~0u).blob(kit_.encode(*message));
+    said_.u32(to ? to->value : ~0u).blob(adapter_.encode(*message));
   }
   void reply(const Reply& reply) override {
     said_.u32(reply.client.value).u64(reply.number.value).u8(static_cast<std::uint8_t>(reply.status));
@@ -38,7 +38,7 @@ class Recorder final : public Outlet {
   Digest digest() const { return hash("said", said_.bytes()); }
 
  private:
-  const EngineKit& kit_;
+  const EngineAdapter& adapter_;
   Writer said_;
 };
 
@@ -102,14 +102,14 @@ std::optional<std::string> put_in_place(const std::filesystem::path& path, ByteV
 
 }  // namespace
 
-Restart::Restart(const std::filesystem::path& harbor, ReplicaId id, std::filesystem::path scratch)
-    : cluster_(load_cluster_config(harbor / "cluster.toml").value()),
+Restart::Restart(const std::filesystem::path& cluster, ReplicaId id, std::filesystem::path scratch)
+    : cluster_(load_cluster_config(cluster / "cluster.toml").value()),
       id_(id),
-      era_(cluster_.chain().latest()),
-      roster_(era_.roster(cluster_.roster())),
+      chain_entry_(cluster_.chain().latest()),
+      roster_(chain_entry_.roster(cluster_.roster())),
       scratch_(std::move(scratch)) {
-  const SecretKeys keys = load_secret_keys(harbor / ("replica-" + std::to_string(id.value)) / "key").value();
-  kit_ = make_engine_kit(cluster_, era_, id, keys.seed, roster_);
+  const SecretKeys keys = load_secret_keys(cluster / ("replica-" + std::to_string(id.value)) / "key").value();
+  adapter_ = make_engine_adapter(cluster_, chain_entry_, id, keys.seed, roster_);
 }
 
 bool Restart::Outcome::like(const Outcome& sound) const {
@@ -149,9 +149,9 @@ std::expected<Restart::Outcome, std::string> Restart::start(ByteView file, const
     outcome.repaired = true;
   }
   booking::BookingMachine machine;
-  Recorder recorder(*kit_);
+  Recorder recorder(*adapter_);
   auto replica = Replica::recover(
-      {id_, *store, machine, kit_->reply_signer(), roster_, recorder, kit_->factory(), cluster_.group_rules()});
+      {id_, *store, machine, adapter_->reply_signer(), roster_, recorder, adapter_->factory(), cluster_.group_rules()});
   if (!replica) return std::unexpected(replica.error().message);
   outcome.promises = content_of(*store, {Table::meta, Table::journal, Table::evidence, Table::transcripts});
 
@@ -162,16 +162,16 @@ std::expected<Restart::Outcome, std::string> Restart::start(ByteView file, const
 
   std::vector<RequestPtr> requests;
   const auto read = store->scan(Table::archive, {}, [&](ByteView key, ByteView record) {
-    const MessagePtr message = kit_->factory().slot_message(record);
-    const auto slot = kit_->factory().read_archived(record);
-    outcome.served.push_back(hash("served", key, message == nullptr ? Bytes{} : kit_->encode(*message)));
+    const MessagePtr message = adapter_->factory().slot_message(record);
+    const auto slot = adapter_->factory().read_archived(record);
+    outcome.served.push_back(hash("served", key, message == nullptr ? Bytes{} : adapter_->encode(*message)));
     if (slot && slot->batch != nullptr) requests.push_back(slot->batch->requests.front());
     return true;
   });
   if (!read) return std::unexpected(read.error().message);
   std::ranges::reverse(outcome.served);
   for (std::size_t i = 0; i < std::min(kRetried, requests.size()); ++i) {
-    (*replica)->request(std::move(*kit_->authenticator().authenticate(requests[requests.size() - 1 - i])));
+    (*replica)->request(std::move(*adapter_->authenticator().authenticate(requests[requests.size() - 1 - i])));
   }
   for (int i = 0; i < kTicks; ++i) {
     (*replica)->tick(AgreedTime(kNowUs + static_cast<std::uint64_t>(i) * 10'000));

@@ -5,17 +5,17 @@
 #include <optional>
 #include <string>
 
-#include "sdk/config/cluster_config.hpp"
 #include "app/node/engines/engine_adapter.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 
 namespace breakwater::damage {
 
-// One replica of a stopped harbor: its configuration and keys. One thread.
+// One replica of a stopped cluster: its configuration and keys. One thread.
 class Restart {
  public:
   // `scratch`: an empty directory, on a disk in memory if possible.
-  Restart(const std::filesystem::path& harbor, ReplicaId id, std::filesystem::path scratch);
+  Restart(const std::filesystem::path& cluster, ReplicaId id, std::filesystem::path scratch);
 
   struct Outcome {
     bool repaired = false;
@@ -35,9 +35,9 @@ class Restart {
 
   ClusterConfig cluster_;
   ReplicaId id_;
-  Era era_;
+  ChainEntry chain_entry_;
   Roster roster_;
-  std::unique_ptr<EngineKit> kit_;
+  std::unique_ptr<EngineAdapter> adapter_;
   std::filesystem::path scratch_;
   Bytes held_;  // the file as the last start left it; kept to reuse the buffer
 };

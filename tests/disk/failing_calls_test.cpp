@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
     return 0;
   };
   Random random(1);
-  for (const std::size_t most_bytes : {std::size_t{30}, std::size_t{300}, std::size_t{2'500}, std::size_t{60'000}}) {
+  for (const std::size_t max_bytes : {std::size_t{30}, std::size_t{300}, std::size_t{2'500}, std::size_t{60'000}}) {
     for (const std::size_t count : {std::size_t{1}, std::size_t{50}, std::size_t{2'000}}) {
       for (int times = 0; times < 3; ++times) {
         std::vector<Record> records;
@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(space_is_taken_before_it_is_needed) {
           const auto table = random.percent(50) ? Table::leaves : Table::archive;
           const Bytes key = Writer().u32(static_cast<std::uint32_t>(random.below(20'000))).take();
           if (random.percent(25)) records.push_back({table, key, std::nullopt});
-          else records.push_back({table, key, Bytes(random.below(most_bytes), 1)});
+          else records.push_back({table, key, Bytes(random.below(max_bytes), 1)});
         }
         BOOST_REQUIRE(disk->commit(records).has_value());
       }

@@ -22,9 +22,9 @@ SKIPPED = 77
 VICTIM = 3
 
 
-class Harbor:
+class Cluster:
     def __init__(self, program, home):
-        self.program, self.dir = program, home / "harbor"
+        self.program, self.dir = program, home / "cluster"
         self.running = {}
         self.run("init", "--desks", "4")
         config = self.dir / "cluster.toml"
@@ -94,13 +94,13 @@ def wait_until(condition, what):
     raise AssertionError(f"in {PATIENCE_S} s not: {what}")
 
 
-def judge(harbor):
-    wait_until(harbor.is_level, "all replicas come to one state")
-    for process in harbor.running.values():
+def judge(cluster):
+    wait_until(cluster.is_level, "all replicas come to one state")
+    for process in cluster.running.values():
         process.send_signal(signal.SIGTERM)
-    for number, process in harbor.running.items():
+    for number, process in cluster.running.items():
         assert process.wait(PATIENCE_S) == 0, f"replica {number} stopped with {process.returncode}"
-    audit = harbor.ask("audit")
+    audit = cluster.ask("audit")
     assert audit["verdict"] == "safe" and audit["state_digests_equal"] and not audit["accused"], audit
 
 
@@ -114,53 +114,53 @@ def fill(directory):
                 size //= 2  # the last bytes too
 
 
-def full_disk(harbor):
-    store = harbor.dir / f"replica-{VICTIM}" / "store"
+def full_disk(cluster):
+    store = cluster.dir / f"replica-{VICTIM}" / "store"
     store.mkdir(mode=0o700)
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m,mode=0700", "none", store], check=True)
     for number in range(4):
-        harbor.start(number)
-    wait_until(harbor.is_level, "the group starts")
-    harbor.load(1)
+        cluster.start(number)
+    wait_until(cluster.is_level, "the group starts")
+    cluster.load(1)
     fill(store)
-    seed = harbor.load_until_paused(2)
-    paused = harbor.replica(VICTIM)
+    seed = cluster.load_until_paused(2)
+    paused = cluster.replica(VICTIM)
     assert "room on the disk" in paused["waiting_for"] and "full" in paused["waiting_for"], paused
-    table = harbor.run("status").stdout
+    table = cluster.run("status").stdout
     assert "paused" in table and "room on the disk" in table, table
-    harbor.load(seed + 1)  # the group goes on
-    after = harbor.replica(VICTIM)
+    cluster.load(seed + 1)  # the group goes on
+    after = cluster.replica(VICTIM)
     assert after["executed"] == paused["executed"] and after["role"] == "paused", (paused, after)
     assert after["counters"]["rejected_no_room"] > 0, after
-    assert max(r["executed"] for r in harbor.ask("status")["replicas"]) > after["executed"]
+    assert max(r["executed"] for r in cluster.ask("status")["replicas"]) > after["executed"]
     # After a kill, the replica starts on the full disk and pauses again.
-    harbor.running[VICTIM].kill()
-    harbor.running[VICTIM].wait()
-    harbor.start(VICTIM)
-    wait_until(lambda: harbor.replica(VICTIM)["up"], "it starts on a full disk")
-    seed = harbor.load_until_paused(seed + 2)  # the replica first uses the room that is left in its file
+    cluster.running[VICTIM].kill()
+    cluster.running[VICTIM].wait()
+    cluster.start(VICTIM)
+    wait_until(lambda: cluster.replica(VICTIM)["up"], "it starts on a full disk")
+    seed = cluster.load_until_paused(seed + 2)  # the replica first uses the room that is left in its file
     (store / "filler").unlink()
-    wait_until(lambda: harbor.replica(VICTIM)["role"] != "paused", "it resumes when there is room")
-    harbor.load(seed + 3)
-    judge(harbor)
-    log = harbor.log(VICTIM)
+    wait_until(lambda: cluster.replica(VICTIM)["role"] != "paused", "it resumes when there is room")
+    cluster.load(seed + 3)
+    judge(cluster)
+    log = cluster.log(VICTIM)
     assert log.count(": paused (was") >= 2 and "(was view" in log and "room on the disk" in log, log
 
 
-def no_inode(harbor):
-    place = harbor.dir / f"replica-{VICTIM}"
-    aside = harbor.dir / "aside"
+def no_inode(cluster):
+    place = cluster.dir / f"replica-{VICTIM}"
+    aside = cluster.dir / "aside"
     place.rename(aside)
     place.mkdir(mode=0o700)
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m,nr_inodes=64,mode=0700", "none", place], check=True)
     for file in aside.iterdir():
         shutil.copy2(file, place)
     for number in range(4):
-        harbor.start(number)
-    wait_until(harbor.is_level, "the group starts")
-    harbor.load(1)
-    harbor.running[VICTIM].kill()
-    harbor.running[VICTIM].wait()
+        cluster.start(number)
+    wait_until(cluster.is_level, "the group starts")
+    cluster.load(1)
+    cluster.running[VICTIM].kill()
+    cluster.running[VICTIM].wait()
     fillers = 0
     while True:
         try:
@@ -169,35 +169,35 @@ def no_inode(harbor):
         except OSError:
             break
     assert fillers > 0
-    harbor.start(VICTIM)
-    wait_until(harbor.is_level, "it works without a file for its process number")
-    assert not (place / "pid").exists() and "pid cannot be written" in harbor.log(VICTIM), harbor.log(VICTIM)
-    harbor.load(2)
-    judge(harbor)
+    cluster.start(VICTIM)
+    wait_until(cluster.is_level, "it works without a file for its process number")
+    assert not (place / "pid").exists() and "pid cannot be written" in cluster.log(VICTIM), cluster.log(VICTIM)
+    cluster.load(2)
+    judge(cluster)
 
 
-def failed_sync(harbor, shim):
+def failed_sync(cluster, shim):
     for number in range(4):
         more = {"LD_PRELOAD": shim, "BW_FAILING_SYNC": "40"} if number == VICTIM else {}
-        harbor.start(number, **more)
-    wait_until(harbor.is_level, "the group starts")
+        cluster.start(number, **more)
+    wait_until(cluster.is_level, "the group starts")
     seed = 1
-    while harbor.running[VICTIM].poll() is None:
+    while cluster.running[VICTIM].poll() is None:
         assert seed < 60, "no sync failed"
-        harbor.load(seed)
+        cluster.load(seed)
         seed += 1
-    assert harbor.running[VICTIM].wait(PATIENCE_S) == 2, harbor.log(VICTIM)
-    log = harbor.log(VICTIM)
+    assert cluster.running[VICTIM].wait(PATIENCE_S) == 2, cluster.log(VICTIM)
+    log = cluster.log(VICTIM)
     assert "Input/output error" in log and "must not vote on a store that it cannot trust" in log, log
-    mark = harbor.dir / f"replica-{VICTIM}" / "store.doubtful"
+    mark = cluster.dir / f"replica-{VICTIM}" / "store.doubtful"
     assert mark.exists(), log
-    harbor.load(seed)
-    harbor.start(VICTIM)
-    wait_until(harbor.is_level, "it copies its store, and catches up")
+    cluster.load(seed)
+    cluster.start(VICTIM)
+    wait_until(cluster.is_level, "it copies its store, and catches up")
     assert not mark.exists()
-    log = harbor.log(VICTIM)
+    log = cluster.log(VICTIM)
     assert "an earlier write or sync of the store failed: copied" in log, log
-    judge(harbor)
+    judge(cluster)
 
 
 def main():
@@ -212,22 +212,22 @@ def main():
         os.environ["BREAKWATER_MAY_MOUNT"] = "1"
         os.execvp(alone[0], alone + [sys.executable, "-B", *sys.argv])
     home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-disk-"))
-    harbor = None
+    cluster = None
     try:
-        harbor = Harbor(program, home)
+        cluster = Cluster(program, home)
         if case == "full":
-            full_disk(harbor)
+            full_disk(cluster)
         elif case == "inodes":
-            no_inode(harbor)
+            no_inode(cluster)
         else:
-            failed_sync(harbor, *more)
+            failed_sync(cluster, *more)
         print("safe")
         return 0
     finally:
-        if harbor is not None:
-            harbor.end()
+        if cluster is not None:
+            cluster.end()
         if mounts:
-            place = home / "harbor" / f"replica-{VICTIM}"
+            place = home / "cluster" / f"replica-{VICTIM}"
             subprocess.run(["umount", place / "store" if case == "full" else place], capture_output=True)
         shutil.rmtree(home, ignore_errors=True)
 

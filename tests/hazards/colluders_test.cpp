@@ -26,13 +26,13 @@ static std::map<std::uint32_t, std::string> colluding(const Ids& ids) {
   return out;
 }
 
-static audit::Report examine(Stage& stage) {
+static audit::Report examine(Fixture& fixture) {
   std::map<ReplicaId, audit::Exhibit> stores;
-  for (std::uint32_t id = 0; id < stage.replicas(); ++id) {
-    if (stage.is_up(id)) stores[ReplicaId(id)] = &stage.store(id);
+  for (std::uint32_t id = 0; id < fixture.replicas(); ++id) {
+    if (fixture.is_up(id)) stores[ReplicaId(id)] = &fixture.store(id);
   }
-  const audit::Group group{{stage.roster(), audit::decode_pbft_slot, stage.group_rules()},
-                           audit::SignedGroup{stage.crypto(), stage.config(0)}};
+  const audit::Group group{{fixture.roster(), audit::decode_pbft_slot, fixture.group_rules()},
+                           audit::SignedGroup{fixture.crypto(), fixture.config(0)}};
   return audit::examine(group, stores, [](auto, auto) {});
 }
 
@@ -43,36 +43,36 @@ static Ids accused(const audit::Report& report) {
 }
 
 // The correct replicas of the two halves cannot hear each other.
-static void part_the_victims(Stage& stage) {
-  const Ids correct = stage.correct();
+static void part_the_victims(Fixture& fixture) {
+  const Ids correct = fixture.correct();
   std::map<std::uint32_t, bool> half;
   for (const std::uint32_t id : correct) half[id] = half.size() < correct.size() / 2;
-  stage.rule([half](ReplicaId from, ReplicaId to, const Message&) {
+  fixture.rule([half](ReplicaId from, ReplicaId to, const Message&) {
     const auto a = half.find(from.value), b = half.find(to.value);
     return a == half.end() || b == half.end() || a->second == b->second;
   });
 }
 
-static void race_for_a_suite(Stage& stage) {
-  stage.open();
-  part_the_victims(stage);
-  stage.reserve(1, 101);
-  stage.reserve(2, 102);
-  stage.run_for(1500);
+static void race_for_a_suite(Fixture& fixture) {
+  fixture.open();
+  part_the_victims(fixture);
+  fixture.reserve(1, 101);
+  fixture.reserve(2, 102);
+  fixture.run_for(1500);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
-  Stage stage(group_of(4, colluding({0, 1})));
-  race_for_a_suite(stage);
-  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);
-  BOOST_TEST(stage.double_sale().find("sold 2 times") != std::string::npos);
+  Fixture fixture(group_of(4, colluding({0, 1})));
+  race_for_a_suite(fixture);
+  BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
+  BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 1};
   for (const bool talking_again : {false, true}) {
     if (talking_again) {
-      stage.reunite();
-      stage.run_for(20'000);
+      fixture.reunite();
+      fixture.run_for(20'000);
     }
-    const audit::Report report = examine(stage);
+    const audit::Report report = examine(fixture);
     BOOST_TEST(report.violated());
     BOOST_TEST(!report.conflicts.empty());
     BOOST_TEST(!report.double_sold.empty());
@@ -84,21 +84,21 @@ BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
 // The halves meet again. A replica whose state differs from the certified state adopts the certified one. It keeps the
 // certificates of its own decisions, so the proof survives.
 BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
-  Stage stage(group_of(4, colluding({0, 1})));
-  race_for_a_suite(stage);
-  BOOST_REQUIRE(stage.double_sale().find("sold 2 times") != std::string::npos);
-  stage.reunite();
+  Fixture fixture(group_of(4, colluding({0, 1})));
+  race_for_a_suite(fixture);
+  BOOST_REQUIRE(fixture.double_sale().find("sold 2 times") != std::string::npos);
+  fixture.reunite();
   const auto has_given_up = [&] {
-    return std::ranges::any_of(stage.correct(),
-                               [&](std::uint32_t id) { return !taken_over(stage.store(id))->empty(); });
+    return std::ranges::any_of(fixture.correct(),
+                               [&](std::uint32_t id) { return !taken_over(fixture.store(id))->empty(); });
   };
   for (booking::BookingNumber booking = 200; booking < 300 && !has_given_up(); ++booking) {
-    stage.reserve(3 + static_cast<std::uint32_t>(booking % 8), booking);
-    stage.run_for(500);
+    fixture.reserve(3 + static_cast<std::uint32_t>(booking % 8), booking);
+    fixture.run_for(500);
   }
   BOOST_REQUIRE(has_given_up());
-  stage.run_for(5000);
-  const audit::Report report = examine(stage);
+  fixture.run_for(5000);
+  const audit::Report report = examine(fixture);
   BOOST_TEST(report.violated());
   BOOST_TEST(!report.conflicts.empty());
   BOOST_TEST(!report.double_sold.empty());
@@ -107,11 +107,11 @@ BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
-  Stage stage(group_of(7, colluding({0, 3, 5})));
-  race_for_a_suite(stage);
-  BOOST_TEST(stage.double_sale().find("sold 2 times") != std::string::npos);
+  Fixture fixture(group_of(7, colluding({0, 3, 5})));
+  race_for_a_suite(fixture);
+  BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3, 5};
-  const audit::Report report = examine(stage);
+  const audit::Report report = examine(fixture);
   BOOST_TEST((report.accountability == audit::Accountability::complete));
   BOOST_TEST(accused(report) == guilty, boost::test_tools::per_element());
 }
@@ -119,13 +119,13 @@ BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
 // A replica keeps the new-view of each view that it enters, for a limited range of view numbers. The audit needs them
 // to identify liars across views.
 BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
-  Stage stage(group_of(4, {{0, "silent"}}));
-  stage.submit(1, booking::Show{"V", std::nullopt, std::nullopt});
-  BOOST_TEST(stage.answered());
-  stage.run_for(1000);
+  Fixture fixture(group_of(4, {{0, "silent"}}));
+  fixture.submit(1, booking::Show{"V", std::nullopt, std::nullopt});
+  BOOST_TEST(fixture.answered());
+  fixture.run_for(1000);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
     std::vector<std::uint64_t> views;
-    BOOST_REQUIRE(stage.store(id).scan(Table::transcripts, {}, [&](ByteView, ByteView value) {
+    BOOST_REQUIRE(fixture.store(id).scan(Table::transcripts, {}, [&](ByteView, ByteView value) {
       const auto kept = pbft::decode_transcript(value);
       BOOST_REQUIRE(kept != nullptr);
       views.push_back(kept->view().value);
@@ -138,13 +138,13 @@ BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
 // With at most f liars, the same lies sell nothing twice, whatever the network does.
 BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data::make({4u, 7u}), replicas) {
   const Ids liars = replicas == 4 ? Ids{0} : Ids{0, 1};
-  Stage stage(group_of(replicas, colluding(liars)));
-  race_for_a_suite(stage);
-  BOOST_TEST(stage.violation() == "");
-  BOOST_TEST(stage.double_sale() == "");
-  BOOST_TEST(stage.heals_and_converges());
-  for (const std::uint32_t id : stage.accused()) BOOST_TEST(liars.contains(id));
-  const audit::Report report = examine(stage);
+  Fixture fixture(group_of(replicas, colluding(liars)));
+  race_for_a_suite(fixture);
+  BOOST_TEST(fixture.violation() == "");
+  BOOST_TEST(fixture.double_sale() == "");
+  BOOST_TEST(fixture.heals_and_converges());
+  for (const std::uint32_t id : fixture.accused()) BOOST_TEST(liars.contains(id));
+  const audit::Report report = examine(fixture);
   BOOST_TEST(!report.violated());
   BOOST_TEST((report.accountability == audit::Accountability::no_conflict));
 }
@@ -162,30 +162,30 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
     options.max_delay_ms = 4 + random.below(40);
     options.drop_percent = static_cast<std::uint32_t>(random.below(10));
     options.duplicate_percent = static_cast<std::uint32_t>(random.below(10));
-    Stage stage(options);
-    stage.open();
+    Fixture fixture(options);
+    fixture.open();
     booking::BookingNumber booking = 100;
     for (int round = 0; round < 6; ++round) {
-      if (random.below(3) != 0) part_the_victims(stage);
-      else stage.reunite();
+      if (random.below(3) != 0) part_the_victims(fixture);
+      else fixture.reunite();
       const std::uint64_t asking = 1 + random.below(4);
       for (std::uint64_t i = 0; i < asking; ++i) {
-        stage.reserve(1 + static_cast<std::uint32_t>(random.below(8)), ++booking);
+        fixture.reserve(1 + static_cast<std::uint32_t>(random.below(8)), ++booking);
       }
-      stage.run_for(200 + random.below(4000));
+      fixture.run_for(200 + random.below(4000));
       const auto victim = static_cast<std::uint32_t>(random.below(replicas));
-      if (random.below(4) == 0 && stage.is_up(victim)) {
-        stage.crash(victim);
-        stage.run_for(random.below(500));
-        stage.restart(victim);
+      if (random.below(4) == 0 && fixture.is_up(victim)) {
+        fixture.crash(victim);
+        fixture.run_for(random.below(500));
+        fixture.restart(victim);
       }
     }
-    stage.reunite();
-    stage.run_for(10'000);
-    const audit::Report report = examine(stage);
+    fixture.reunite();
+    fixture.run_for(10'000);
+    const audit::Report report = examine(fixture);
     const std::string where = "seed " + std::to_string(seed) + " of " + std::to_string(replicas);
     for (const std::uint32_t id : accused(report)) BOOST_TEST(liars.contains(id), where << ": accuses " << id);
-    for (const std::uint32_t id : stage.accused()) BOOST_TEST(liars.contains(id), where << ": convicts " << id);
+    for (const std::uint32_t id : fixture.accused()) BOOST_TEST(liars.contains(id), where << ": convicts " << id);
     const bool answers = report.conflicts.empty() || report.accountability == audit::Accountability::complete;
     BOOST_TEST(answers, where << ": " << report.indeterminate_because);
     conflicts += !report.conflicts.empty();
@@ -201,65 +201,65 @@ BOOST_AUTO_TEST_CASE(hazard_20_whenever_agreement_breaks_the_guilty_are_named) {
   BOOST_TEST(conflicts > 5u);
 }
 
-static void book_until(Stage& stage, std::uint64_t slot) {
-  for (std::uint64_t n = stage.status(2).executed.value; n < slot; ++n) {
-    stage.reserve(3 + n % 8, 200 + n);
-    BOOST_REQUIRE(stage.answered());
+static void book_until(Fixture& fixture, std::uint64_t slot) {
+  for (std::uint64_t n = fixture.status(2).executed.value; n < slot; ++n) {
+    fixture.reserve(3 + n % 8, 200 + n);
+    BOOST_REQUIRE(fixture.answered());
   }
-  BOOST_REQUIRE(stage.run_until([&] { return stage.status(2).stable_checkpoint.value == slot; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(2).stable_checkpoint.value == slot; }, 10'000));
 }
 
 // Two liars give replica 3 a history of its own. It learns of the other history, and fetches checkpoint 8. The state
 // arrives only when checkpoint 24 is stable, so it has dropped its vote on 16. Then it executes slot 16 again.
 BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
-  Stage stage(group_of(4, {{0, kPuppet}, {1, kPuppet}}));
-  stage.open(64);
-  stage.run_for(50);
-  stage.cut_off(3);
+  Fixture fixture(group_of(4, {{0, kPuppet}, {1, kPuppet}}));
+  fixture.open(64);
+  fixture.run_for(50);
+  fixture.cut_off(3);
   for (std::uint64_t n = 2; n <= 24; ++n) {
-    const BatchPtr batch = stage.batch({stage.reserve_request(2, n, 100 + n)});
-    stage.say(0, 3, stage.pre_prepare(0, 0, n, batch));
-    stage.run_for(3);
-    stage.say(1, 3, stage.prepare(1, 0, n, batch->digest));
-    for (const std::uint32_t liar : {0u, 1u}) stage.say(liar, 3, stage.commit(liar, 0, n, batch->digest));
-    stage.run_for(5);
+    const BatchPtr batch = fixture.batch({fixture.reserve_request(2, n, 100 + n)});
+    fixture.say(0, 3, fixture.pre_prepare(0, 0, n, batch));
+    fixture.run_for(3);
+    fixture.say(1, 3, fixture.prepare(1, 0, n, batch->digest));
+    for (const std::uint32_t liar : {0u, 1u}) fixture.say(liar, 3, fixture.commit(liar, 0, n, batch->digest));
+    fixture.run_for(5);
   }
-  book_until(stage, 8);
-  BOOST_REQUIRE(stage.status(3).executed.value == 24u);
+  book_until(fixture, 8);
+  BOOST_REQUIRE(fixture.status(3).executed.value == 24u);
   bool state_arrives = false;
-  stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
     if (dynamic_cast<const TransferMessage*>(&m) != nullptr) return to.value != 3 || state_arrives;
     if (to.value == 3) return m.name().contains("checkpoint");
     return from.value != 3 || m.name() == "status";
   });
-  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).stable_checkpoint.value == 8; }, 10'000));
-  book_until(stage, 24);
-  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).stable_checkpoint.value == 24; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 8; }, 10'000));
+  book_until(fixture, 24);
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 24; }, 10'000));
   state_arrives = true;
-  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).executed.value == 8; }, 20'000));
-  for (const pbft::ArchivedSlot& slot : stage.archive(2)) {
-    stage.say(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
-    stage.run_for(2);
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).executed.value == 8; }, 20'000));
+  for (const pbft::ArchivedSlot& slot : fixture.archive(2)) {
+    fixture.say(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
+    fixture.run_for(2);
   }
-  BOOST_REQUIRE(stage.status(3).executed.value >= 16u);
-  BOOST_TEST(installed_states(stage.store(3))->begin()->first.value == 8u);  // for the audit
-  stage.reunite();
-  BOOST_TEST(stage.converges());
-  BOOST_TEST(!stage.convicted_by_transcript().contains(3));
+  BOOST_REQUIRE(fixture.status(3).executed.value >= 16u);
+  BOOST_TEST(installed_states(fixture.store(3))->begin()->first.value == 8u);  // for the audit
+  fixture.reunite();
+  BOOST_TEST(fixture.converges());
+  BOOST_TEST(!fixture.convicted_by_transcript().contains(3));
 }
 
 // Nobody lies here. Replica 3 votes up to a checkpoint, and sees it become stable, but hears no commit.
 BOOST_AUTO_TEST_CASE(a_store_whose_votes_lie_below_its_stable_checkpoint_is_not_an_old_copy) {
-  Stage stage(group_of(4));
-  stage.open(64);
-  stage.run_for(50);
-  stage.rule([](ReplicaId from, ReplicaId to, const Message& m) {
+  Fixture fixture(group_of(4));
+  fixture.open(64);
+  fixture.run_for(50);
+  fixture.rule([](ReplicaId from, ReplicaId to, const Message& m) {
     return m.name() == "commit" ? to.value != 3 && from.value != 2 : m.name() != "decided-slot";
   });
-  book_until(stage, 8);
-  BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).stable_checkpoint.value == 8; }, 10'000));
-  stage.run_for(200);
-  const audit::Report report = examine(stage);
+  book_until(fixture, 8);
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 8; }, 10'000));
+  fixture.run_for(200);
+  const audit::Report report = examine(fixture);
   BOOST_REQUIRE(report.short_stores.size() == 1u);
   BOOST_TEST(report.short_stores[0].voted.value == 8u);
   BOOST_TEST(!report.short_stores[0].is_old_copy());

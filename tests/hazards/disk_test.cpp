@@ -7,8 +7,8 @@
 #include "store/content_check.hpp"
 #include "store/layout.hpp"
 #include "store/store.hpp"
-#include "tests/hazards/raft_fixture.hpp"
 #include "tests/hazards/fixture.hpp"
+#include "tests/hazards/raft_fixture.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;
@@ -19,10 +19,10 @@ constexpr std::uint32_t kVictim = 1;
 
 // Enough slots for a checkpoint and some beyond.
 template <class AnyStage>
-static void work(AnyStage& stage) {
+static void work(AnyStage& fixture) {
   for (std::uint32_t i = 0; i < 20; ++i) {
-    stage.reserve(1 + i % 4, 100 + i);
-    BOOST_REQUIRE(stage.answered());
+    fixture.reserve(1 + i % 4, 100 + i);
+    BOOST_REQUIRE(fixture.answered());
   }
 }
 
@@ -53,51 +53,51 @@ static std::size_t harm_each(sim::Cluster& world) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_24_any_damaged_value_or_lost_record_is_found) {
-  Stage stage(group_of(4));
-  stage.open(64);
-  work(stage);
-  BOOST_TEST(harm_each(stage) > 0u);
-  BOOST_TEST(starts(stage));  // the disk as it was
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.convicted_by_transcript().empty());
-  BOOST_TEST(stage.accused().empty());
+  Fixture fixture(group_of(4));
+  fixture.open(64);
+  work(fixture);
+  BOOST_TEST(harm_each(fixture) > 0u);
+  BOOST_TEST(starts(fixture));  // the disk as it was
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.convicted_by_transcript().empty());
+  BOOST_TEST(fixture.accused().empty());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_24_raft_any_damaged_value_or_lost_record_is_found) {
-  RaftStage stage;
-  stage.open();
-  work(stage);
-  harm_each(stage.world);
-  BOOST_TEST(starts(stage.world));
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  RaftFixture fixture;
+  fixture.open();
+  work(fixture);
+  harm_each(fixture.world);
+  BOOST_TEST(starts(fixture.world));
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 // A replica whose archive lost old slots takes part again, and does not contradict itself.
 BOOST_AUTO_TEST_CASE(hazard_24_a_repaired_replica_takes_part_again) {
-  Stage stage(group_of(4));
-  stage.open(64);
-  work(stage);
-  stage.crash(kVictim);
-  BOOST_REQUIRE(stage.disk(kVictim).damage(Table::archive, sequence_key(SequenceNumber(1)), 20, 1));
-  BOOST_REQUIRE(stage.try_restart(kVictim));
-  BOOST_TEST(stage.archive(kVictim).front().commits.statement.sequence.value == 2u);
-  stage.crash(3);  // now the group needs the repaired replica
-  stage.reserve(1, 900);
-  BOOST_TEST(stage.answered());
-  stage.restart(3);
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.convicted_by_transcript().empty());
-  BOOST_TEST(stage.accused().empty());
+  Fixture fixture(group_of(4));
+  fixture.open(64);
+  work(fixture);
+  fixture.crash(kVictim);
+  BOOST_REQUIRE(fixture.disk(kVictim).damage(Table::archive, sequence_key(SequenceNumber(1)), 20, 1));
+  BOOST_REQUIRE(fixture.try_restart(kVictim));
+  BOOST_TEST(fixture.archive(kVictim).front().commits.statement.sequence.value == 2u);
+  fixture.crash(3);  // now the group needs the repaired replica
+  fixture.reserve(1, 900);
+  BOOST_TEST(fixture.answered());
+  fixture.restart(3);
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.convicted_by_transcript().empty());
+  BOOST_TEST(fixture.accused().empty());
 }
 
 // If the store's head does not reveal the loss, the replica starts and convicts itself.
 BOOST_AUTO_TEST_CASE(hazard_24_bites_when_a_lost_record_is_not_missed) {
-  Stage stage(group_of(4));
-  stage.open();
-  stage.crash(0);
+  Fixture fixture(group_of(4));
+  fixture.open();
+  fixture.crash(0);
   {
-    Store store = Store::open_any(stage.disk(0)).value();
+    Store store = Store::open_any(fixture.disk(0)).value();
     std::vector<Record> gone;
     for (const Table table : {Table::journal, Table::archive}) {
       BOOST_REQUIRE(store.scan_keys(table, [&](ByteView key) {
@@ -107,11 +107,11 @@ BOOST_AUTO_TEST_CASE(hazard_24_bites_when_a_lost_record_is_not_missed) {
     }
     BOOST_REQUIRE(store.commit(gone).has_value());
   }
-  BOOST_REQUIRE(stage.try_restart(0));
-  stage.send_request(stage.reserve_request(1, 1, 101), ReplicaId(0));
-  stage.run_for(100);
+  BOOST_REQUIRE(fixture.try_restart(0));
+  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  fixture.run_for(100);
   const Ids forgetful{0};
-  BOOST_TEST(stage.convicted_by_transcript() == forgetful, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == forgetful, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -14,20 +14,20 @@ enum class Boundary { before_send, at_commit };
 
 // The victim dies at its k-th send or transaction, during work and a view change, and then restarts.
 static void die_and_return(std::uint32_t victim, Boundary boundary, std::uint64_t k) {
-  Stage stage(group_of(4));
-  stage.open(64);
-  if (boundary == Boundary::before_send) stage.crash_before_send(victim, k);
-  if (boundary == Boundary::at_commit) stage.crash_at_commit(victim, k);
-  for (std::uint32_t i = 0; i < 4; ++i) stage.reserve(1 + i, 100 + i);
-  stage.run_for(20);
-  stage.cut_off(0);  // votes of view 0 meet a view change
-  stage.run_for(4000);
-  stage.reunite();
-  if (!stage.is_up(victim)) stage.restart(victim);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.convicted_by_transcript().empty());  // no vote contradicts one sent before
-  BOOST_TEST(stage.accused().empty());
+  Fixture fixture(group_of(4));
+  fixture.open(64);
+  if (boundary == Boundary::before_send) fixture.crash_before_send(victim, k);
+  if (boundary == Boundary::at_commit) fixture.crash_at_commit(victim, k);
+  for (std::uint32_t i = 0; i < 4; ++i) fixture.reserve(1 + i, 100 + i);
+  fixture.run_for(20);
+  fixture.cut_off(0);  // votes of view 0 meet a view change
+  fixture.run_for(4000);
+  fixture.reunite();
+  if (!fixture.is_up(victim)) fixture.restart(victim);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.convicted_by_transcript().empty());  // no vote contradicts one sent before
+  BOOST_TEST(fixture.accused().empty());
 }
 
 BOOST_DATA_TEST_CASE(hazard_21_kill_before_each_send, boost::unit_test::data::xrange(24), k) {
@@ -40,15 +40,15 @@ BOOST_DATA_TEST_CASE(hazard_21_kill_at_each_transaction, boost::unit_test::data:
 
 // Without its durable records, the same replica contradicts itself, and the oracle reports it.
 BOOST_AUTO_TEST_CASE(hazard_21_bites_when_the_journal_is_lost) {
-  Stage stage(group_of(4));
-  stage.open();
-  stage.crash(0);
-  stage.disk(0).wipe();
-  stage.restart(0);
-  stage.send_request(stage.reserve_request(1, 1, 101), ReplicaId(0));
-  stage.run_for(100);
+  Fixture fixture(group_of(4));
+  fixture.open();
+  fixture.crash(0);
+  fixture.disk(0).wipe();
+  fixture.restart(0);
+  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  fixture.run_for(100);
   const Ids forgetful{0};
-  BOOST_TEST(stage.convicted_by_transcript() == forgetful, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == forgetful, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kCommands = 200;
 constexpr std::uint64_t kScriptMs = 9'000;
-constexpr std::uint64_t kMendMs = 700;  // at this interval, dead replicas restart and full disks get room
+constexpr std::uint64_t kFixMs = 700;  // at this interval, dead replicas restart and full disks get room
 
 // The replica whose calls are counted. There are three: the first primary (in Raft, usually a follower), a replica that
 // stays a backup, and the replica that is away until it must fetch the state (in Raft, replica 2).
@@ -78,7 +78,7 @@ sim::Plan script(Engines engine) {
     if (i % 2 == 0) plan.commands.push_back({at_ms, desk, booking::Reserve{{"V", std::nullopt, "A"}, booking}});
     else plan.commands.push_back({at_ms, desk, booking::Confirm{booking}});
   }
-  for (std::uint64_t at_ms = kMendMs; at_ms < kScriptMs; at_ms += kMendMs) {
+  for (std::uint64_t at_ms = kFixMs; at_ms < kScriptMs; at_ms += kFixMs) {
     for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
       plan.faults.push_back({at_ms, FaultKind::disk_room, id, 0, 0});
     }

@@ -19,9 +19,9 @@ inline const std::string kPuppet = "silent:from=1000000000";
 // A puppet that falls silent once slot 1 is decided. After that, only the test speaks for it.
 inline const std::string kPuppetAfterOpening = "silent:from=2";
 
-class Stage : public sim::Cluster {
+class Fixture : public sim::Cluster {
  public:
-  explicit Stage(sim::ClusterOptions options);
+  explicit Fixture(sim::ClusterOptions options);
 
   // Sets the network's filter; null lets everything through. Each signed message is recorded once, even if filtered.
   void rule(Filter rule) { rule_ = std::move(rule); }

@@ -16,20 +16,20 @@ sim::ClusterOptions with_short_archives(sim::ClusterOptions options) {
 }
 
 // Makes one booking per slot. Stops at the first booking that is not answered.
-void book(Stage& stage, std::uint64_t slots) {
-  for (std::uint64_t i = 0; i < slots && stage.answered(5'000); ++i) stage.reserve(1 + i % 16, stage.now_ms());
-  stage.answered(5'000);
+void book(Fixture& fixture, std::uint64_t slots) {
+  for (std::uint64_t i = 0; i < slots && fixture.answered(5'000); ++i) fixture.reserve(1 + i % 16, fixture.now_ms());
+  fixture.answered(5'000);
 }
 
-void restart_correct(Stage& stage) {
-  for (const std::uint32_t id : stage.correct()) {
-    if (stage.is_up(id)) stage.crash(id);
-    stage.restart(id);
+void restart_correct(Fixture& fixture) {
+  for (const std::uint32_t id : fixture.correct()) {
+    if (fixture.is_up(id)) fixture.crash(id);
+    fixture.restart(id);
   }
 }
 
 // The liars keep some kinds of message from some replicas, and perhaps vote on a checkpoint that does not exist.
-void choose_lies(Stage& stage, Random& random, std::uint32_t replicas) {
+void choose_lies(Fixture& fixture, Random& random, std::uint32_t replicas) {
   std::set<std::pair<std::string_view, std::uint32_t>> withheld;
   for (const char* kind : {"checkpoint", "stable-checkpoint", "decided-slot", "state-answer", "status", "new-view"}) {
     const bool from_all = random.percent(40);
@@ -37,13 +37,14 @@ void choose_lies(Stage& stage, Random& random, std::uint32_t replicas) {
       if (from_all || random.percent(25)) withheld.emplace(kind, to);
     }
   }
-  stage.rule([&stage, withheld](ReplicaId from, ReplicaId to, const Message& m) {
-    return !stage.is_byzantine(from.value) || !withheld.contains({m.name(), to.value});
+  fixture.rule([&fixture, withheld](ReplicaId from, ReplicaId to, const Message& m) {
+    return !fixture.is_byzantine(from.value) || !withheld.contains({m.name(), to.value});
   });
   for (std::uint32_t liar = 0; liar < replicas; ++liar) {
-    if (!stage.is_byzantine(liar) || !random.percent(30)) continue;
-    const SignedStatement vote = stage.sign(StatementKind::checkpoint, liar, 0, 8 * random.between(1, 40), Digest{{1}});
-    stage.say_to_all(liar, std::make_shared<pbft::Checkpoint>(vote));
+    if (!fixture.is_byzantine(liar) || !random.percent(30)) continue;
+    const SignedStatement vote =
+        fixture.sign(StatementKind::checkpoint, liar, 0, 8 * random.between(1, 40), Digest{{1}});
+    fixture.say_to_all(liar, std::make_shared<pbft::Checkpoint>(vote));
   }
 }
 
@@ -56,44 +57,44 @@ void run_world(std::uint64_t seed) {
   options.log_window = 8 * random.between(2, 4);
   options.whole_rounds = random.percent(50);
   while (options.byzantine.size() < f) options.byzantine[anybody()] = kPuppet;
-  Stage stage(with_short_archives(options));
-  stage.open(250);
+  Fixture fixture(with_short_archives(options));
+  fixture.open(250);
   for (std::uint64_t absences = random.between(1, 3); absences > 0; --absences) {
     Ids away;
     while (away.size() < f) {
-      if (const std::uint32_t id = anybody(); !stage.is_byzantine(id) && away.insert(id).second) stage.crash(id);
+      if (const std::uint32_t id = anybody(); !fixture.is_byzantine(id) && away.insert(id).second) fixture.crash(id);
     }
-    stage.reunite();
-    book(stage, random.between(0, 100));
-    choose_lies(stage, random, replicas);
-    book(stage, random.between(0, 40));
-    for (const std::uint32_t id : away) stage.restart(id);
-    stage.run_for(random.between(0, 300));
-    if (random.percent(40)) restart_correct(stage);
+    fixture.reunite();
+    book(fixture, random.between(0, 100));
+    choose_lies(fixture, random, replicas);
+    book(fixture, random.between(0, 40));
+    for (const std::uint32_t id : away) fixture.restart(id);
+    fixture.run_for(random.between(0, 300));
+    if (random.percent(40)) restart_correct(fixture);
   }
-  for (const auto& [liar, strategy] : options.byzantine) stage.crash(liar);
-  stage.answered(200'000);
-  book(stage, options.log_window);
-  BOOST_TEST(stage.heals_and_converges(), "seed " << seed << " " << stage.violation());
+  for (const auto& [liar, strategy] : options.byzantine) fixture.crash(liar);
+  fixture.answered(200'000);
+  book(fixture, options.log_window);
+  BOOST_TEST(fixture.heals_and_converges(), "seed " << seed << " " << fixture.violation());
 }
 
 BOOST_AUTO_TEST_SUITE(laggards)
 
 BOOST_AUTO_TEST_CASE(no_donor_holds_the_stable_checkpoint) {
   for (const bool donors_restart : {false, true}) {
-    Stage stage(with_short_archives(group_of(4, {{3, kPuppet}})));
-    stage.open(250);
-    stage.crash(2);
-    book(stage, 95);
-    stage.run_for(100);
-    stage.rule([](ReplicaId from, ReplicaId, const Message& m) {
+    Fixture fixture(with_short_archives(group_of(4, {{3, kPuppet}})));
+    fixture.open(250);
+    fixture.crash(2);
+    book(fixture, 95);
+    fixture.run_for(100);
+    fixture.rule([](ReplicaId from, ReplicaId, const Message& m) {
       return from != ReplicaId(3) || !m.name().ends_with("checkpoint");
     });
-    book(stage, donors_restart ? 10 : 24);
-    stage.crash(3);
-    BOOST_REQUIRE(stage.status(0).stable_checkpoint.value == 96u);
-    if (donors_restart) restart_correct(stage);
-    BOOST_TEST(stage.heals_and_converges());
+    book(fixture, donors_restart ? 10 : 24);
+    fixture.crash(3);
+    BOOST_REQUIRE(fixture.status(0).stable_checkpoint.value == 96u);
+    if (donors_restart) restart_correct(fixture);
+    BOOST_TEST(fixture.heals_and_converges());
   }
 }
 
@@ -101,19 +102,19 @@ BOOST_AUTO_TEST_CASE(slots_from_before_a_state_transfer_expire_too) {
   for (const bool restarts : {false, true}) {
     sim::ClusterOptions options = group_of(4);
     options.archive_retention = 100;
-    Stage stage(options);
-    stage.open(250);
-    book(stage, 10);
-    stage.crash(3);
-    book(stage, 60);
-    stage.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
-    stage.restart(3);
-    BOOST_REQUIRE(stage.run_until([&] { return stage.status(3).executed.value >= 64; }, 10'000));
-    stage.reunite();
-    if (restarts) restart_correct(stage);
-    book(stage, 110);
-    BOOST_TEST(stage.heals_and_converges(), stage.violation());
-    BOOST_TEST(stage.archive(3).size() == 100u);
+    Fixture fixture(options);
+    fixture.open(250);
+    book(fixture, 10);
+    fixture.crash(3);
+    book(fixture, 60);
+    fixture.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
+    fixture.restart(3);
+    BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).executed.value >= 64; }, 10'000));
+    fixture.reunite();
+    if (restarts) restart_correct(fixture);
+    book(fixture, 110);
+    BOOST_TEST(fixture.heals_and_converges(), fixture.violation());
+    BOOST_TEST(fixture.archive(3).size() == 100u);
   }
 }
 
@@ -128,21 +129,21 @@ BOOST_AUTO_TEST_CASE(a_raft_follower_is_seen_to_have_caught_up_though_its_answer
   sim::ClusterOptions options = group_of(3);
   options.engine = sim::Engines::raft;
   options.snapshot_lag = 40;
-  Stage stage(options);
-  stage.open(250);
+  Fixture fixture(options);
+  fixture.open(250);
   std::uint32_t leader = 0;
-  while (stage.status(leader).role != "leader") ++leader;
-  stage.run_for(200);
-  stage.crash((leader + 1) % 3);
-  book(stage, 64 - stage.status(leader).executed.value);  // it ends on a checkpoint
-  stage.run_for(200);
+  while (fixture.status(leader).role != "leader") ++leader;
+  fixture.run_for(200);
+  fixture.crash((leader + 1) % 3);
+  book(fixture, 64 - fixture.status(leader).executed.value);  // it ends on a checkpoint
+  fixture.run_for(200);
   int results = 0;
-  stage.rule(
+  fixture.rule(
       [&](ReplicaId, ReplicaId, const Message& m) { return m.name() != "install-snapshot-result" || ++results > 2; });
-  stage.restart((leader + 1) % 3);
-  stage.crash((leader + 2) % 3);
-  stage.reserve(1, 1);
-  BOOST_TEST(stage.answered());
+  fixture.restart((leader + 1) % 3);
+  fixture.crash((leader + 2) % 3);
+  fixture.reserve(1, 1);
+  BOOST_TEST(fixture.answered());
   BOOST_TEST(results > 0);
 }
 

@@ -14,7 +14,7 @@ namespace {
 class Collector {
  public:
   // `gives_late`: the liar sends the batch of that certificate just before the others leave the view.
-  Collector(Stage& stage, bool gives_late) : stage_(stage), gives_late_(gives_late) {}
+  Collector(Fixture& fixture, bool gives_late) : stage_(fixture), gives_late_(gives_late) {}
 
   bool passes(ReplicaId from, ReplicaId to, const Message& m) {
     if (from == ReplicaId(0) || delayed_.contains(&m)) return true;
@@ -78,7 +78,7 @@ class Collector {
     return false;
   }
 
-  Stage& stage_;
+  Fixture& stage_;
   const bool gives_late_;
   std::map<ViewNumber, Proposal> proposals_;
   std::vector<pbft::PreparedCertificate> of_slot_one_;
@@ -89,71 +89,71 @@ BOOST_AUTO_TEST_SUITE(long_trouble)
 
 BOOST_AUTO_TEST_CASE(a_liar_shows_a_certificate_whose_body_all_have_dropped) {
   for (const bool gives_late : {false, true}) {
-    Stage stage(group_of(4, {{0, kPuppet}}));
-    stage.open();
-    stage.run_for(200);
-    stage.crash(0);
-    Collector liar(stage, gives_late);
-    stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) { return liar.passes(from, to, m); });
-    stage.reserve(1, 1);
-    BOOST_REQUIRE(stage.run_until([&] { return !liar.shown.empty(); }, 3'000'000));
-    stage.run_for(1000);
+    Fixture fixture(group_of(4, {{0, kPuppet}}));
+    fixture.open();
+    fixture.run_for(200);
+    fixture.crash(0);
+    Collector liar(fixture, gives_late);
+    fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) { return liar.passes(from, to, m); });
+    fixture.reserve(1, 1);
+    BOOST_REQUIRE(fixture.run_until([&] { return !liar.shown.empty(); }, 3'000'000));
+    fixture.run_for(1000);
     liar.loses_prepares = false;
-    BOOST_TEST(stage.answered(60'000), "gives late: " << gives_late);
-    BOOST_TEST(stage.violation() == "");
+    BOOST_TEST(fixture.answered(60'000), "gives late: " << gives_late);
+    BOOST_TEST(fixture.violation() == "");
   }
 }
 
 BOOST_AUTO_TEST_CASE(thousands_of_leaders_were_replaced_before_they_could_commit) {
   sim::ClusterOptions options = group_of(3);
   options.engine = sim::Engines::raft;
-  Stage stage(options);
-  stage.open();
+  Fixture fixture(options);
+  fixture.open();
   SequenceNumber longest;
-  stage.rule([&](ReplicaId, ReplicaId, const Message& m) {
+  fixture.rule([&](ReplicaId, ReplicaId, const Message& m) {
     if (const auto* vote = dynamic_cast<const raft::RequestVote*>(&m)) longest = std::max(longest, vote->last_index);
     return dynamic_cast<const raft::AppendEntriesResult*>(&m) == nullptr;
   });
-  const SequenceNumber enough(raft::most_uncommitted_entries(ViewNumber(0)) + 100);
-  BOOST_REQUIRE(stage.run_until([&] { return longest >= enough; }, 40'000'000));
-  stage.reunite();
-  stage.reserve(1, 1);
-  BOOST_TEST(stage.answered(300'000));
-  BOOST_TEST(stage.violation() == "");
+  const SequenceNumber enough(raft::max_uncommitted_entries(ViewNumber(0)) + 100);
+  BOOST_REQUIRE(fixture.run_until([&] { return longest >= enough; }, 40'000'000));
+  fixture.reunite();
+  fixture.reserve(1, 1);
+  BOOST_TEST(fixture.answered(300'000));
+  BOOST_TEST(fixture.violation() == "");
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_cannot_end_each_turn_before_a_slow_network_has_decided) {
   sim::ClusterOptions options = group_of(4, {{0, kPuppet}});
   options.view_change_timeout_ticks = 20;
   options.min_delay_ms = options.max_delay_ms = 1800;
-  Stage stage(options);
-  stage.crash(0);
-  stage.reserve(1, 1);
-  while (!stage.all_answered() && stage.now_ms() < 600'000) {
-    stage.run_for(50);
-    for (const std::uint32_t to : stage.correct()) {
+  Fixture fixture(options);
+  fixture.crash(0);
+  fixture.reserve(1, 1);
+  while (!fixture.all_answered() && fixture.now_ms() < 600'000) {
+    fixture.run_for(50);
+    for (const std::uint32_t to : fixture.correct()) {
       auto status = std::make_shared<pbft::Status>(ReplicaId(0));
-      status->view = stage.status(to).view;
+      status->view = fixture.status(to).view;
       status->doubts = true;
-      stage.inject(ReplicaId(0), ReplicaId(to), status, 1);
+      fixture.inject(ReplicaId(0), ReplicaId(to), status, 1);
     }
   }
-  BOOST_TEST(stage.all_answered());
+  BOOST_TEST(fixture.all_answered());
 }
 
 BOOST_AUTO_TEST_CASE(timeouts_double_where_only_view_changes_are_quick) {
   sim::ClusterOptions options = group_of(4);
   options.view_change_timeout_ticks = 20;
   options.min_delay_ms = options.max_delay_ms = 1800;
-  Stage stage(options);
-  stage.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
+  Fixture fixture(options);
+  fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
     if (m.name() != "view-change" && m.name() != "new-view") return true;
-    stage.inject(from, to, Stage::copy_of(m), 20);
+    fixture.inject(from, to, Fixture::copy_of(m), 20);
     return false;
   });
-  stage.run_for(30'000);
-  stage.reserve(1, 1);
-  BOOST_TEST(stage.answered(300'000));
+  fixture.run_for(30'000);
+  fixture.reserve(1, 1);
+  BOOST_TEST(fixture.answered(300'000));
 }
 
 BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the_timeout) {
@@ -165,13 +165,13 @@ BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the
         options.view_change_timeout_ticks = 20;
         options.min_delay_ms = delay_ms / 10;
         options.max_delay_ms = delay_ms;
-        Stage stage(options);
+        Fixture fixture(options);
         for (std::uint32_t booking = 1; booking <= 6; ++booking) {
-          stage.reserve(1 + booking % 3, booking);
-          stage.run_for(3 * delay_ms);
+          fixture.reserve(1 + booking % 3, booking);
+          fixture.run_for(3 * delay_ms);
         }
-        BOOST_TEST(stage.answered(600'000), n << " replicas, " << delay_ms << " ms, " << lie);
-        BOOST_TEST(stage.violation() == "");
+        BOOST_TEST(fixture.answered(600'000), n << " replicas, " << delay_ms << " ms, " << lie);
+        BOOST_TEST(fixture.violation() == "");
       }
     }
   }
@@ -180,32 +180,32 @@ BOOST_AUTO_TEST_CASE(every_client_is_served_on_networks_that_are_slower_than_the
 BOOST_AUTO_TEST_CASE(a_state_is_fetched_over_slow_links) {
   sim::ClusterOptions options = group_of(4);
   options.min_delay_ms = options.max_delay_ms = 2500;
-  Stage stage(options);
-  stage.crash(3);
+  Fixture fixture(options);
+  fixture.crash(3);
   for (std::uint64_t booking = 1; booking <= 2 * options.log_window; ++booking) {
-    stage.reserve(1, booking);
-    BOOST_REQUIRE(stage.answered(900'000));
+    fixture.reserve(1, booking);
+    BOOST_REQUIRE(fixture.answered(900'000));
   }
-  stage.restart(3);
-  BOOST_TEST(stage.converges(600'000));
+  fixture.restart(3);
+  BOOST_TEST(fixture.converges(600'000));
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_is_a_little_behind_fetches_the_state_if_no_slots_come) {
   const sim::ClusterOptions options = group_of(4);
-  Stage stage(options);
-  stage.crash(3);
+  Fixture fixture(options);
+  fixture.crash(3);
   for (std::uint64_t booking = 1; booking <= options.checkpoint_interval; ++booking) {
-    stage.reserve(1, booking);
-    BOOST_REQUIRE(stage.answered());
+    fixture.reserve(1, booking);
+    BOOST_REQUIRE(fixture.answered());
   }
-  stage.run_for(1000);
-  stage.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
-  stage.restart(3);
+  fixture.run_for(1000);
+  fixture.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
+  fixture.restart(3);
   for (const std::uint32_t id : {0, 1, 2}) {
-    const auto votes = stage.wire_of<pbft::Checkpoint>();
-    stage.say(votes.at(id)->sender().value, 3, votes.at(id));
+    const auto votes = fixture.wire_of<pbft::Checkpoint>();
+    fixture.say(votes.at(id)->sender().value, 3, votes.at(id));
   }
-  BOOST_TEST(stage.converges());
+  BOOST_TEST(fixture.converges());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

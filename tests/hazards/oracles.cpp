@@ -7,7 +7,7 @@ namespace breakwater::hazards {
 
 using namespace pbft;
 
-std::vector<ArchivedSlot> Stage::archive(std::uint32_t id) {
+std::vector<ArchivedSlot> Fixture::archive(std::uint32_t id) {
   std::vector<ArchivedSlot> slots;
   if (!is_up(id)) return slots;
   (void)store(id).scan(Table::archive, {}, [&](ByteView, ByteView value) {
@@ -17,7 +17,7 @@ std::vector<ArchivedSlot> Stage::archive(std::uint32_t id) {
   return slots;
 }
 
-bool Stage::has_executed(std::uint32_t id, ClientId client, std::uint64_t number) {
+bool Fixture::has_executed(std::uint32_t id, ClientId client, std::uint64_t number) {
   return std::ranges::any_of(archive(id), [&](const ArchivedSlot& slot) {
     return slot.batch != nullptr && std::ranges::any_of(slot.batch->requests, [&](const RequestPtr& request) {
              return request->client == client && request->number == RequestNumber(number);
@@ -25,7 +25,7 @@ bool Stage::has_executed(std::uint32_t id, ClientId client, std::uint64_t number
   });
 }
 
-Ids Stage::correct() const {
+Ids Fixture::correct() const {
   Ids ids;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!is_byzantine(id)) ids.insert(id);
@@ -33,7 +33,7 @@ Ids Stage::correct() const {
   return ids;
 }
 
-std::uint64_t Stage::highest_view() const {
+std::uint64_t Fixture::highest_view() const {
   std::uint64_t view = 0;
   for (const std::uint32_t id : correct()) {
     if (is_up(id)) view = std::max(view, status(id).view.value);
@@ -41,13 +41,13 @@ std::uint64_t Stage::highest_view() const {
   return view;
 }
 
-Ids Stage::accused_by(std::uint32_t id) const {
+Ids Fixture::accused_by(std::uint32_t id) const {
   Ids ids;
   for (const Conviction& conviction : convictions(id)) ids.insert(conviction.accused.value);
   return ids;
 }
 
-Ids Stage::accused() const {
+Ids Fixture::accused() const {
   Ids ids;
   for (const std::uint32_t id : correct()) {
     if (is_up(id)) ids.merge(accused_by(id));
@@ -55,7 +55,7 @@ Ids Stage::accused() const {
   return ids;
 }
 
-bool Stage::everybody_accuses(std::uint32_t liar, const std::string& kind) const {
+bool Fixture::everybody_accuses(std::uint32_t liar, const std::string& kind) const {
   return std::ranges::all_of(correct(), [&](std::uint32_t id) {
     return !is_up(id) || std::ranges::any_of(convictions(id), [&](const Conviction& conviction) {
       return conviction.accused == ReplicaId(liar) && conviction.kind == kind;
@@ -63,19 +63,19 @@ bool Stage::everybody_accuses(std::uint32_t liar, const std::string& kind) const
   });
 }
 
-std::uint64_t Stage::rejected_anywhere(RejectReason reason) {
+std::uint64_t Fixture::rejected_anywhere(RejectReason reason) {
   std::uint64_t count = 0;
   for (const std::uint32_t id : correct()) count += is_up(id) ? rejected(id, reason) : 0;
   return count;
 }
 
-Bytes Stage::apply(booking::BookingMachine& machine, const Request& request, AgreedTime now) const {
+Bytes Fixture::apply(booking::BookingMachine& machine, const Request& request, AgreedTime now) const {
   const auto commands = decode_commands(request.body);
   return machine.apply(commands.value().at(0), {request.client, roster().client(request.client)->role, now}).result;
 }
 
 // Applies each replica's slots to a separate machine. Across all machines, a suite may belong to only one booking.
-std::string Stage::double_sale() {
+std::string Fixture::double_sale() {
   std::map<std::pair<std::string, std::string>, std::set<booking::BookingNumber>> buyers;
   for (const std::uint32_t id : correct()) {
     booking::BookingMachine machine;
@@ -97,7 +97,7 @@ std::string Stage::double_sale() {
   return {};
 }
 
-std::string Stage::forged_execution() {
+std::string Fixture::forged_execution() {
   for (const std::uint32_t id : correct()) {
     for (const ArchivedSlot& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
@@ -111,7 +111,7 @@ std::string Stage::forged_execution() {
   return {};
 }
 
-std::string Stage::time_running_back() {
+std::string Fixture::time_running_back() {
   for (const std::uint32_t id : correct()) {
     AgreedTime last(0);
     for (const ArchivedSlot& slot : archive(id)) {
@@ -123,7 +123,7 @@ std::string Stage::time_running_back() {
   return {};
 }
 
-Ids Stage::convicted_by_transcript() const {
+Ids Fixture::convicted_by_transcript() const {
   std::vector<SignedStatement> seen;
   std::map<Digest, Bytes> bodies;
   for (const MessagePtr& message : wire_) {

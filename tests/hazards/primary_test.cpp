@@ -2,8 +2,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/messages.hpp"
-#include "tests/hazards/lenient.hpp"
 #include "tests/hazards/fixture.hpp"
+#include "tests/hazards/lenient.hpp"
 #include "tests/support/engine_rig.hpp"
 
 using namespace breakwater;
@@ -13,48 +13,48 @@ using breakwater::testing::EngineRig;
 BOOST_AUTO_TEST_SUITE(primary)
 
 // Three bookings compete for two suites. If both proposals were decided, a suite would be sold twice.
-static void sell_out(Stage& stage) {
-  stage.open(2);
-  for (std::uint32_t client = 1; client <= 3; ++client) stage.reserve(client, 100 + client);
+static void sell_out(Fixture& fixture) {
+  fixture.open(2);
+  for (std::uint32_t client = 1; client <= 3; ++client) fixture.reserve(client, 100 + client);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_01_two_batches_for_one_slot) {
-  Stage stage(group_of(4, {{0, "equivocate"}}));
-  sell_out(stage);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.violation() == "");
-  BOOST_TEST(stage.double_sale() == "");
-  BOOST_TEST(stage.everybody_accuses(0, "conflicting_pre_prepares"));
-  BOOST_TEST(stage.accused() == Ids{0}, boost::test_tools::per_element());
-  BOOST_TEST(stage.highest_view() == 1u);
-  BOOST_TEST(stage.now_ms() < 2000u);  // the proof ended the view at once, without a timer
-  BOOST_TEST(stage.heals_and_converges());
+  Fixture fixture(group_of(4, {{0, "equivocate"}}));
+  sell_out(fixture);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.violation() == "");
+  BOOST_TEST(fixture.double_sale() == "");
+  BOOST_TEST(fixture.everybody_accuses(0, "conflicting_pre_prepares"));
+  BOOST_TEST(fixture.accused() == Ids{0}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.highest_view() == 1u);
+  BOOST_TEST(fixture.now_ms() < 2000u);  // the proof ended the view at once, without a timer
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_01_bites_when_a_quorum_is_one_vote_too_small) {
-  Stage stage(group_of(4, {{0, "equivocate"}}, 2));
-  sell_out(stage);
-  stage.run_for(1000);
-  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);
+  Fixture fixture(group_of(4, {{0, "equivocate"}}, 2));
+  sell_out(fixture);
+  fixture.run_for(1000);
+  BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_02_proposal_beyond_the_window) {
-  Stage stage(group_of(4, {{0, kPuppetAfterOpening}}));
-  stage.open();
+  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
+  fixture.open();
   const std::uint64_t beyond[] = {1000, ~std::uint64_t{0} - 1, ~std::uint64_t{0}};
   for (const std::uint64_t n : beyond) {
-    stage.say_to_all(0, stage.pre_prepare(0, 0, n, stage.batch({stage.reserve_request(9, n, 500)})));
+    fixture.say_to_all(0, fixture.pre_prepare(0, 0, n, fixture.batch({fixture.reserve_request(9, n, 500)})));
   }
   // Within the window, leaving a gap: slot 4 prepares, 2 and 3 are never proposed.
-  const BatchPtr far = stage.batch({stage.reserve_request(9, 1, 501)});
-  stage.say_to_all(0, stage.pre_prepare(0, 0, 4, far));
-  stage.run_for(100);
-  BOOST_TEST(stage.rejected_anywhere(RejectReason::outside_watermarks) == 3 * std::size(beyond));  // it did arrive
-  stage.reserve(1, 101);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.highest_view() >= 1u);
-  const auto slots = stage.archive(1);
+  const BatchPtr far = fixture.batch({fixture.reserve_request(9, 1, 501)});
+  fixture.say_to_all(0, fixture.pre_prepare(0, 0, 4, far));
+  fixture.run_for(100);
+  BOOST_TEST(fixture.rejected_anywhere(RejectReason::outside_watermarks) == 3 * std::size(beyond));  // it did arrive
+  fixture.reserve(1, 101);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.highest_view() >= 1u);
+  const auto slots = fixture.archive(1);
   BOOST_REQUIRE(slots.size() >= 4u);
   BOOST_TEST((slots[1].batch == nullptr && slots[2].batch == nullptr));  // null requests
   BOOST_REQUIRE(slots[3].batch != nullptr);
@@ -62,11 +62,11 @@ BOOST_AUTO_TEST_CASE(hazard_02_proposal_beyond_the_window) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_03_silent_primary_then_f_in_a_row) {
-  Stage one(group_of(4, {{0, "silent"}}));
+  Fixture one(group_of(4, {{0, "silent"}}));
   one.open();
   BOOST_TEST(one.all_answered());
   BOOST_TEST(one.highest_view() == 1u);
-  Stage row(group_of(7, {{0, "silent"}, {1, "silent"}}));
+  Fixture row(group_of(7, {{0, "silent"}, {1, "silent"}}));
   row.open();
   BOOST_TEST(row.all_answered());
   BOOST_TEST(row.highest_view() == 2u);  // within f+1 view changes
@@ -75,29 +75,29 @@ BOOST_AUTO_TEST_CASE(hazard_03_silent_primary_then_f_in_a_row) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_03_bites_when_one_more_is_silent) {
-  Stage stage(group_of(4, {{0, "silent"}, {1, "silent"}}));
-  stage.open();
-  BOOST_TEST(!stage.all_answered());  // with f+1 such liars, liveness fails
-  BOOST_TEST(stage.violation() == "");
+  Fixture fixture(group_of(4, {{0, "silent"}, {1, "silent"}}));
+  fixture.open();
+  BOOST_TEST(!fixture.all_answered());  // with f+1 such liars, liveness fails
+  BOOST_TEST(fixture.violation() == "");
 }
 
 // Fifteen clients each keep one request in flight, and send it to all replicas in `told`. Returns how many requests
 // replica 1 executes in `ms`.
-static std::uint64_t served_in(Stage& stage, const Ids& told, std::uint64_t ms) {
+static std::uint64_t served_in(Fixture& fixture, const Ids& told, std::uint64_t ms) {
   std::uint64_t served = 0;
-  for (const std::uint64_t end = stage.now_ms() + ms; stage.now_ms() < end;) {
-    const std::uint64_t number = stage.now_ms();  // rises
+  for (const std::uint64_t end = fixture.now_ms() + ms; fixture.now_ms() < end;) {
+    const std::uint64_t number = fixture.now_ms();  // rises
     const auto all_are = [&] {
       for (std::uint32_t client = 1; client < 16; ++client) {
-        if (!stage.has_executed(1, ClientId(client), number)) return false;
+        if (!fixture.has_executed(1, ClientId(client), number)) return false;
       }
       return true;
     };
     for (std::uint32_t client = 1; client < 16; ++client) {
-      const RequestPtr request = stage.reserve_request(client, number, number * 16 + client);
-      for (const std::uint32_t id : told) stage.send_request(request, ReplicaId(id));
+      const RequestPtr request = fixture.reserve_request(client, number, number * 16 + client);
+      for (const std::uint32_t id : told) fixture.send_request(request, ReplicaId(id));
     }
-    if (!stage.run_until(all_are, ms)) break;
+    if (!fixture.run_until(all_are, ms)) break;
     served += 15;
   }
   return served;
@@ -107,28 +107,28 @@ static std::uint64_t served_in(Stage& stage, const Ids& told, std::uint64_t ms) 
 static const std::string kDawdles = "slow:delay_ms=900,from=200";
 
 BOOST_AUTO_TEST_CASE(hazard_04_slow_primary_just_under_the_timeout) {
-  Stage stage(group_of(4, {{0, kDawdles}}));
-  stage.open();
+  Fixture fixture(group_of(4, {{0, kDawdles}}));
+  fixture.open();
   const Ids all{0, 1, 2, 3};
-  const std::uint64_t before = served_in(stage, all, 2'000);
-  while (stage.status(1).executed.value < 200) served_in(stage, all, 100);
-  BOOST_TEST(stage.highest_view() == 0u);
-  served_in(stage, all, 6'000);
-  BOOST_TEST(stage.highest_view() == 1u);
-  BOOST_TEST(served_in(stage, all, 2'000) >= before / 2);
-  BOOST_TEST(stage.accused().empty());  // slowness is not evidence
-  BOOST_TEST(stage.heals_and_converges());
+  const std::uint64_t before = served_in(fixture, all, 2'000);
+  while (fixture.status(1).executed.value < 200) served_in(fixture, all, 100);
+  BOOST_TEST(fixture.highest_view() == 0u);
+  served_in(fixture, all, 6'000);
+  BOOST_TEST(fixture.highest_view() == 1u);
+  BOOST_TEST(served_in(fixture, all, 2'000) >= before / 2);
+  BOOST_TEST(fixture.accused().empty());  // slowness is not evidence
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_04_bites_when_too_few_replicas_know_who_waits) {
-  Stage stage(group_of(4, {{0, kDawdles}}));
-  stage.open();
+  Fixture fixture(group_of(4, {{0, kDawdles}}));
+  fixture.open();
   const Ids too_few{0, 3};
-  const std::uint64_t before = served_in(stage, too_few, 2'000);
-  while (stage.status(1).executed.value < 200) served_in(stage, too_few, 100);
-  served_in(stage, too_few, 20'000);
-  BOOST_TEST(stage.status(1).view.value == 0u);  // one backup cannot change the view, and no timer expires
-  BOOST_TEST(served_in(stage, too_few, 2'000) < before / 10);
+  const std::uint64_t before = served_in(fixture, too_few, 2'000);
+  while (fixture.status(1).executed.value < 200) served_in(fixture, too_few, 100);
+  served_in(fixture, too_few, 20'000);
+  BOOST_TEST(fixture.status(1).view.value == 0u);  // one backup cannot change the view, and no timer expires
+  BOOST_TEST(served_in(fixture, too_few, 2'000) < before / 10);
 }
 
 // A correct backup pauses now and then, and f liars send the primary nothing. So the primary cannot decide in time, or
@@ -137,72 +137,72 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
   for (const std::uint32_t replicas : {4u, 7u}) {
     std::map<std::uint32_t, std::string> liars{{replicas - 1, "accuse"}};
     if (replicas == 7) liars[5] = "silent";
-    Stage stage(group_of(replicas, std::move(liars)));
-    stage.open(8000);
+    Fixture fixture(group_of(replicas, std::move(liars)));
+    fixture.open(8000);
     booking::BookingNumber served = 0;
     for (int pauses = 0; pauses < 6; ++pauses) {
-      stage.Cluster::apply({stage.now_ms(), sim::FaultKind::pause, 2, 0, 1000});
-      for (const std::uint64_t end = stage.now_ms() + 2'500; stage.now_ms() < end; served += 4) {
-        for (std::uint32_t client = 1; client < 5; ++client) stage.reserve(client, 300 + served + client);
-        BOOST_TEST_REQUIRE(stage.answered());
+      fixture.Cluster::apply({fixture.now_ms(), sim::FaultKind::pause, 2, 0, 1000});
+      for (const std::uint64_t end = fixture.now_ms() + 2'500; fixture.now_ms() < end; served += 4) {
+        for (std::uint32_t client = 1; client < 5; ++client) fixture.reserve(client, 300 + served + client);
+        BOOST_TEST_REQUIRE(fixture.answered());
       }
     }
-    BOOST_TEST(stage.highest_view() == 0u);
-    BOOST_TEST(stage.heals_and_converges());
+    BOOST_TEST(fixture.highest_view() == 0u);
+    BOOST_TEST(fixture.heals_and_converges());
   }
 }
 
 // The primary behaves as if client 2 did not exist, and serves everybody else.
-static bool censored_client_is_served(Stage& stage, const std::vector<std::uint32_t>& told) {
-  stage.rule([](ReplicaId, ReplicaId to, const Message& message) {
+static bool censored_client_is_served(Fixture& fixture, const std::vector<std::uint32_t>& told) {
+  fixture.rule([](ReplicaId, ReplicaId to, const Message& message) {
     const RequestPtr request = message.passed_on();
     return to != ReplicaId(0) || request == nullptr || request->client != ClientId(2);
   });
-  stage.open(64);
-  for (const std::uint32_t id : told) stage.send_request(stage.reserve_request(2, 1, 202), ReplicaId(id));
-  for (std::uint32_t i = 0; i < 40 && !stage.has_executed(1, ClientId(2), 1); ++i) {
-    stage.reserve(1, 300 + i);  // others make progress all the while
-    stage.answered();
-    stage.run_for(200);
+  fixture.open(64);
+  for (const std::uint32_t id : told) fixture.send_request(fixture.reserve_request(2, 1, 202), ReplicaId(id));
+  for (std::uint32_t i = 0; i < 40 && !fixture.has_executed(1, ClientId(2), 1); ++i) {
+    fixture.reserve(1, 300 + i);  // others make progress all the while
+    fixture.answered();
+    fixture.run_for(200);
   }
-  return stage.has_executed(1, ClientId(2), 1);
+  return fixture.has_executed(1, ClientId(2), 1);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_05_censoring_primary) {
-  Stage stage(group_of(4, {{0, kPuppet}}));
-  BOOST_TEST(censored_client_is_served(stage, {1, 2, 3}));
-  BOOST_TEST(stage.highest_view() >= 1u);
-  BOOST_TEST(stage.heals_and_converges());
+  Fixture fixture(group_of(4, {{0, kPuppet}}));
+  BOOST_TEST(censored_client_is_served(fixture, {1, 2, 3}));
+  BOOST_TEST(fixture.highest_view() >= 1u);
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_05_bites_when_too_few_replicas_run_a_timer) {
-  Stage stage(group_of(4, {{0, kPuppet}}));
-  BOOST_TEST(!censored_client_is_served(stage, {3}));  // one backup's timer is not enough: the client starves
-  BOOST_TEST(stage.status(1).view.value == 0u);
-  BOOST_TEST(stage.status(1).executed.value > 10u);
+  Fixture fixture(group_of(4, {{0, kPuppet}}));
+  BOOST_TEST(!censored_client_is_served(fixture, {3}));  // one backup's timer is not enough: the client starves
+  BOOST_TEST(fixture.status(1).view.value == 0u);
+  BOOST_TEST(fixture.status(1).executed.value > 10u);
 }
 
 // The primary censors single requests, and serves all other requests of the same clients.
 BOOST_AUTO_TEST_CASE(hazard_05_primary_that_leaves_out_requests) {
-  Stage stage(group_of(4, {{0, "leave-out:every=7"}}));
-  stage.open(64);
-  for (std::uint32_t i = 0; i < 20; ++i) stage.reserve(1 + i % 2, 300 + i);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.has_executed(1, ClientId(1), 7));
-  BOOST_TEST(stage.highest_view() == 1u);
-  BOOST_TEST(stage.heals_and_converges());
+  Fixture fixture(group_of(4, {{0, "leave-out:every=7"}}));
+  fixture.open(64);
+  for (std::uint32_t i = 0; i < 20; ++i) fixture.reserve(1 + i % 2, 300 + i);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.has_executed(1, ClientId(1), 7));
+  BOOST_TEST(fixture.highest_view() == 1u);
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_06_forged_booking) {
-  Stage stage(group_of(4, {{0, "forge:from=2"}}));
-  sell_out(stage);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.violation() == "");
-  BOOST_TEST(stage.forged_execution() == "");
-  BOOST_TEST(stage.everybody_accuses(0, "forged_request"));
-  BOOST_TEST(stage.rejected_anywhere(RejectReason::bad_nested_signature) > 0u);
-  BOOST_TEST(stage.highest_view() == 1u);
-  BOOST_TEST(stage.heals_and_converges());
+  Fixture fixture(group_of(4, {{0, "forge:from=2"}}));
+  sell_out(fixture);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.violation() == "");
+  BOOST_TEST(fixture.forged_execution() == "");
+  BOOST_TEST(fixture.everybody_accuses(0, "forged_request"));
+  BOOST_TEST(fixture.rejected_anywhere(RejectReason::bad_nested_signature) > 0u);
+  BOOST_TEST(fixture.highest_view() == 1u);
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_06_bites_when_client_signatures_are_not_checked) {

@@ -16,34 +16,34 @@ BOOST_AUTO_TEST_CASE(hazard_01_raft_two_stories_for_one_index) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_01_raft_sells_a_suite_twice) {
-  RaftStage stage({{0, "equivocate"}});
-  stage.open();
-  stage.reserve(1, 8841);
-  stage.reserve(2, 8849);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.world.run_until([&] { return stage.buyers_of("S12").size() == 2; }, 10'000));
-  BOOST_TEST(stage.oracles.violated_properties().contains("log-matching"));
-  BOOST_TEST(stage.oracles.violated_properties().contains("agreement"));
+  RaftFixture fixture({{0, "equivocate"}});
+  fixture.open();
+  fixture.reserve(1, 8841);
+  fixture.reserve(2, 8849);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.world.run_until([&] { return fixture.buyers_of("S12").size() == 2; }, 10'000));
+  BOOST_TEST(fixture.oracles.violated_properties().contains("log-matching"));
+  BOOST_TEST(fixture.oracles.violated_properties().contains("agreement"));
 }
 
 // Appends that fit no log are refused with a reason, but their sender stays leader. So no client is served.
 BOOST_AUTO_TEST_CASE(hazard_02_raft_entries_beyond_every_log) {
-  RaftStage stage({{0, "silent:from=3"}});
-  stage.open();
-  const ViewNumber term = stage.world.status(0).view;
+  RaftFixture fixture({{0, "silent:from=3"}});
+  fixture.open();
+  const ViewNumber term = fixture.world.status(0).view;
   const raft::Entry entry{term, nullptr};
   const auto far = std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(UINT64_MAX - 1), term,
                                                          SequenceNumber(UINT64_MAX), std::uint64_t{1}, AgreedTime(0),
                                                          std::vector<raft::Entry>{entry});
-  stage.reserve(1, 101);
+  fixture.reserve(1, 101);
   for (int i = 0; i < 300; ++i) {
-    stage.say_to_all(0, far);
-    stage.world.run_for(100);
+    fixture.say_to_all(0, far);
+    fixture.world.run_for(100);
   }
-  BOOST_TEST(!stage.world.all_answered());
-  BOOST_TEST(stage.world.rejected(1, RejectReason::log_mismatch) > 100u);
-  BOOST_TEST(stage.answered());  // once the liar stops, the others elect a new leader
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  BOOST_TEST(!fixture.world.all_answered());
+  BOOST_TEST(fixture.world.rejected(1, RejectReason::log_mismatch) > 100u);
+  BOOST_TEST(fixture.answered());  // once the liar stops, the others elect a new leader
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_05_raft_censored_client_starves) {
@@ -58,20 +58,20 @@ BOOST_AUTO_TEST_CASE(hazard_06_raft_executes_what_nobody_asked_for) {
 // blocks a booking ten seconds later. The test plays the lying leader.
 BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
   const auto is_sold = [](std::int64_t after_the_hold_us) {
-    RaftStage stage({{0, "silent:from=4"}});
-    stage.open();
-    stage.world.submit(1, booking::Hold{{"V", "S12", std::nullopt}, 101, 1, {}});
-    BOOST_TEST_REQUIRE(stage.answered());
-    const AgreedTime now(sim::Cluster::kEpochUs + stage.world.now_ms() * 1000);
-    const std::size_t call = stage.reserve(2, 102);
+    RaftFixture fixture({{0, "silent:from=4"}});
+    fixture.open();
+    fixture.world.submit(1, booking::Hold{{"V", "S12", std::nullopt}, 101, 1, {}});
+    BOOST_TEST_REQUIRE(fixture.answered());
+    const AgreedTime now(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000);
+    const std::size_t call = fixture.reserve(2, 102);
     const BatchPtr batch = make_batch(AgreedTime(now.value + static_cast<std::uint64_t>(after_the_hold_us)),
-                                      {stage.world.call(call).request});
-    const ViewNumber term = stage.world.status(0).view;
-    stage.say_to_all(
+                                      {fixture.world.call(call).request});
+    const ViewNumber term = fixture.world.status(0).view;
+    fixture.say_to_all(
         0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                  std::uint64_t{1}, now, std::vector<raft::Entry>{{term, batch}}));
-    BOOST_TEST_REQUIRE(stage.answered());
-    return stage.world.call(call).result->accepted;
+    BOOST_TEST_REQUIRE(fixture.answered());
+    return fixture.world.call(call).result->accepted;
   };
   BOOST_TEST(is_sold(10'000'000));
   BOOST_TEST(!is_sold(-3'600'000'000));
@@ -82,26 +82,26 @@ BOOST_AUTO_TEST_CASE(hazard_10_raft_two_votes_elect_two_leaders) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_11_raft_elects_who_lacks_committed_entries) {
-  RaftStage stage({{0, "bad-view-change"}});
+  RaftFixture fixture({{0, "bad-view-change"}});
   const auto asks_for_votes = [](const Message& m) { return dynamic_cast<const raft::RequestVote*>(&m) != nullptr; };
-  stage.world.filter(
+  fixture.world.filter(
       [&](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || !asks_for_votes(m); });
-  stage.open();
-  const std::uint32_t leader = stage.world.status(1).role == "leader" ? 1 : 2;
-  const SequenceNumber opened = stage.world.status(leader).executed;
-  BOOST_REQUIRE(stage.world.run_until([&] { return stage.world.status(0).executed == opened; }, 30'000));
+  fixture.open();
+  const std::uint32_t leader = fixture.world.status(1).role == "leader" ? 1 : 2;
+  const SequenceNumber opened = fixture.world.status(leader).executed;
+  BOOST_REQUIRE(fixture.world.run_until([&] { return fixture.world.status(0).executed == opened; }, 30'000));
   // The liar misses the booking. The other follower gets it, but does not learn that it is committed.
-  stage.world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
     const auto* append = dynamic_cast<const raft::AppendEntries*>(&m);
     return from.value != 0 && to.value != 0 && (append == nullptr || append->leader_commit <= opened);
   });
-  stage.reserve(1, 101);
-  BOOST_REQUIRE(stage.answered());
-  stage.world.crash(leader);
-  stage.world.filter(
+  fixture.reserve(1, 101);
+  BOOST_REQUIRE(fixture.answered());
+  fixture.world.crash(leader);
+  fixture.world.filter(
       [&](ReplicaId from, ReplicaId, const Message& m) { return from.value == 0 || !asks_for_votes(m); });
-  const auto is_lost = [&] { return stage.oracles.violated_properties().contains("leader-completeness"); };
-  BOOST_TEST(stage.world.run_until(is_lost, 30'000));
+  const auto is_lost = [&] { return fixture.oracles.violated_properties().contains("leader-completeness"); };
+  BOOST_TEST(fixture.world.run_until(is_lost, 30'000));
 }
 
 BOOST_AUTO_TEST_CASE(hazard_12_raft_follows_every_claim_of_a_term) {

@@ -28,29 +28,29 @@ PlanOptions raft_worlds(std::uint32_t replicas, Profile profile) {
 
 }  // namespace
 
-RaftStage::RaftStage(Liars liars, std::uint32_t replicas, std::uint64_t seed)
+RaftFixture::RaftFixture(Liars liars, std::uint32_t replicas, std::uint64_t seed)
     : world(raft_group(std::move(liars), replicas, seed)), replicas_(replicas) {
   world.observe(oracles);
 }
 
-void RaftStage::open() {
+void RaftFixture::open() {
   world.submit(0, booking::Open{"V", "A", 0, {"S11", "S12"}});
   BOOST_TEST_REQUIRE(answered());
 }
 
-std::size_t RaftStage::reserve(std::uint32_t client, booking::BookingNumber booking, const std::string& suite) {
+std::size_t RaftFixture::reserve(std::uint32_t client, booking::BookingNumber booking, const std::string& suite) {
   return world.submit(client, booking::Reserve{{"V", suite, std::nullopt}, booking, {}});
 }
 
-bool RaftStage::answered(std::uint64_t limit_ms) {
+bool RaftFixture::answered(std::uint64_t limit_ms) {
   return world.run_until([&] { return world.all_answered(); }, limit_ms);
 }
 
-bool RaftStage::waits_until_leads(std::uint32_t id) {
+bool RaftFixture::waits_until_leads(std::uint32_t id) {
   return world.run_until([&] { return world.status(id).role == "leader"; }, 10'000);
 }
 
-std::vector<std::uint32_t> RaftStage::correct() const {
+std::vector<std::uint32_t> RaftFixture::correct() const {
   std::vector<std::uint32_t> ids;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!world.is_byzantine(id)) ids.push_back(id);
@@ -58,13 +58,13 @@ std::vector<std::uint32_t> RaftStage::correct() const {
   return ids;
 }
 
-void RaftStage::say_to_all(std::uint32_t liar, const MessagePtr& message) {
+void RaftFixture::say_to_all(std::uint32_t liar, const MessagePtr& message) {
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (id != liar) world.inject(ReplicaId(liar), ReplicaId(id), message);
   }
 }
 
-std::vector<raft::ArchivedEntry> RaftStage::archive(std::uint32_t id) {
+std::vector<raft::ArchivedEntry> RaftFixture::archive(std::uint32_t id) {
   std::vector<raft::ArchivedEntry> slots;
   const auto scanned = world.store(id).scan(Table::archive, {}, [&](ByteView, ByteView value) {
     slots.push_back(raft::decode_archived(value).value());
@@ -74,7 +74,7 @@ std::vector<raft::ArchivedEntry> RaftStage::archive(std::uint32_t id) {
   return slots;
 }
 
-std::set<booking::BookingNumber> RaftStage::buyers_of(const std::string& suite) {
+std::set<booking::BookingNumber> RaftFixture::buyers_of(const std::string& suite) {
   std::set<booking::BookingNumber> buyers;
   for (const std::uint32_t id : correct()) {
     booking::BookingMachine machine;

@@ -6,18 +6,18 @@
 #include <string>
 #include <vector>
 
-#include "raft/messages.hpp"
 #include "faults/sim/oracles/raft_oracles.hpp"
 #include "faults/sim/run.hpp"
+#include "raft/messages.hpp"
 
 namespace breakwater::hazards {
 
 using Liars = std::map<std::uint32_t, std::string>;
 
 // One group, the oracles that watch its correct replicas, and a test that may speak for the liar. One thread.
-class RaftStage {
+class RaftFixture {
  public:
-  explicit RaftStage(Liars liars = {}, std::uint32_t replicas = 3, std::uint64_t seed = 1);
+  explicit RaftFixture(Liars liars = {}, std::uint32_t replicas = 3, std::uint64_t seed = 1);
 
   sim::Cluster world;
   sim::RaftOracles oracles;

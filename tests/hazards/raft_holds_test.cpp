@@ -13,64 +13,64 @@ BOOST_AUTO_TEST_SUITE(raft_holds)
 
 // Each liar becomes leader and then falls silent, which looks like a crash.
 BOOST_AUTO_TEST_CASE(hazard_03_raft_silent_leaders_are_replaced) {
-  RaftStage stage({{0, "silent:from=4"}, {1, "silent:from=8"}}, 5);
-  stage.open();
+  RaftFixture fixture({{0, "silent:from=4"}, {1, "silent:from=8"}}, 5);
+  fixture.open();
   for (std::uint32_t i = 1; i <= 10; ++i) {
-    stage.reserve(i, 100 + i);
-    BOOST_TEST(stage.answered());
+    fixture.reserve(i, 100 + i);
+    BOOST_TEST(fixture.answered());
   }
-  BOOST_TEST(stage.world.status(2).view.value >= 2u);
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  BOOST_TEST(fixture.world.status(2).view.value >= 2u);
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 // The test plays the lying leader and appends an executed request again. The request still executes only once.
 BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
-  RaftStage stage({{0, "silent:from=4"}});
-  stage.open();
-  const std::size_t call = stage.reserve(1, 101);
-  BOOST_TEST(stage.answered());
-  const RequestPtr again = stage.world.call(call).request;
-  const ViewNumber term = stage.world.status(0).view;
-  const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + stage.world.now_ms() * 1000), {again});
-  stage.say_to_all(
+  RaftFixture fixture({{0, "silent:from=4"}});
+  fixture.open();
+  const std::size_t call = fixture.reserve(1, 101);
+  BOOST_TEST(fixture.answered());
+  const RequestPtr again = fixture.world.call(call).request;
+  const ViewNumber term = fixture.world.status(0).view;
+  const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000), {again});
+  fixture.say_to_all(
       0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                std::uint64_t{1}, batch->time, std::vector<raft::Entry>{{term, batch}}));
-  stage.reserve(2, 102, "S11");
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.world.run_until([&] { return stage.archive(1).size() >= 5; }, 10'000));
-  const auto slots = stage.archive(1);
+  fixture.reserve(2, 102, "S11");
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.world.run_until([&] { return fixture.archive(1).size() >= 5; }, 10'000));
+  const auto slots = fixture.archive(1);
   const auto holds_it = [&](const raft::ArchivedEntry& slot) {
     return slot.entry.batch != nullptr && slot.entry.batch->requests.front()->digest == again->digest;
   };
   BOOST_TEST(std::ranges::count_if(slots, holds_it) == 2);
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 // Two of five replicas cannot elect a leader, however often one of them votes.
 BOOST_AUTO_TEST_CASE(hazard_14_raft_repeated_vote_counts_once) {
-  RaftStage stage({{1, "silent"}}, 5);
-  stage.open();
-  stage.world.partition({{0, 1}, {2, 3, 4}});
-  stage.world.run_for(3'000);
+  RaftFixture fixture({{1, "silent"}}, 5);
+  fixture.open();
+  fixture.world.partition({{0, 1}, {2, 3, 4}});
+  fixture.world.run_for(3'000);
   bool ever_led = false;
   for (int i = 0; i < 200; ++i) {
-    const ViewNumber term = stage.world.status(0).view;
+    const ViewNumber term = fixture.world.status(0).view;
     for (const bool pre_vote : {true, false}) {
       for (int times = 0; times < 3; ++times) {
-        stage.world.inject(ReplicaId(1), ReplicaId(0),
-                           std::make_shared<raft::RequestVoteResult>(
-                               ReplicaId(1), pre_vote ? term.next() : term, pre_vote, true,
-                               AgreedTime(sim::Cluster::kEpochUs + stage.world.now_ms() * 1000)));
+        fixture.world.inject(ReplicaId(1), ReplicaId(0),
+                             std::make_shared<raft::RequestVoteResult>(
+                                 ReplicaId(1), pre_vote ? term.next() : term, pre_vote, true,
+                                 AgreedTime(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000)));
       }
     }
-    stage.world.run_for(50);
-    ever_led = ever_led || stage.world.status(0).role == "leader";
+    fixture.world.run_for(50);
+    ever_led = ever_led || fixture.world.status(0).role == "leader";
   }
   BOOST_TEST(!ever_led);
-  stage.world.heal();
-  stage.reserve(1, 101);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  fixture.world.heal();
+  fixture.reserve(1, 101);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_21_raft_killed_between_persist_and_send) {
@@ -88,15 +88,15 @@ BOOST_AUTO_TEST_CASE(hazard_23_raft_failed_commit_stops_the_replica) {
 BOOST_AUTO_TEST_CASE(hazard_25_raft_full_disk_pauses_the_replica) { expect_worlds_hold({FaultKind::disk_full}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_28_raft_even_split) {
-  RaftStage stage({}, 4);
-  stage.open();
-  stage.world.partition({{0, 1}, {2, 3}});
-  stage.world.run_for(1'500);  // the leader notices
-  stage.reserve(1, 101);
-  BOOST_TEST(!stage.answered(10'000));
-  stage.world.heal();
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  RaftFixture fixture({}, 4);
+  fixture.open();
+  fixture.world.partition({{0, 1}, {2, 3}});
+  fixture.world.run_for(1'500);  // the leader notices
+  fixture.reserve(1, 101);
+  BOOST_TEST(!fixture.answered(10'000));
+  fixture.world.heal();
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_29_raft_one_way_links) { expect_worlds_hold({FaultKind::one_way}, 3); }
@@ -112,18 +112,18 @@ BOOST_AUTO_TEST_CASE(hazard_32_raft_clocks_astray) {
 BOOST_AUTO_TEST_CASE(hazard_35_raft_request_numbers_far_ahead) { expect_worlds_hold({FaultKind::lying_client}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
-  RaftStage stage;
-  stage.open();
+  RaftFixture fixture;
+  fixture.open();
   for (std::uint32_t client = 1; client <= 8; ++client) {
-    const std::size_t call = stage.reserve(client, 100 + client);
-    stage.world.send_request(stage.world.call(call).request, ReplicaId(client % 3));
+    const std::size_t call = fixture.reserve(client, 100 + client);
+    fixture.world.send_request(fixture.world.call(call).request, ReplicaId(client % 3));
   }
-  BOOST_TEST(stage.answered());
+  BOOST_TEST(fixture.answered());
   int sold = 0;
-  for (std::size_t call = 1; call < stage.world.calls(); ++call) sold += stage.world.call(call).result->accepted;
+  for (std::size_t call = 1; call < fixture.world.calls(); ++call) sold += fixture.world.call(call).result->accepted;
   BOOST_TEST(sold == 1);
-  BOOST_TEST(stage.world.run_until([&] { return stage.buyers_of("S12").size() == 1; }, 10'000));
-  BOOST_TEST(stage.oracles.violated_properties().empty());
+  BOOST_TEST(fixture.world.run_until([&] { return fixture.buyers_of("S12").size() == 1; }, 10'000));
+  BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_39_raft_stale_leader_returns) { expect_worlds_hold({FaultKind::isolate}, 3); }

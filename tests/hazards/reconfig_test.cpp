@@ -1,22 +1,23 @@
 // What could go wrong where one configuration ends and the next begins.
 #include "crypto/batch.hpp"
+#include "faults/sim/cluster/rosters.hpp"
+#include "faults/sim/plan/plan_changes.hpp"
 #include "raft/messages.hpp"
 #include "replica/membership/past_memberships.hpp"
-#include "faults/sim/plan/plan_changes.hpp"
-#include "faults/sim/cluster/rosters.hpp"
 #include "tests/support/changing_world.hpp"
 
-namespace breakwater::hazards::border_test {
+namespace breakwater::hazards::reconfiguration_test {
 
 using sim::Engines;
 using testing::changing;
 using testing::ChangingWorld;
 
-BOOST_AUTO_TEST_SUITE(border)
+BOOST_AUTO_TEST_SUITE(reconfiguration)
 
 BOOST_AUTO_TEST_CASE(a_member_that_alone_got_the_last_slot_stays_and_serves_it) {
   ChangingWorld world(changing(Engines::pbft, 0));
-  sim::stage_border(world, {.liar = 0, .gets_commits = 0b0010, .hears_liar = 0b1110, .is_heard = 0b1110, .crash = {}});
+  sim::stage_reconfiguration(
+      world, {.liar = 0, .gets_commits = 0b0010, .hears_liar = 0b1110, .is_heard = 0b1110, .crash = {}});
   BOOST_REQUIRE(world.soon([&] { return world.replica(1).group().end().has_value(); }));
   world.run_for(300);
   BOOST_TEST(world.configurations() == 1u);
@@ -33,18 +34,19 @@ BOOST_AUTO_TEST_CASE(a_genuine_certificate_fits_no_other_successor) {
   world.isolate(2);
   world.ask_group(order);
   BOOST_REQUIRE(world.soon([&] { return world.configurations() == 2; }));
-  const Border genuine = world.history().borders().at(0);
-  std::vector<Border> forged(4, genuine);
+  const Reconfiguration genuine = world.history().reconfigurations().at(0);
+  std::vector<Reconfiguration> forged(4, genuine);
   forged[0].next.first = ReplicaId(3);
   forged[1].slot = genuine.slot.next();
   forged[2].root = hash("another state", {});
   forged[3].is_break = true;
-  const auto believes = [&](const Border& border) {
-    world.inject(ReplicaId(3), ReplicaId(2), std::make_shared<ChainMessage>(ReplicaId(3), ChainAnswer{{border}}));
+  const auto believes = [&](const Reconfiguration& reconfiguration) {
+    world.inject(ReplicaId(3), ReplicaId(2),
+                 std::make_shared<ChainMessage>(ReplicaId(3), ChainAnswer{{reconfiguration}}));
     world.run_for(10);
-    return !world.succession(2).chain().borders().empty();
+    return !world.reconfigurator(2).chain().reconfigurations().empty();
   };
-  for (const Border& border : forged) BOOST_TEST(!believes(border));
+  for (const Reconfiguration& reconfiguration : forged) BOOST_TEST(!believes(reconfiguration));
   BOOST_TEST(believes(genuine));
   world.judge();
 }
@@ -56,14 +58,14 @@ BOOST_AUTO_TEST_CASE(liars_and_a_late_member_cannot_revive_a_configuration) {
   world.isolate(2);
   world.ask_group(order);
   world.run_for(500);
-  const Configuration& first = world.history().eras().front().configuration;
+  const Configuration& first = world.history().entries().front().configuration;
   for (const std::uint32_t id : {0u, 1u}) {
     BOOST_TEST(std::ranges::count(world.key_ring(id).signing_keys(), first.member(ReplicaId(id))->key) == 0);
   }
-  BOOST_TEST(world.chain_of(9).borders().empty());
+  BOOST_TEST(world.chain_of(9).reconfigurations().empty());
   world.apply({.kind = sim::FaultKind::leak_keys});
   world.run_for(10);
-  BOOST_TEST(world.chain_of(9).borders().empty());
+  BOOST_TEST(world.chain_of(9).reconfigurations().empty());
   BOOST_TEST(world.rejected(2, RejectReason::bad_certificate) == 1u);
   world.judge();
 }
@@ -88,7 +90,7 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_request_crosses_the_border_and_convicts_nobody) {
+BOOST_AUTO_TEST_CASE(a_request_crosses_the_reconfiguration_and_convicts_nobody) {
   ChangingWorld world(changing(Engines::pbft));
   const RequestPtr request = world.make_signed_request(1, 1, booking::Reserve{{"V", std::nullopt, "A"}, 77});
   BOOST_REQUIRE(world.changes({.first = 2}));
@@ -150,11 +152,12 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   // Its store tells an audit that it voted in the Raft configuration, and which state it gave up there.
   const Chain& chain = world.history();
   const Store store = Store::open(world.disk(odd), {chain.group(), ReplicaId(odd)}).value();
-  const Seat without_a_past{chain.latest().name, false, SequenceNumber(0)};
+  const MembershipRecord without_a_past{chain.latest().name, false, SequenceNumber(0)};
   BOOST_TEST((voted_in(store, without_a_past, chain).value() == std::set{chain.group()}));
   const std::vector<GivenUpState> given_up = given_up_states(store).value();
   BOOST_REQUIRE(!given_up.empty());
-  BOOST_TEST((given_up.back().era == chain.group() && given_up.back().root != chain.borders().front().root));
+  BOOST_TEST(
+      (given_up.back().chain_entry == chain.group() && given_up.back().root != chain.reconfigurations().front().root));
 }
 
 // Whoever kept the signatures could order that plan later, and nobody would have its keys.
@@ -278,7 +281,7 @@ BOOST_AUTO_TEST_CASE(every_member_is_exchanged_at_once) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(at_most_f_members_move_under_their_ids) {
+BOOST_AUTO_TEST_CASE(at_max_f_members_move_under_their_ids) {
   ChangingWorld world(changing(Engines::pbft));
   PlannedChange plan = world.work_on({.stops_before = sim::Change::Step::approval}).plan();
   plan.next.replicas.at(ReplicaId(1)).host = "elsewhere";
@@ -299,8 +302,8 @@ BOOST_AUTO_TEST_CASE(members_that_lack_an_end_vote_ask_for_the_chain) {
   });
   world.ask_group(order);
   world.run_for(500);
-  BOOST_TEST(world.succession(1).chain().borders().size() == 1u);
-  BOOST_TEST(world.succession(2).chain().borders().empty());
+  BOOST_TEST(world.reconfigurator(1).chain().reconfigurations().size() == 1u);
+  BOOST_TEST(world.reconfigurator(2).chain().reconfigurations().empty());
   are_answers_lost = false;
   BOOST_TEST(world.soon([&] { return world.has_begun(); }));
   world.judge();
@@ -385,4 +388,4 @@ BOOST_AUTO_TEST_CASE(new_rules_begin_only_when_the_programs_know_them) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::hazards::border_test
+}  // namespace breakwater::hazards::reconfiguration_test

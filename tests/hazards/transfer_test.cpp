@@ -10,59 +10,59 @@ using namespace breakwater::hazards;
 BOOST_AUTO_TEST_SUITE(transfer)
 
 // Replica `away` misses several log windows and comes back. That is more than peers send at once from their archives.
-static void miss_a_window(Stage& stage, std::uint32_t away) {
-  stage.open(250);
-  stage.crash(away);
+static void miss_a_window(Fixture& fixture, std::uint32_t away) {
+  fixture.open(250);
+  fixture.crash(away);
   for (std::uint32_t i = 0; i < 150; ++i) {
-    stage.reserve(1 + i % 16, 100 + i);
-    BOOST_REQUIRE(stage.answered());
+    fixture.reserve(1 + i % 16, 100 + i);
+    BOOST_REQUIRE(fixture.answered());
   }
-  stage.restart(away);
+  fixture.restart(away);
 }
 
 // True if the replica executed every slot. Checks its archive after one more booking: skipped slots are missing there.
-static bool has_all_slots(Stage& stage, std::uint32_t id) {
-  const std::size_t before = stage.archive(id).size();
-  stage.reserve(1, 900 + id);
-  BOOST_REQUIRE(stage.run_until([&] { return stage.archive(id).size() > before; }, 10'000));
-  const auto archive = stage.archive(id);
+static bool has_all_slots(Fixture& fixture, std::uint32_t id) {
+  const std::size_t before = fixture.archive(id).size();
+  fixture.reserve(1, 900 + id);
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.archive(id).size() > before; }, 10'000));
+  const auto archive = fixture.archive(id);
   return archive.back().commits.statement.sequence.value == archive.size();
 }
 
 BOOST_AUTO_TEST_CASE(a_window_missed_is_fetched_and_not_executed) {
-  Stage stage(group_of(4));
-  miss_a_window(stage, 3);
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(!has_all_slots(stage, 3));
-  BOOST_TEST(has_all_slots(stage, 0));
+  Fixture fixture(group_of(4));
+  miss_a_window(fixture, 3);
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(!has_all_slots(fixture, 3));
+  BOOST_TEST(has_all_slots(fixture, 0));
 }
 
 BOOST_AUTO_TEST_CASE(hazard_17_a_lying_donor_is_found_out) {
   std::uint64_t found_out = 0;
   for (const std::uint32_t liar : {0u, 1u, 2u}) {
-    Stage stage(group_of(4, {{liar, "bad-transfer"}}));
-    miss_a_window(stage, 3);
-    BOOST_TEST(stage.heals_and_converges());
-    BOOST_TEST(!has_all_slots(stage, 3));
-    BOOST_TEST(stage.accused().empty());  // a transfer is not signed, so nobody is accused; nobody is harmed either
-    found_out += stage.rejected(3, RejectReason::bad_chunk);
+    Fixture fixture(group_of(4, {{liar, "bad-transfer"}}));
+    miss_a_window(fixture, 3);
+    BOOST_TEST(fixture.heals_and_converges());
+    BOOST_TEST(!has_all_slots(fixture, 3));
+    BOOST_TEST(fixture.accused().empty());  // a transfer is not signed, so nobody is accused; nobody is harmed either
+    found_out += fixture.rejected(3, RejectReason::bad_chunk);
   }
   BOOST_TEST(found_out > 0u);  // not every liar is asked for the part that it lies about
 }
 
 // The honest donors are out of reach. The replica cannot fetch the state, and accepts no false state instead.
 BOOST_AUTO_TEST_CASE(hazard_17_bites_with_liars_alone) {
-  Stage stage(group_of(4, {{1, "bad-transfer"}}));
-  stage.rule([](ReplicaId from, ReplicaId to, const Message& m) {
+  Fixture fixture(group_of(4, {{1, "bad-transfer"}}));
+  fixture.rule([](ReplicaId from, ReplicaId to, const Message& m) {
     const bool is_transfer = m.name() == "state-request" || m.name() == "state-answer";
     return m.name() != "decided-slot" && (!is_transfer || from == ReplicaId(1) || to == ReplicaId(1));
   });
-  miss_a_window(stage, 3);
-  stage.run_for(20'000);
-  BOOST_TEST(stage.rejected(3, RejectReason::bad_chunk) > 0u);
-  BOOST_TEST(stage.status(3).executed.value < stage.status(0).executed.value);
-  stage.reunite();
-  BOOST_TEST(stage.heals_and_converges());
+  miss_a_window(fixture, 3);
+  fixture.run_for(20'000);
+  BOOST_TEST(fixture.rejected(3, RejectReason::bad_chunk) > 0u);
+  BOOST_TEST(fixture.status(3).executed.value < fixture.status(0).executed.value);
+  fixture.reunite();
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 // Removes a booking from the store's last checkpoint, and adjusts the root to match.
@@ -88,48 +88,48 @@ static void forget_a_booking(Store& store) {
 }
 
 // The replica's root differs from a certified root. It stops voting and answering, fetches that state, and continues.
-BOOST_AUTO_TEST_CASE(a_replica_whose_state_is_wrong_mends_it) {
-  Stage stage(group_of(4));
-  stage.open(64);
+BOOST_AUTO_TEST_CASE(a_replica_whose_state_is_wrong_fixes_it) {
+  Fixture fixture(group_of(4));
+  fixture.open(64);
   for (std::uint32_t i = 0; i < 12; ++i) {
-    stage.reserve(1 + i, 100 + i);
-    BOOST_REQUIRE(stage.answered());
+    fixture.reserve(1 + i, 100 + i);
+    BOOST_REQUIRE(fixture.answered());
   }
-  BOOST_REQUIRE(stage.converges());
-  forget_a_booking(stage.store(3));
-  stage.crash(3);
-  stage.restart(3);
+  BOOST_REQUIRE(fixture.converges());
+  forget_a_booking(fixture.store(3));
+  fixture.crash(3);
+  fixture.restart(3);
   bool was_quarantined = false;
   for (std::uint32_t i = 12; i < 40; ++i) {
-    stage.reserve(1 + i % 16, 100 + i);
-    BOOST_REQUIRE(stage.run_until(
+    fixture.reserve(1 + i % 16, 100 + i);
+    BOOST_REQUIRE(fixture.run_until(
         [&] {
-          was_quarantined = was_quarantined || stage.status(3).quarantined;
-          return stage.all_answered();
+          was_quarantined = was_quarantined || fixture.status(3).quarantined;
+          return fixture.all_answered();
         },
         60'000));
   }
   BOOST_TEST(was_quarantined);
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(!stage.status(3).quarantined);
-  BOOST_TEST(stage.convicted_by_transcript().empty());
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(!fixture.status(3).quarantined);
+  BOOST_TEST(fixture.convicted_by_transcript().empty());
 
   // The replica votes again: the group survives the loss of another replica.
-  stage.crash(0);
-  stage.reserve(1, 999);
-  BOOST_TEST(stage.answered());
+  fixture.crash(0);
+  fixture.reserve(1, 999);
+  BOOST_TEST(fixture.answered());
 }
 
 // Row 27: after its return, the replica dies at each of its first transactions, in mid transfer. It loses nothing.
 BOOST_AUTO_TEST_CASE(hazard_27_crash_in_mid_transfer) {
   for (std::uint64_t k = 0; k < 12; ++k) {
-    Stage stage(group_of(4));
-    miss_a_window(stage, 3);
-    stage.crash_at_commit(3, k);
-    stage.run_for(3'000);
-    if (!stage.is_up(3)) stage.restart(3);
-    BOOST_TEST(stage.heals_and_converges());
-    BOOST_TEST(stage.convicted_by_transcript().empty());
+    Fixture fixture(group_of(4));
+    miss_a_window(fixture, 3);
+    fixture.crash_at_commit(3, k);
+    fixture.run_for(3'000);
+    if (!fixture.is_up(3)) fixture.restart(3);
+    BOOST_TEST(fixture.heals_and_converges());
+    BOOST_TEST(fixture.convicted_by_transcript().empty());
   }
 }
 

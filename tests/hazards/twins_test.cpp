@@ -10,24 +10,24 @@ using namespace breakwater::hazards;
 BOOST_AUTO_TEST_SUITE(twins)
 
 // A second copy of replica `id`, with a store of its own. The replicas in `partners` talk to it and not to the first.
-class Twin final : private Outlet {
+class Twin final : private MessageSender {
  public:
-  Twin(Stage& stage, std::uint32_t id, Ids partners)
-      : world_(stage),
+  Twin(Fixture& fixture, std::uint32_t id, Ids partners)
+      : world_(fixture),
         id_(id),
         partners_(std::move(partners)),
-        authenticator_(stage.crypto(), stage.roster().cluster()) {
-    store_.emplace(Store::open(disk_, {stage.roster().cluster(), ReplicaId(id)}).value());
+        authenticator_(fixture.crypto(), fixture.roster().cluster()) {
+    store_.emplace(Store::open(disk_, {fixture.roster().cluster(), ReplicaId(id)}).value());
     BOOST_REQUIRE(store_->claim().has_value());
-    factory_.emplace(stage.config(id), stage.signer(id));
+    factory_.emplace(fixture.config(id), fixture.signer(id));
     replica_ = Replica::recover({ReplicaId(id),
                                  *store_,
                                  machine_,
-                                 &stage.signer(id),
-                                 stage.roster(),
+                                 &fixture.signer(id),
+                                 fixture.roster(),
                                  *this,
                                  *factory_,
-                                 {stage.config(id).checkpoint_interval, stage.config(id).log_window}})
+                                 {fixture.config(id).checkpoint_interval, fixture.config(id).log_window}})
                    .value();
   }
   bool talks_to(ReplicaId peer) const { return partners_.contains(peer.value); }
@@ -43,7 +43,7 @@ class Twin final : private Outlet {
     BOOST_REQUIRE(replica_->run().has_value());
   }
   void tick() {
-    replica_->tick(AgreedTime(Stage::kEpochUs + world_.now_ms() * 1000));
+    replica_->tick(AgreedTime(Fixture::kEpochUs + world_.now_ms() * 1000));
     BOOST_REQUIRE(replica_->run().has_value());
   }
 
@@ -55,7 +55,7 @@ class Twin final : private Outlet {
   }
   void reply(const Reply&) override {}
 
-  Stage& world_;
+  Fixture& world_;
   std::uint32_t id_;
   Ids partners_;
   SignatureAuthenticator authenticator_;
@@ -67,30 +67,30 @@ class Twin final : private Outlet {
 };
 
 // The first copy of the primary leads replica 1, and the second leads replicas 2 and 3. Each gets a different booking.
-static void lead_two_ways(Stage& stage) {
-  stage.run_for(20);  // until every clock ticks
-  Twin twin(stage, 0, {2, 3});
+static void lead_two_ways(Fixture& fixture) {
+  fixture.run_for(20);  // until every clock ticks
+  Twin twin(fixture, 0, {2, 3});
   std::vector<std::pair<ReplicaId, MessagePtr>> heard;
-  stage.rule([&](ReplicaId from, ReplicaId to, const Message& message) {
+  fixture.rule([&](ReplicaId from, ReplicaId to, const Message& message) {
     const bool twin_side = twin.talks_to(from) || twin.talks_to(to);
-    if (to == ReplicaId(0) && twin.talks_to(from)) heard.emplace_back(from, stage.copy_of(message));
+    if (to == ReplicaId(0) && twin.talks_to(from)) heard.emplace_back(from, fixture.copy_of(message));
     const bool first_side = from.value <= 1 && to.value <= 1;
     return first_side || (twin_side && from.value >= 2 && to.value >= 2);
   });
   twin.tick();
-  stage.submit(0, booking::Open{"V", "A", 1, {}});
-  const RequestPtr opening = stage.call(0).request;
+  fixture.submit(0, booking::Open{"V", "A", 1, {}});
+  const RequestPtr opening = fixture.call(0).request;
   twin.request(opening);
-  stage.send_request(stage.reserve_request(1, 1, 101), ReplicaId(0));
-  twin.request(stage.reserve_request(2, 1, 102));
+  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  twin.request(fixture.reserve_request(2, 1, 102));
   for (int round = 0; round < 60; ++round) {
-    stage.run_for(10);
+    fixture.run_for(10);
     for (const auto& [from, message] : std::exchange(heard, {})) {
       if (message != nullptr) twin.hear(from, message);
     }
     twin.tick();
   }
-  stage.rule(nullptr);
+  fixture.rule(nullptr);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_18_twins) {
@@ -99,23 +99,23 @@ BOOST_AUTO_TEST_CASE(hazard_18_twins) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     sim::ClusterOptions options = group_of(4, {{0, kPuppet}});
     options.seed = seed;
-    Stage stage(options);
-    lead_two_ways(stage);
-    BOOST_TEST(stage.violation() == "");
-    BOOST_TEST(stage.double_sale() == "");
-    BOOST_TEST(stage.heals_and_converges());
-    BOOST_TEST(stage.double_sale() == "");
-    BOOST_TEST(stage.convicted_by_transcript() == twin, boost::test_tools::per_element());
-    accused.merge(stage.accused());
+    Fixture fixture(options);
+    lead_two_ways(fixture);
+    BOOST_TEST(fixture.violation() == "");
+    BOOST_TEST(fixture.double_sale() == "");
+    BOOST_TEST(fixture.heals_and_converges());
+    BOOST_TEST(fixture.double_sale() == "");
+    BOOST_TEST(fixture.convicted_by_transcript() == twin, boost::test_tools::per_element());
+    accused.merge(fixture.accused());
   }
   BOOST_TEST(accused == twin, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_18_bites_when_a_quorum_is_one_vote_too_small) {
-  Stage stage(group_of(4, {{0, kPuppet}}, 2));
-  lead_two_ways(stage);
-  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);
-  BOOST_TEST(stage.double_sale().find("sold 2 times") != std::string::npos);
+  Fixture fixture(group_of(4, {{0, kPuppet}}, 2));
+  lead_two_ways(fixture);
+  BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
+  BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,8 +1,8 @@
 // Lies about views (rows 11 to 13, 15).
 #include <boost/test/unit_test.hpp>
 
-#include "tests/hazards/lenient.hpp"
 #include "tests/hazards/fixture.hpp"
+#include "tests/hazards/lenient.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;
@@ -11,16 +11,16 @@ using breakwater::testing::EngineRig;
 
 BOOST_AUTO_TEST_SUITE(view_changes)
 
-static MessagePtr view_change(Stage& stage, std::uint32_t signer, std::uint64_t view, ViewChange::Body body) {
+static MessagePtr view_change(Fixture& fixture, std::uint32_t signer, std::uint64_t view, ViewChange::Body body) {
   Bytes encoded = encode_body(body);
   const SignedStatement header =
-      stage.sign(StatementKind::view_change, signer, view, 0, view_change_body_digest(encoded));
+      fixture.sign(StatementKind::view_change, signer, view, 0, view_change_body_digest(encoded));
   return std::make_shared<ViewChange>(header, std::move(body), std::move(encoded));
 }
 
 // The primary's proposals are lost from now on: the group will change its view.
-static void lose_proposals_of_0(Stage& stage) {
-  stage.rule([](ReplicaId from, ReplicaId, const Message& message) {
+static void lose_proposals_of_0(Fixture& fixture) {
+  fixture.rule([](ReplicaId from, ReplicaId, const Message& message) {
     return from != ReplicaId(0) || message.name() != "pre-prepare";
   });
 }
@@ -28,25 +28,25 @@ static void lose_proposals_of_0(Stage& stage) {
 // The liar claims that another batch was prepared in slot 1. It shows only its own vote, or forged signatures.
 BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
   for (const bool is_forged : {false, true}) {
-    Stage stage(group_of(4, {{3, kPuppet}}));
-    stage.open();
+    Fixture fixture(group_of(4, {{3, kPuppet}}));
+    fixture.open();
     const Digest other = hash("another batch", {});
-    PreparedCertificate bogus{stage.sign(StatementKind::pre_prepare, 0, 0, 1, other), {}};
+    PreparedCertificate bogus{fixture.sign(StatementKind::pre_prepare, 0, 0, 1, other), {}};
     bogus.pre_prepare.signature = {};
-    const SignedStatement vote = stage.sign(StatementKind::prepare, 3, 0, 1, other);
+    const SignedStatement vote = fixture.sign(StatementKind::prepare, 3, 0, 1, other);
     bogus.prepares = {without_signer(vote.statement), {{ReplicaId(3), vote.signature}}};
     if (is_forged) bogus.prepares.entries = {{ReplicaId(1), {}}, {ReplicaId(2), {}}};
-    const MessagePtr lie = view_change(stage, 3, 1, {std::nullopt, {bogus}});
-    stage.say_to_all(3, lie);
-    lose_proposals_of_0(stage);
-    stage.reserve(1, 101);
-    BOOST_TEST(stage.answered());  // only the valid view-changes count
-    BOOST_TEST(stage.highest_view() == 1u);
-    stage.say_to_all(3, lie);  // the others are now in that view, so they read the body
-    stage.run_for(50);
-    BOOST_TEST(stage.everybody_accuses(3, "bad_view_change"));
-    BOOST_TEST(stage.accused() == Ids{3}, boost::test_tools::per_element());
-    BOOST_TEST(stage.heals_and_converges());
+    const MessagePtr lie = view_change(fixture, 3, 1, {std::nullopt, {bogus}});
+    fixture.say_to_all(3, lie);
+    lose_proposals_of_0(fixture);
+    fixture.reserve(1, 101);
+    BOOST_TEST(fixture.answered());  // only the valid view-changes count
+    BOOST_TEST(fixture.highest_view() == 1u);
+    fixture.say_to_all(3, lie);  // the others are now in that view, so they read the body
+    fixture.run_for(50);
+    BOOST_TEST(fixture.everybody_accuses(3, "bad_view_change"));
+    BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
+    BOOST_TEST(fixture.heals_and_converges());
   }
 }
 
@@ -67,19 +67,19 @@ BOOST_AUTO_TEST_CASE(hazard_11_bites_when_a_certificate_needs_no_prepares) {
 static const std::uint64_t kViews[] = {1, 2, 3, 10, 100, 1000, 10'000, 100'000, 1'000'000};
 
 BOOST_AUTO_TEST_CASE(hazard_12_view_changes_for_a_million_views) {
-  Stage stage(group_of(4, {{3, kPuppet}}));
-  stage.open();
-  for (std::uint64_t view = 1; view <= 2000; ++view) stage.say_to_all(3, view_change(stage, 3, view, {}));
-  for (const std::uint64_t view : kViews) stage.say_to_all(3, view_change(stage, 3, view + 2000, {}));
-  stage.run_for(50);
-  for (std::uint64_t view = 1; view <= 2000; ++view) stage.say_to_all(3, view_change(stage, 3, view, {}));
-  stage.run_for(50);
-  BOOST_TEST(stage.rejected_anywhere(RejectReason::superseded) == 3 * 2000u);  // each signer's highest is kept
-  stage.reserve(1, 101);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.highest_view() == 0u);
-  BOOST_TEST(stage.accused().empty());  // nobody reads the bodies while only the liar asks
-  BOOST_TEST(stage.heals_and_converges());
+  Fixture fixture(group_of(4, {{3, kPuppet}}));
+  fixture.open();
+  for (std::uint64_t view = 1; view <= 2000; ++view) fixture.say_to_all(3, view_change(fixture, 3, view, {}));
+  for (const std::uint64_t view : kViews) fixture.say_to_all(3, view_change(fixture, 3, view + 2000, {}));
+  fixture.run_for(50);
+  for (std::uint64_t view = 1; view <= 2000; ++view) fixture.say_to_all(3, view_change(fixture, 3, view, {}));
+  fixture.run_for(50);
+  BOOST_TEST(fixture.rejected_anywhere(RejectReason::superseded) == 3 * 2000u);  // each signer's highest is kept
+  fixture.reserve(1, 101);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.highest_view() == 0u);
+  BOOST_TEST(fixture.accused().empty());  // nobody reads the bodies while only the liar asks
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_12_bites_when_one_voice_is_enough_to_leave) {
@@ -106,30 +106,30 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_of_a_non_primary_or_with_too_few_view_ch
 
 // Two of three view-changes show that slot 1 was prepared. The liar's new-view ignores that.
 BOOST_AUTO_TEST_CASE(hazard_13_new_view_that_omits_a_prepared_batch) {
-  Stage stage(group_of(4, {{1, kPuppetAfterOpening}}));
-  stage.open();
-  lose_proposals_of_0(stage);
-  stage.reserve(1, 101);
+  Fixture fixture(group_of(4, {{1, kPuppetAfterOpening}}));
+  fixture.open();
+  lose_proposals_of_0(fixture);
+  fixture.reserve(1, 101);
   const auto asked = [&] {
     std::vector<ViewChangePtr> v;
-    for (const auto& m : stage.wire_of<ViewChange>()) {
+    for (const auto& m : fixture.wire_of<ViewChange>()) {
       if (m->view() == ViewNumber(1) && m->sender() != ReplicaId(1)) v.push_back(m);
     }
     return v;
   };
-  BOOST_REQUIRE(stage.run_until([&] { return asked().size() == 3; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return asked().size() == 3; }, 10'000));
   NewView::Body body{asked(), {}};
   std::ranges::sort(body.view_changes, {}, [](const ViewChangePtr& m) { return m->sender(); });
   BOOST_REQUIRE(!body.view_changes[0]->body.prepared.empty());
   Bytes encoded = encode_body(body);
-  const SignedStatement header = stage.sign(StatementKind::new_view, 1, 1, 0, new_view_body_digest(encoded));
-  stage.say_to_all(1, std::make_shared<NewView>(header, std::move(body), std::move(encoded)));
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.rejected_anywhere(RejectReason::bad_new_view) > 0u);
-  BOOST_TEST(stage.everybody_accuses(1, "bad_new_view"));
-  BOOST_TEST(stage.highest_view() >= 2u);
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.accused() == Ids{1}, boost::test_tools::per_element());
+  const SignedStatement header = fixture.sign(StatementKind::new_view, 1, 1, 0, new_view_body_digest(encoded));
+  fixture.say_to_all(1, std::make_shared<NewView>(header, std::move(body), std::move(encoded)));
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.rejected_anywhere(RejectReason::bad_new_view) > 0u);
+  BOOST_TEST(fixture.everybody_accuses(1, "bad_new_view"));
+  BOOST_TEST(fixture.highest_view() >= 2u);
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.accused() == Ids{1}, boost::test_tools::per_element());
 }
 
 // Replica 2 committed `first` in slot 1, so others may have decided it. Does it decide another batch there?
@@ -155,33 +155,33 @@ BOOST_AUTO_TEST_CASE(hazard_13_bites_when_two_view_changes_are_enough) {
 
 // The liar never sends slot 2's body to replica 3, and leaves. The others carry the digest into the new view.
 BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
-  Stage stage(group_of(4, {{0, kPuppetAfterOpening}}));
-  stage.open();
-  const BatchPtr batch = stage.batch({stage.reserve_request(1, 1, 101)});
+  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}}));
+  fixture.open();
+  const BatchPtr batch = fixture.batch({fixture.reserve_request(1, 1, 101)});
   bool withheld = true;
-  stage.rule([&](ReplicaId, ReplicaId to, const Message& message) {
+  fixture.rule([&](ReplicaId, ReplicaId to, const Message& message) {
     const std::string_view name = message.name();
     const bool carries = name == "pre-prepare" || name == "batch-body" || name == "decided-slot";
     return !(withheld && to == ReplicaId(3) && carries);
   });
-  for (const std::uint32_t to : {1u, 2u}) stage.say(0, to, stage.pre_prepare(0, 0, 2, batch));
-  stage.run_for(500);
-  stage.reserve(2, 102);
-  BOOST_REQUIRE(
-      stage.run_until([&] { return stage.status(3).view.value >= 1 && stage.status(1).view.value >= 1; }, 20'000));
-  stage.run_for(1000);
+  for (const std::uint32_t to : {1u, 2u}) fixture.say(0, to, fixture.pre_prepare(0, 0, 2, batch));
+  fixture.run_for(500);
+  fixture.reserve(2, 102);
+  BOOST_REQUIRE(fixture.run_until(
+      [&] { return fixture.status(3).view.value >= 1 && fixture.status(1).view.value >= 1; }, 20'000));
+  fixture.run_for(1000);
   const auto prepared_by_3 = [&] {
-    return std::ranges::count_if(stage.wire_of<Prepare>(), [&](const auto& m) {
+    return std::ranges::count_if(fixture.wire_of<Prepare>(), [&](const auto& m) {
       return m->sender() == ReplicaId(3) && m->sequence() == SequenceNumber(2) && m->digest() == batch->digest;
     });
   };
   BOOST_TEST(prepared_by_3() == 0);  // replica 3 knows the digest, but does not vote without the body
-  BOOST_TEST(stage.status(3).executed.value == 1u);
+  BOOST_TEST(fixture.status(3).executed.value == 1u);
   withheld = false;
-  BOOST_TEST(stage.answered());
+  BOOST_TEST(fixture.answered());
   BOOST_TEST(prepared_by_3() == 1);  // fetched by digest
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.has_executed(3, ClientId(1), 1));
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.has_executed(3, ClientId(1), 1));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

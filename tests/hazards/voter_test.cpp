@@ -1,8 +1,8 @@
 // Backups that vote too often, twice, or for states that nobody has (rows 10, 14, 16, 20).
 #include <boost/test/unit_test.hpp>
 
-#include "tests/hazards/lenient.hpp"
 #include "tests/hazards/fixture.hpp"
+#include "tests/hazards/lenient.hpp"
 
 using namespace breakwater;
 using namespace breakwater::hazards;
@@ -11,56 +11,56 @@ using breakwater::testing::EngineRig;
 BOOST_AUTO_TEST_SUITE(voters)
 
 BOOST_AUTO_TEST_CASE(hazard_10_backup_votes_for_two_digests) {
-  Stage stage(group_of(4, {{3, "double-vote:from=2"}}));
-  stage.open();
+  Fixture fixture(group_of(4, {{3, "double-vote:from=2"}}));
+  fixture.open();
   for (std::uint32_t client = 1; client <= 6; ++client) {
-    stage.reserve(client, 100 + client);
-    stage.answered();
+    fixture.reserve(client, 100 + client);
+    fixture.answered();
   }
-  BOOST_TEST(stage.all_answered());
-  BOOST_TEST(stage.violation() == "");
-  BOOST_TEST(stage.everybody_accuses(3, "conflicting_commits"));
-  BOOST_TEST(stage.accused() == Ids{3}, boost::test_tools::per_element());
-  BOOST_TEST(stage.heals_and_converges());
+  BOOST_TEST(fixture.all_answered());
+  BOOST_TEST(fixture.violation() == "");
+  BOOST_TEST(fixture.everybody_accuses(3, "conflicting_commits"));
+  BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.heals_and_converges());
 }
 
 // The liars propose and vote one thing to one side, another to the other, with the network split between the sides.
-static void tell_two_stories(Stage& stage, const Ids& liars, const std::vector<std::uint32_t>& a,
+static void tell_two_stories(Fixture& fixture, const Ids& liars, const std::vector<std::uint32_t>& a,
                              const std::vector<std::uint32_t>& b) {
-  stage.open();
-  stage.split({a, b});
+  fixture.open();
+  fixture.split({a, b});
   std::uint32_t story = 0;
   for (const auto& side : {a, b}) {
     ++story;
-    const BatchPtr batch = stage.batch({stage.reserve_request(story, 1, 100 + story)});
+    const BatchPtr batch = fixture.batch({fixture.reserve_request(story, 1, 100 + story)});
     for (const std::uint32_t to : side) {
-      stage.say(0, to, stage.pre_prepare(0, 0, 2, batch));
+      fixture.say(0, to, fixture.pre_prepare(0, 0, 2, batch));
       for (const std::uint32_t liar : liars) {
-        if (liar != 0) stage.say(liar, to, stage.prepare(liar, 0, 2, batch->digest));
-        stage.say(liar, to, stage.commit(liar, 0, 2, batch->digest));
+        if (liar != 0) fixture.say(liar, to, fixture.prepare(liar, 0, 2, batch->digest));
+        fixture.say(liar, to, fixture.commit(liar, 0, 2, batch->digest));
       }
     }
   }
-  stage.run_for(1000);
+  fixture.run_for(1000);
 }
 
 // A vote for two digests matters only with two proposals. So the primary is an accomplice, and f = 2.
 BOOST_AUTO_TEST_CASE(hazard_10_double_vote_with_an_equivocating_primary) {
-  Stage stage(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}));
-  tell_two_stories(stage, {0, 6}, {1, 2, 3}, {4, 5});
-  BOOST_TEST(stage.violation() == "");
-  BOOST_TEST(stage.double_sale() == "");
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.double_sale() == "");
+  Fixture fixture(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}));
+  tell_two_stories(fixture, {0, 6}, {1, 2, 3}, {4, 5});
+  BOOST_TEST(fixture.violation() == "");
+  BOOST_TEST(fixture.double_sale() == "");
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.double_sale() == "");
   const Ids guilty{0, 6};
-  BOOST_TEST(stage.convicted_by_transcript() == guilty, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_10_bites_when_a_quorum_is_one_vote_too_small) {
-  Stage stage(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}, 4));
-  tell_two_stories(stage, {0, 6}, {1, 2, 3}, {4, 5});
-  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);
-  BOOST_TEST(stage.double_sale().find("sold 2 times") != std::string::npos);
+  Fixture fixture(group_of(7, {{0, kPuppetAfterOpening}, {6, kPuppetAfterOpening}}, 4));
+  tell_two_stories(fixture, {0, 6}, {1, 2, 3}, {4, 5});
+  BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
+  BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_14_repeated_vote_counts_once) {
@@ -90,30 +90,30 @@ BOOST_AUTO_TEST_CASE(hazard_14_bites_when_two_signers_are_a_quorum) {
 }
 
 // Replica 3 signs a root that nobody has, to everybody, for the next checkpoints.
-static void lie_about_checkpoints(Stage& stage) {
-  stage.open(64);
+static void lie_about_checkpoints(Fixture& fixture) {
+  fixture.open(64);
   for (const std::uint64_t n : {8u, 16u}) {
-    const SignedStatement lie = stage.sign(StatementKind::checkpoint, 3, 0, n, hash("made up", {}));
-    stage.say_to_all(3, std::make_shared<pbft::Checkpoint>(lie));
+    const SignedStatement lie = fixture.sign(StatementKind::checkpoint, 3, 0, n, hash("made up", {}));
+    fixture.say_to_all(3, std::make_shared<pbft::Checkpoint>(lie));
   }
   for (std::uint32_t i = 0; i < 20; ++i) {
-    stage.reserve(1 + i % 8, 100 + i);
-    stage.run_for(100);
+    fixture.reserve(1 + i % 8, 100 + i);
+    fixture.run_for(100);
   }
 }
 
 BOOST_AUTO_TEST_CASE(hazard_16_false_checkpoint_digest) {
-  Stage stage(group_of(4, {{3, kPuppet}}));
-  lie_about_checkpoints(stage);
-  BOOST_TEST(stage.answered());
-  BOOST_TEST(stage.heals_and_converges());
-  BOOST_TEST(stage.violation() == "");
+  Fixture fixture(group_of(4, {{3, kPuppet}}));
+  lie_about_checkpoints(fixture);
+  BOOST_TEST(fixture.answered());
+  BOOST_TEST(fixture.heals_and_converges());
+  BOOST_TEST(fixture.violation() == "");
   for (const std::uint32_t id : {0u, 1u, 2u}) {
-    BOOST_TEST(stage.status(id).stable_checkpoint.value >= 16u);  // the correct ones stabilise
-    BOOST_TEST(!stage.status(id).quarantined);
+    BOOST_TEST(fixture.status(id).stable_checkpoint.value >= 16u);  // the correct ones stabilise
+    BOOST_TEST(!fixture.status(id).quarantined);
   }
-  BOOST_TEST(stage.everybody_accuses(3, "conflicting_checkpoints"));  // it signed the honest root as well
-  BOOST_TEST(stage.accused() == Ids{3}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.everybody_accuses(3, "conflicting_checkpoints"));  // it signed the honest root as well
+  BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_CASE(hazard_16_bites_when_one_vote_makes_a_checkpoint_stable) {
@@ -125,16 +125,16 @@ BOOST_AUTO_TEST_CASE(hazard_16_bites_when_one_vote_makes_a_checkpoint_stable) {
 
 // f+1 liars can break agreement. Even then, the transcripts name the liars and nobody else.
 BOOST_AUTO_TEST_CASE(hazard_20_f_plus_one_colluders) {
-  Stage stage(group_of(4, {{0, kPuppetAfterOpening}, {3, kPuppetAfterOpening}}));
-  tell_two_stories(stage, {0, 3}, {1}, {2});
-  BOOST_TEST(stage.violation().find("agreement violated") != std::string::npos);  // even with the real quorum
-  BOOST_TEST(stage.double_sale().find("sold 2 times") != std::string::npos);
+  Fixture fixture(group_of(4, {{0, kPuppetAfterOpening}, {3, kPuppetAfterOpening}}));
+  tell_two_stories(fixture, {0, 3}, {1}, {2});
+  BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);  // even with the real quorum
+  BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3};
-  BOOST_TEST(stage.convicted_by_transcript() == guilty, boost::test_tools::per_element());
-  stage.reunite();
-  stage.run_for(5000);  // the two correct ones talk again: they convict liars only
-  for (const std::uint32_t id : stage.accused()) BOOST_TEST(guilty.contains(id));
-  BOOST_TEST(stage.convicted_by_transcript() == guilty, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
+  fixture.reunite();
+  fixture.run_for(5000);  // the two correct ones talk again: they convict liars only
+  for (const std::uint32_t id : fixture.accused()) BOOST_TEST(guilty.contains(id));
+  BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

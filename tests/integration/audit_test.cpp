@@ -1,4 +1,4 @@
-// Audits of a harbor with one bad store. The audit reports that store separately, and still judges the others.
+// Audits of a cluster with one bad store. The audit reports that store separately, and still judges the others.
 #include <signal.h>
 
 #include <boost/test/unit_test.hpp>
@@ -17,17 +17,17 @@ namespace fs = std::filesystem;
 
 struct Tampering {
   const char* what;
-  void (*tamper)(const HarborRig& rig, const fs::path& file);
+  void (*tamper)(const ClusterRig& rig, const fs::path& file);
 };
 
 const Tampering kTamperings[] = {
-    {"cut off", [](const HarborRig&, const fs::path& file) { fs::resize_file(file, 100); }},
-    {"garbled", [](const HarborRig&, const fs::path& file) { write_file(file, std::string(65536, 'x')); }},
+    {"cut off", [](const ClusterRig&, const fs::path& file) { fs::resize_file(file, 100); }},
+    {"garbled", [](const ClusterRig&, const fs::path& file) { write_file(file, std::string(65536, 'x')); }},
     {"another replica's",
-     [](const HarborRig& rig, const fs::path& file) {
+     [](const ClusterRig& rig, const fs::path& file) {
        fs::copy_file(rig.replica_dir(1) / "store/data.mdb", file, fs::copy_options::overwrite_existing);
      }},
-    {"gone", [](const HarborRig&, const fs::path& file) { fs::remove(file); }},
+    {"gone", [](const ClusterRig&, const fs::path& file) { fs::remove(file); }},
 };
 
 BOOST_AUTO_TEST_SUITE(audit)
@@ -40,7 +40,7 @@ BOOST_AUTO_TEST_CASE(the_exit_code_survives_a_caller_that_ignores_children) {
 }
 
 BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(12, 120).string(), "--desks", "4", "--json"}), 120);
   expect_agreement(rig);
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(one_bad_store_is_a_finding_of_its_own) {
 }
 
 BOOST_AUTO_TEST_CASE(the_log_names_signers_whose_signatures_it_checked) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(13, 20).string(), "--desks", "2", "--json"}), 20);
   for (const Json& slot : rig.ask({"log", "--replica", "1"})["slots"]) {
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(the_log_names_signers_whose_signatures_it_checked) {
 // The test sends the signal to the child that reads.
 BOOST_AUTO_TEST_CASE(a_reader_that_dies_ends_with_a_line) {
   constexpr std::size_t kCommands = 4000;  // more than a pipe holds, several times
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(14, kCommands).string(), "--bundle", "50", "--json"}), kCommands);
   rig.stop();
@@ -105,7 +105,7 @@ BOOST_AUTO_TEST_CASE(a_reader_that_dies_ends_with_a_line) {
 
 BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_the_report) {
   using namespace breakwater;
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(15, 20).string(), "--desks", "2", "--json"}), 20);
   expect_agreement(rig);
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(the_rules_in_a_liars_store_are_neither_advice_nor_lines_of_
 }
 
 BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
-  const HarborRig rig({"--engine", "raft"});
+  const ClusterRig rig({"--engine", "raft"});
   const std::string file = rig.beside("snapshot").string();
   const auto work = [&](int seed) {
     expect_all_answered(rig.run({"replay", rig.trace(seed, 10).string(), "--desks", "2", "--json"}), 10);
@@ -148,10 +148,11 @@ BOOST_AUTO_TEST_CASE(a_store_that_a_restore_gave_up_is_known_by_its_chain) {
   BOOST_TEST(report["given_up_stores"] == rig.replicas() + 1);
 }
 
-// Only the store of replica 0 knows the border, and the audit closes it because the other store names other rules.
-BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_judge_the_store_that_knows_a_border) {
+// Only the store of replica 0 knows the reconfiguration, and the audit closes it because the other store names other
+// rules.
+BOOST_AUTO_TEST_CASE(the_audit_ends_if_it_cannot_judge_the_store_that_knows_a_reconfiguration) {
   using namespace breakwater;
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::string first_file = read_file(rig.cluster_file());
   rig.start();
   rig.ask({"group", "change", "--rotate", "0"});

@@ -32,51 +32,51 @@ void expect_refusal(const Finished& finished, const std::string& named) {
   BOOST_TEST(finished.err.contains(named), "does not name " << named << ": " << finished);
 }
 
-// --- a harbor that was tampered with
+// --- a cluster that was tampered with
 
-void leave(const HarborRig&) {}
-void append(const HarborRig& rig, const std::string& text) {
+void leave(const ClusterRig&) {}
+void append(const ClusterRig& rig, const std::string& text) {
   write_file(rig.cluster_file(), read_file(rig.cluster_file()) + text);
 }
-void spoil_syntax(const HarborRig& rig) { append(rig, "[[replica\n"); }
-void add_unknown_section(const HarborRig& rig) { append(rig, "[weather]\nwind = 3\n"); }
-void add_half_a_client(const HarborRig& rig) { append(rig, "[[client]]\nid = 99\n"); }
-void misfit_window(const HarborRig& rig) { rig.set("log_window", "17"); }
-void text_for_number(const HarborRig& rig) { rig.set("tick_ms", "\"ten\""); }
-void remove_replica_key(const HarborRig& rig) { fs::remove(rig.replica_dir(2) / "key"); }
-void remove_desk_key(const HarborRig& rig) { fs::remove(rig.dir() / "clients/desk-3/key"); }
-void open_replica_key(const HarborRig& rig) {
+void spoil_syntax(const ClusterRig& rig) { append(rig, "[[replica\n"); }
+void add_unknown_section(const ClusterRig& rig) { append(rig, "[weather]\nwind = 3\n"); }
+void add_half_a_client(const ClusterRig& rig) { append(rig, "[[client]]\nid = 99\n"); }
+void misfit_window(const ClusterRig& rig) { rig.set("log_window", "17"); }
+void text_for_number(const ClusterRig& rig) { rig.set("tick_ms", "\"ten\""); }
+void remove_replica_key(const ClusterRig& rig) { fs::remove(rig.replica_dir(2) / "key"); }
+void remove_desk_key(const ClusterRig& rig) { fs::remove(rig.dir() / "clients/desk-3/key"); }
+void open_replica_key(const ClusterRig& rig) {
   fs::permissions(rig.replica_dir(2) / "key", fs::perms::group_read | fs::perms::others_read, fs::perm_options::add);
 }
-void open_desk_key(const HarborRig& rig) {
+void open_desk_key(const ClusterRig& rig) {
   fs::permissions(rig.dir() / "clients/desk-3/key", fs::perms::others_read, fs::perm_options::add);
 }
-void truncate_key(const HarborRig& rig) { fs::resize_file(rig.replica_dir(2) / "key", 40); }
+void truncate_key(const ClusterRig& rig) { fs::resize_file(rig.replica_dir(2) / "key", 40); }
 void swap_paths(const fs::path& a, const fs::path& b) {
   const fs::path aside = a.string() + ".aside";
   fs::rename(a, aside);
   fs::rename(b, a);
   fs::rename(aside, b);
 }
-void swap_keys(const HarborRig& rig) { swap_paths(rig.replica_dir(2) / "key", rig.replica_dir(1) / "key"); }
-void swap_stores(const HarborRig& rig) {
+void swap_keys(const ClusterRig& rig) { swap_paths(rig.replica_dir(2) / "key", rig.replica_dir(1) / "key"); }
+void swap_stores(const ClusterRig& rig) {
   rig.start();
   rig.stop();
   swap_paths(rig.replica_dir(2) / "store", rig.replica_dir(3) / "store");
 }
-void pipe_for_file(const HarborRig& rig) {
+void pipe_for_file(const ClusterRig& rig) {
   fs::remove(rig.cluster_file());
   BOOST_REQUIRE(::mkfifo(rig.cluster_file().c_str(), 0600) == 0);
 }
-void port_in_host(const HarborRig& rig) { rig.set("host", "\"127.0.0.1:7000\""); }
-void overwrite_store(const HarborRig& rig) {
+void port_in_host(const ClusterRig& rig) { rig.set("host", "\"127.0.0.1:7000\""); }
+void overwrite_store(const ClusterRig& rig) {
   rig.start();
   rig.stop();
   write_file(rig.replica_dir(2) / "store/data.mdb", std::string(65536, 'x'));
 }
 
 struct Case {
-  void (*tamper)(const HarborRig&);
+  void (*tamper)(const ClusterRig&);
   Words words;
   std::string named;
 };
@@ -207,21 +207,21 @@ std::size_t replicas_up(const Json& status) {
 BOOST_AUTO_TEST_SUITE(bad_input)
 
 BOOST_DATA_TEST_CASE(refused_in_one_line, boost::unit_test::data::make(kCases), c) {
-  const HarborRig rig;
+  const ClusterRig rig;
   c.tamper(rig);
   expect_refusal(rig.run(c.words), c.named);
   BOOST_TEST(rig.processes().empty());
 }
 
 BOOST_DATA_TEST_CASE(traces_are_refused_by_line, boost::unit_test::data::make(kTraces), c) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::string trace = rig.beside("trace.csv").string();
   write_file(trace, c.content);
   expect_refusal(rig.run({"replay", trace}), c.faulty_line == 0 ? trace : trace + ":" + std::to_string(c.faulty_line));
 }
 
 BOOST_AUTO_TEST_CASE(ports_in_use) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const auto config = breakwater::load_cluster_config(rig.cluster_file());
   BOOST_REQUIRE(config.has_value());
   const breakwater::Member replica = config->replicas.at(breakwater::ReplicaId(1));
@@ -233,14 +233,14 @@ BOOST_AUTO_TEST_CASE(ports_in_use) {
 }
 
 BOOST_AUTO_TEST_CASE(a_running_replica_cannot_be_started_again) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_refusal(rig.run({"replica", "--id", "1"}), "replica-1/store");
   expect_agreement(rig);
 }
 
 BOOST_AUTO_TEST_CASE(an_unknown_strategy_where_lies_are_allowed) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   expect_refusal(rig.run({"start", "--detach", "--byzantine", "0=mumble"}), "mumble");
   expect_refusal(rig.run({"start", "--detach", "--byzantine", "0=silent:volume=3"}), "volume=3");
   expect_refusal(rig.run({"replica", "--id", "0", "--byzantine", "mumble"}), "mumble");
@@ -248,7 +248,7 @@ BOOST_AUTO_TEST_CASE(an_unknown_strategy_where_lies_are_allowed) {
 }
 
 BOOST_AUTO_TEST_CASE(init_overwrites_nothing) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::string before = read_file(rig.cluster_file());
   const std::string key = read_file(rig.replica_dir(0) / "key");
   expect_refusal(rig.run({"init"}), rig.dir().string());
@@ -258,7 +258,7 @@ BOOST_AUTO_TEST_CASE(init_overwrites_nothing) {
 
 BOOST_AUTO_TEST_CASE(init_chooses_no_port_that_a_connection_could_take) {
   const TemporaryDirectory place;
-  const std::filesystem::path dir = place.path() / "harbor";
+  const std::filesystem::path dir = place.path() / "cluster";
   BOOST_REQUIRE(Process({BREAKWATER_PROGRAM, "init", "--dir", dir.string()}).finish().exit_code == 0);
   int low = 0, high = 0;
   BOOST_REQUIRE(std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> low >> high);
@@ -273,9 +273,9 @@ BOOST_AUTO_TEST_CASE(init_chooses_no_port_that_a_connection_could_take) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(no_harbor) {
+BOOST_AUTO_TEST_CASE(no_cluster) {
   const TemporaryDirectory empty;
-  const std::string dir = (empty.path() / "harbor").string();
+  const std::string dir = (empty.path() / "cluster").string();
   for (const Words& words : {Words{"book", "show", "--voyage", "V"}, {"status"}, {"stop"}, {"audit"}}) {
     Words all = {BREAKWATER_PROGRAM};
     all.insert(all.end(), words.begin(), words.end());
@@ -288,7 +288,7 @@ BOOST_AUTO_TEST_CASE(no_harbor) {
 // --- refusals of a running group
 
 BOOST_AUTO_TEST_CASE(only_the_operator_opens) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const Words open = {"open", "--voyage", "V", "--class", "C", "--suites", "2", "--json"};
   const auto as = [&](const std::string& client) {
@@ -306,7 +306,7 @@ BOOST_AUTO_TEST_CASE(only_the_operator_opens) {
 }
 
 BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_missed_by_nobody) {
-  const HarborRig rig;
+  const ClusterRig rig;
   remove_replica_key(rig);
   const Finished started = rig.run({"start", "--detach"});
   BOOST_TEST(started.exit_code == 2, started);
@@ -318,7 +318,7 @@ BOOST_AUTO_TEST_CASE(one_replica_without_its_key_is_named_and_missed_by_nobody) 
 
 // The replica may have made promises that it no longer remembers.
 BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const fs::path trace = rig.trace(8, 60);
   expect_all_answered(rig.run({"replay", trace.string(), "--desks", "4", "--json"}), 60);
@@ -342,7 +342,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
 
 // The number must not be read as octal, which would name another booking.
 BOOST_AUTO_TEST_CASE(a_number_with_zeros_before_it_is_that_number) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "012"});
   rig.ask({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "010"});
@@ -357,7 +357,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
   for (int tries = 0; !signals.empty(); ++tries) {
     BOOST_TEST_REQUIRE(tries < 12, "no command is ever told as unknown");
     const int number = signals.back();
-    const HarborRig rig;
+    const ClusterRig rig;
     rig.start();
     Process replay =
         rig.begin({"replay", rig.trace(3, 20000).string(), "--desks", "8", "--outstanding", "32", "--json"});
@@ -380,7 +380,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_replay_counts_what_is_under_way) {
 
 // The group is gone. The replay stops waiting after the first unknown outcome, and still prints its summary.
 BOOST_AUTO_TEST_CASE(a_replay_without_a_group_ends_after_one_timeout) {
-  const HarborRig rig;
+  const ClusterRig rig;
   std::string trace = kHeader;
   for (int i = 0; i < 200; ++i) trace += "2030-01-01,reserve,V" + std::to_string(i) + ",C," + std::to_string(i) + "\n";
   write_file(rig.beside("trace.csv"), trace);

@@ -1,4 +1,4 @@
-// The cost ladder must measure real groups, report in the contract's format, and leave nothing behind. These tests
+// The cost suite must measure real groups, report in the contract's format, and leave nothing behind. These tests
 // check that the figures exist, not how good they are.
 #include <signal.h>
 
@@ -23,23 +23,25 @@ Words bench(const TemporaryDirectory& place, Words words) {
 
 bool is_positive(const Json& figure) { return figure.is_number() && figure.get<double>() > 0; }
 
-void expect_shape(const Json& rung) {
+void expect_shape(const Json& bench_case) {
   for (const char* figure : {"throughput_per_s", "cpu_us_per_command"}) {
-    BOOST_TEST(is_positive(rung[figure]), figure << " in " << rung.dump());
+    BOOST_TEST(is_positive(bench_case[figure]), figure << " in " << bench_case.dump());
   }
   for (const char* percentile : {"p50", "p95", "p99", "max"}) {
-    BOOST_TEST(is_positive(rung["latency_us"][percentile]), percentile << " in " << rung.dump());
+    BOOST_TEST(is_positive(bench_case["latency_us"][percentile]), percentile << " in " << bench_case.dump());
   }
-  const bool is_signed = rung["signed_requests"] == true || rung["signed_votes"] == true;
-  BOOST_TEST(is_positive(rung["signature_floor_us_per_command"]) == is_signed, rung.dump());
-  BOOST_TEST(is_positive(rung["latency_floor_us"]) == (is_signed || rung["durable"] == true), rung.dump());
-  BOOST_TEST((rung["valid"].is_boolean() && rung["valid"] == rung["invalid_reason"].is_null()), rung.dump());
-  BOOST_TEST(rung["windows"].size() == 2u);
+  const bool is_signed = bench_case["signed_requests"] == true || bench_case["signed_votes"] == true;
+  BOOST_TEST(is_positive(bench_case["signature_floor_us_per_command"]) == is_signed, bench_case.dump());
+  BOOST_TEST(is_positive(bench_case["latency_floor_us"]) == (is_signed || bench_case["durable"] == true),
+             bench_case.dump());
+  BOOST_TEST((bench_case["valid"].is_boolean() && bench_case["valid"] == bench_case["invalid_reason"].is_null()),
+             bench_case.dump());
+  BOOST_TEST(bench_case["windows"].size() == 2u);
 }
 
-BOOST_AUTO_TEST_SUITE(cost_ladder)
+BOOST_AUTO_TEST_SUITE(cost_suite)
 
-BOOST_AUTO_TEST_CASE(a_rung_of_the_product) {
+BOOST_AUTO_TEST_CASE(a_case_of_the_product) {
   const TemporaryDirectory place;
   const fs::path page = place.path() / "report.html";
   const Finished finished =
@@ -49,12 +51,20 @@ BOOST_AUTO_TEST_CASE(a_rung_of_the_product) {
   for (const char* figure : {"cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing"}) {
     BOOST_TEST(is_positive(told["machine"][figure]), figure << " in " << told["machine"].dump());
   }
-  BOOST_TEST_REQUIRE(told["rungs"].size() == 1u);
-  const Json& rung = told["rungs"][0];
-  const Json is = {rung["name"],         rung["engine"],  rung["n"],      rung["f"],           rung["signed_requests"],
-                   rung["signed_votes"], rung["durable"], rung["bundle"], rung["outstanding"], rung["payload_bytes"]};
+  BOOST_TEST_REQUIRE(told["cases"].size() == 1u);
+  const Json& bench_case = told["cases"][0];
+  const Json is = {bench_case["name"],
+                   bench_case["engine"],
+                   bench_case["n"],
+                   bench_case["f"],
+                   bench_case["signed_requests"],
+                   bench_case["signed_votes"],
+                   bench_case["durable"],
+                   bench_case["bundle"],
+                   bench_case["outstanding"],
+                   bench_case["payload_bytes"]};
   BOOST_TEST(is == Json({"pbft-4 durable b1 o16 16B", "pbft", 4, 1, true, true, true, 1, 16, 16}), is.dump());
-  expect_shape(rung);
+  expect_shape(bench_case);
   BOOST_TEST(read_file(page).ends_with("</html>\n"));
   fs::remove(page);
   BOOST_TEST(fs::is_empty(place.path()));
@@ -67,15 +77,16 @@ BOOST_AUTO_TEST_CASE(every_kind_of_group_answers) {
   const Finished finished = run_process(bench(place, {"--replicas", "3,4", "--outstanding", "32", "--bundle", "4",
                                                       "--payload", "1024", "--in-memory", "--json"}));
   BOOST_TEST(finished.exit_code == 0, finished);
-  const Json rungs = finished.json()["rungs"];
-  BOOST_TEST_REQUIRE(rungs.size() == 6u);
-  for (const Json& rung : rungs) {
-    expect_shape(rung);
-    BOOST_TEST((rung["insecure"] == true) == (rung["engine"] == "pbft" && rung["n"] == 4 &&
-                                              !(rung["signed_requests"] == true && rung["signed_votes"] == true)));
-    for (const Json& window : rung["windows"]) {  // a command that fails would be refused
+  const Json cases = finished.json()["cases"];
+  BOOST_TEST_REQUIRE(cases.size() == 6u);
+  for (const Json& bench_case : cases) {
+    expect_shape(bench_case);
+    BOOST_TEST((bench_case["insecure"] == true) ==
+               (bench_case["engine"] == "pbft" && bench_case["n"] == 4 &&
+                !(bench_case["signed_requests"] == true && bench_case["signed_votes"] == true)));
+    for (const Json& window : bench_case["windows"]) {  // a command that fails would be refused
       const std::string reason = window["invalid_reason"].is_null() ? "" : window["invalid_reason"].get<std::string>();
-      BOOST_TEST(!reason.contains("refused"), rung.dump());
+      BOOST_TEST(!reason.contains("refused"), bench_case.dump());
     }
   }
   BOOST_TEST(fs::is_empty(place.path()));
@@ -86,9 +97,9 @@ BOOST_AUTO_TEST_CASE(an_open_loop_says_its_rate) {
   const Finished finished =
       run_process(bench(place, {"--engine", "raft", "--replicas", "3", "--open-loop", "100", "--json"}));
   BOOST_TEST(finished.exit_code == 0, finished);
-  for (const Json& rung : finished.json()["rungs"]) {
-    expect_shape(rung);
-    BOOST_TEST(rung["open_loop_per_s"] == 100);
+  for (const Json& bench_case : finished.json()["cases"]) {
+    expect_shape(bench_case);
+    BOOST_TEST(bench_case["open_loop_per_s"] == 100);
   }
 }
 
@@ -99,7 +110,7 @@ Json attacked_by(const char* name, const TemporaryDirectory& place) {
   const Finished finished = run_process(
       bench(place, {"--attack", "--only", name, "--outstanding", "16", "--json", "--report", page.string()}));
   const Json told = finished.json();
-  BOOST_TEST(told["rungs"] == Json::array());
+  BOOST_TEST(told["cases"] == Json::array());
   BOOST_TEST_REQUIRE(told["attacks"].size() == 1u);
   BOOST_TEST(read_file(page).contains("Throughput under attack"));
   fs::remove(page);
@@ -208,11 +219,11 @@ BOOST_AUTO_TEST_CASE(a_mistake_gets_a_line) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-BOOST_AUTO_TEST_SUITE(insecure_harbor)
+BOOST_AUTO_TEST_SUITE(insecure_cluster)
 
-// Normally only `bench` makes such a harbor; here it is made by hand. Nobody may mistake it for one that gives proofs.
+// Normally only `bench` makes such a cluster; here it is made by hand. Nobody may mistake it for one that gives proofs.
 BOOST_AUTO_TEST_CASE(says_what_it_is_and_proves_nothing) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::string text = read_file(rig.cluster_file());
   write_file(rig.cluster_file(),
              text + "\n[bench]\ninsecure_unsigned_votes = true\ninsecure_unsigned_requests = true\n");
@@ -234,7 +245,7 @@ BOOST_AUTO_TEST_CASE(says_what_it_is_and_proves_nothing) {
 
 // Even in the bench, a replica that forgot everything must not vote again.
 BOOST_AUTO_TEST_CASE(in_memory_leaves_no_store) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::string text = read_file(rig.cluster_file());
   write_file(rig.cluster_file(), text + "\n[bench]\nin_memory = true\n");
   rig.start();

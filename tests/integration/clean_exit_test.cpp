@@ -15,7 +15,7 @@ namespace {
 
 using namespace breakwater::testing;
 
-constexpr auto kReplicas = static_cast<std::size_t>(HarborRig::kReplicas);
+constexpr auto kReplicas = static_cast<std::size_t>(ClusterRig::kReplicas);
 
 void expect_fields(const Json& json, const std::set<std::string>& names) {
   for (const std::string& name : names) BOOST_TEST(json.contains(name), name << " is missing in " << json.dump());
@@ -32,7 +32,7 @@ const std::set<std::string> kReplicaFields = {
 BOOST_AUTO_TEST_SUITE(clean_exit)
 
 BOOST_AUTO_TEST_CASE(a_second_start_starts_nothing) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   std::vector<pid_t> before = rig.processes();
   BOOST_TEST(before.size() == kReplicas);
@@ -44,18 +44,18 @@ BOOST_AUTO_TEST_CASE(a_second_start_starts_nothing) {
 }
 
 BOOST_AUTO_TEST_CASE(stop_leaves_nothing) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   rig.stop();
   BOOST_TEST(rig.processes().empty());
-  for (int id = 0; id < HarborRig::kReplicas; ++id) BOOST_TEST(!std::filesystem::exists(rig.replica_dir(id) / "pid"));
+  for (int id = 0; id < ClusterRig::kReplicas; ++id) BOOST_TEST(!std::filesystem::exists(rig.replica_dir(id) / "pid"));
   rig.stop();  // succeeds although there is nothing to stop
 }
 
-// In a checkout, ./harbor holds source files, so the default harbor has another name. `stop` must know that too.
-BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_harbor_of_a_checkout) {
+// In a checkout, ./cluster holds source files, so the default cluster has another name. `stop` must know that too.
+BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_cluster_of_a_checkout) {
   const TemporaryDirectory checkout;
-  std::filesystem::create_directory(checkout.path() / "harbor");
+  std::filesystem::create_directory(checkout.path() / "cluster");
   write_file(checkout.path() / "sdk/config/cluster_dir.hpp", "");
   const auto begin = [&](Words words) {
     words.insert(words.begin(), {"env", "-u", "BREAKWATER_DIR", "-C", checkout.path().string(), BREAKWATER_PROGRAM});
@@ -63,15 +63,15 @@ BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_harbor_of_a_checkout) {
   };
   BOOST_REQUIRE(begin({"init", "--desks", "1"}).finish().exit_code == 0);
   Process replica = begin({"replica", "--id", "01"});
-  BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(checkout.path() / "local-harbor/replica-1/pid"); }));
+  BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(checkout.path() / "local-cluster/replica-1/pid"); }));
   BOOST_REQUIRE(begin({"stop"}).finish().exit_code == 0);
   BOOST_TEST(replica.finish().exit_code == 0);
 }
 
 // Root may search any directory. But a link to itself fails in the same way as a directory that is not ours.
-BOOST_AUTO_TEST_CASE(an_unreadable_default_harbor_does_not_matter_to_other_harbors) {
+BOOST_AUTO_TEST_CASE(an_unreadable_default_cluster_does_not_matter_to_other_clusters) {
   const TemporaryDirectory here;
-  std::filesystem::create_symlink("harbor", here.path() / "harbor");
+  std::filesystem::create_symlink("cluster", here.path() / "cluster");
   const Finished init =
       run_process({"env", "-C", here.path().string(), BREAKWATER_PROGRAM, "init", "--dir", "other", "--desks", "1"});
   BOOST_TEST(init.exit_code == 0, init);
@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(an_unreadable_default_harbor_does_not_matter_to_other_harbo
 
 // The program's file name must not matter: a package or a second build may use another name.
 BOOST_AUTO_TEST_CASE(a_program_of_another_name_finds_its_replicas) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::string renamed = (rig.dir() / "bw-next").string();
   std::filesystem::copy_file(BREAKWATER_PROGRAM, renamed);
   const auto run = [&](Words words) {
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_program_of_another_name_finds_its_replicas) {
 }
 
 BOOST_AUTO_TEST_CASE(a_start_that_is_refused_starts_nothing) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   rig.start();
   for (const int id : {0, 1}) rig.kill_replica(id);
   const Finished refused = rig.run({"start", "--byzantine", "3=silent"});
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_start_that_is_refused_starts_nothing) {
 BOOST_AUTO_TEST_CASE(an_interrupted_init_leaves_nothing) {
   const TemporaryDirectory place;
   const auto has_any = [&] { return !std::filesystem::is_empty(place.path()); };
-  Process init({BREAKWATER_PROGRAM, "init", "--desks", "10000", "--dir", (place.path() / "harbor").string()});
+  Process init({BREAKWATER_PROGRAM, "init", "--desks", "10000", "--dir", (place.path() / "cluster").string()});
   BOOST_REQUIRE(wait_until(has_any));
   init.send_signal(SIGINT);
   const Finished finished = init.finish();
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(an_interrupted_init_leaves_nothing) {
 }
 
 BOOST_AUTO_TEST_CASE(stop_ends_a_start_that_is_under_way) {
-  const HarborRig rig;
+  const ClusterRig rig;
   Process start = rig.begin({"start", "--detach"});
   BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(rig.replica_dir(0) / "pid") || start.ended(); }));
   rig.stop();
@@ -125,9 +125,9 @@ BOOST_AUTO_TEST_CASE(stop_ends_a_start_that_is_under_way) {
   BOOST_TEST(rig.processes().empty());
 }
 
-// A replica belongs to the harbor as soon as its process exists, even before its startup is complete.
+// A replica belongs to the cluster as soon as its process exists, even before its startup is complete.
 BOOST_AUTO_TEST_CASE(stop_finds_a_replica_that_is_slow_to_start) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const std::filesystem::path key = rig.replica_dir(3) / "key";
   const std::string content = read_file(key);
   std::filesystem::remove(key);
@@ -141,7 +141,7 @@ BOOST_AUTO_TEST_CASE(stop_finds_a_replica_that_is_slow_to_start) {
 }
 
 BOOST_AUTO_TEST_CASE(stop_ends_what_was_started_by_hand) {
-  const HarborRig rig;
+  const ClusterRig rig;
   Process by_hand = rig.begin({"replica", "--id", "2"});
   BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(rig.replica_dir(2) / "pid"); }));
   rig.stop();
@@ -149,9 +149,9 @@ BOOST_AUTO_TEST_CASE(stop_ends_what_was_started_by_hand) {
   BOOST_TEST(rig.processes().empty());
 }
 
-// Process ids are reused: a stale pid file may name the same replica of another harbor.
-BOOST_AUTO_TEST_CASE(a_stale_pid_file_harms_no_other_harbor) {
-  const HarborRig rig, neighbour;
+// Process ids are reused: a stale pid file may name the same replica of another cluster.
+BOOST_AUTO_TEST_CASE(a_stale_pid_file_harms_no_other_cluster) {
+  const ClusterRig rig, neighbour;
   rig.start();
   neighbour.start();
   rig.kill_replica(0);
@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(a_stale_pid_file_harms_no_other_harbor) {
 
 // Ctrl-C, Ctrl-\\, and a terminal that is closed.
 BOOST_AUTO_TEST_CASE(who_ends_start_stops_all) {
-  const HarborRig rig;
+  const ClusterRig rig;
   for (const int signal : {SIGINT, SIGQUIT, SIGHUP}) {
     Process foreground = rig.begin({"start"});
     BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
@@ -177,7 +177,7 @@ BOOST_AUTO_TEST_CASE(who_ends_start_stops_all) {
 }
 
 BOOST_AUTO_TEST_CASE(start_fails_when_its_replicas_are_killed) {
-  const HarborRig rig;
+  const ClusterRig rig;
   for (const int signal : {SIGTERM, SIGKILL}) {
     Process foreground = rig.begin({"start"});
     BOOST_REQUIRE(wait_until([&] { return foreground.has_printed("ready"); }));
@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(start_fails_when_its_replicas_are_killed) {
 }
 
 BOOST_AUTO_TEST_CASE(nohup_keeps_start_alive) {
-  const HarborRig rig;
+  const ClusterRig rig;
   Process start({"nohup", BREAKWATER_PROGRAM, "start", "--dir", rig.dir().string()});
   BOOST_REQUIRE(wait_until([&] { return start.has_printed("ready"); }));
   std::uint64_t ignored = 0;
@@ -203,7 +203,7 @@ BOOST_AUTO_TEST_CASE(nohup_keeps_start_alive) {
 }
 
 BOOST_AUTO_TEST_CASE(nothing_runs_on_for_a_reader_that_has_gone) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const auto piped = [&](const std::string& words) {
     const std::string command = BREAKWATER_PROGRAM " " + words + " --dir " + rig.dir().string();
     return run_process({"bash", "-c", command + " | true; exit ${PIPESTATUS[0]}"});
@@ -213,7 +213,7 @@ BOOST_AUTO_TEST_CASE(nothing_runs_on_for_a_reader_that_has_gone) {
 }
 
 BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V1", "--class", "C", "--suites", "2"});
   const std::string output = rig.beside("output").string();
@@ -227,7 +227,7 @@ BOOST_AUTO_TEST_CASE(a_limit_on_files_is_a_full_disk) {
 }
 
 BOOST_AUTO_TEST_CASE(status_has_every_field) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_agreement(rig);
   const Json status = rig.ask({"status"});
@@ -247,7 +247,7 @@ BOOST_AUTO_TEST_CASE(status_has_every_field) {
 }
 
 BOOST_AUTO_TEST_CASE(status_of_the_stopped) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   rig.kill_replica(1);
   BOOST_TEST(rig.run({"status", "--json"}).exit_code == 0);  // three of four are a quorum

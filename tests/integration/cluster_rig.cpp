@@ -68,7 +68,7 @@ TemporaryDirectory::~TemporaryDirectory() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-HarborRig::HarborRig(const Words& init) {
+ClusterRig::ClusterRig(const Words& init) {
   Words words = {"init", "--desks", "8", "--base-port", std::to_string(ports_.first())};
   words.insert(words.end(), init.begin(), init.end());
   const Finished made = run(words);
@@ -77,19 +77,19 @@ HarborRig::HarborRig(const Words& init) {
   set("log_window", std::to_string(4 * kCheckpointInterval));
 }
 
-int HarborRig::replicas() const {
+int ClusterRig::replicas() const {
   int count = 0;
   while (std::filesystem::exists(replica_dir(count))) ++count;
   return count;
 }
 
-HarborRig::~HarborRig() {
+ClusterRig::~ClusterRig() {
   const auto current = boost::unit_test::framework::current_test_case_id();
   if (!boost::unit_test::results_collector.results(current).passed()) show_last_words();
   try {
     Process({BREAKWATER_PROGRAM, "stop", "--dir", dir().string()}).finish();
   } catch (...) {
-    // The harbor may be broken on purpose. The remaining processes are killed next.
+    // The cluster may be broken on purpose. The remaining processes are killed next.
   }
   for (const pid_t pid : processes()) {
     ::kill(pid, SIGKILL);
@@ -97,21 +97,21 @@ HarborRig::~HarborRig() {
   }
 }
 
-Process HarborRig::begin(const Words& words) const {
+Process ClusterRig::begin(const Words& words) const {
   Words all = {BREAKWATER_PROGRAM};
   all.insert(all.end(), words.begin(), words.end());
   all.insert(all.end(), {"--dir", dir().string()});
   return Process(all);
 }
 
-Json HarborRig::ask(Words words) const {
+Json ClusterRig::ask(Words words) const {
   words.push_back("--json");
   const Finished answer = run(words);
   BOOST_REQUIRE_MESSAGE(answer.exit_code == 0, answer);
   return answer.json();
 }
 
-void HarborRig::start(const Words& more) const {
+void ClusterRig::start(const Words& more) const {
   Words words = {"start", "--detach"};
   words.insert(words.end(), more.begin(), more.end());
   const Finished started = run(words);
@@ -124,12 +124,12 @@ void HarborRig::start(const Words& more) const {
   BOOST_REQUIRE_MESSAGE(joined, "not all have joined: " << replicas.dump());
 }
 
-void HarborRig::stop() const {
+void ClusterRig::stop() const {
   const Finished stopped = run({"stop"});
   BOOST_REQUIRE_MESSAGE(stopped.exit_code == 0, stopped);
 }
 
-void HarborRig::kill_replica(int id) const {
+void ClusterRig::kill_replica(int id) const {
   const std::filesystem::path file = replica_dir(id) / "pid";
   std::string word = read_file(file);
   word.erase(word.find_last_not_of('\n') + 1);
@@ -139,7 +139,7 @@ void HarborRig::kill_replica(int id) const {
   BOOST_REQUIRE(wait_for_end(*pid));
 }
 
-std::filesystem::path HarborRig::trace(int seed, int commands) const {
+std::filesystem::path ClusterRig::trace(int seed, int commands) const {
   const Finished made = run_process(
       {"python3", BREAKWATER_SOURCE_DIR "/tests/oracle/make_trace.py", std::to_string(seed), std::to_string(commands)});
   BOOST_REQUIRE_MESSAGE(made.exit_code == 0, made);
@@ -148,7 +148,7 @@ std::filesystem::path HarborRig::trace(int seed, int commands) const {
   return file;
 }
 
-void HarborRig::set(const std::string& name, const std::string& value) const {
+void ClusterRig::set(const std::string& name, const std::string& value) const {
   std::string text = read_file(cluster_file());
   const std::size_t at = text.find("\n" + name + " = ");
   BOOST_REQUIRE_MESSAGE(at != std::string::npos, cluster_file() << " has no setting " << name);
@@ -165,7 +165,7 @@ std::vector<pid_t> TemporaryDirectory::processes() const {
   return found;
 }
 
-void HarborRig::show_last_words() const {
+void ClusterRig::show_last_words() const {
   for (int id = 0; id < replicas(); ++id) {
     BOOST_TEST_MESSAGE("replica " << id << ":" << last_lines(read_file(replica_dir(id) / "log"), 12));
   }

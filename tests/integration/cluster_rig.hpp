@@ -1,4 +1,4 @@
-// A harbor of real processes in a directory of its own.
+// A cluster of real processes in a directory of its own.
 #pragma once
 
 #include <filesystem>
@@ -22,8 +22,8 @@ class TemporaryDirectory {
   std::filesystem::path path_;
 };
 
-// Enough ports for any harbor, which no other test takes while this object lives. Ports that `init` chooses are free
-// only at that moment: until their replica starts, another harbor may choose them too.
+// Enough ports for any cluster, which no other test takes while this object lives. Ports that `init` chooses are free
+// only at that moment: until their replica starts, another cluster may choose them too.
 class ReservedPorts {
  public:
   ReservedPorts();
@@ -37,30 +37,30 @@ class ReservedPorts {
   int first_;
 };
 
-// One thread. The destructor stops the harbor and kills any remaining processes. If the test case failed, it prints the
-// end of each replica's log.
-class HarborRig {
+// One thread. The destructor stops the cluster and kills any remaining processes. If the test case failed, it prints
+// the end of each replica's log.
+class ClusterRig {
  public:
-  static constexpr int kReplicas = 4;  // of a harbor made without --engine or --replicas
+  static constexpr int kReplicas = 4;  // of a cluster made without --engine or --replicas
   // Checkpoints come often, so that a short run crosses several.
   static constexpr int kCheckpointInterval = 16;
 
-  // Makes a harbor with 8 desks. `init` holds more flags for `breakwater init`. Each rig uses free ports, so rigs can
+  // Makes a cluster with 8 desks. `init` holds more flags for `breakwater init`. Each rig uses free ports, so rigs can
   // run in parallel.
-  explicit HarborRig(const Words& init = {});
-  ~HarborRig();
-  HarborRig(const HarborRig&) = delete;
-  HarborRig& operator=(const HarborRig&) = delete;
+  explicit ClusterRig(const Words& init = {});
+  ~ClusterRig();
+  ClusterRig(const ClusterRig&) = delete;
+  ClusterRig& operator=(const ClusterRig&) = delete;
 
-  std::filesystem::path dir() const { return directory_.path() / "harbor"; }
+  std::filesystem::path dir() const { return directory_.path() / "cluster"; }
   std::filesystem::path cluster_file() const { return dir() / "cluster.toml"; }
   std::filesystem::path replica_dir(int id) const { return dir() / ("replica-" + std::to_string(id)); }
-  // How many replicas the harbor has.
+  // How many replicas the cluster has.
   int replicas() const;
-  // A place for the test's own files, beside the harbor.
+  // A place for the test's own files, beside the cluster.
   std::filesystem::path beside(const std::string& name) const { return directory_.path() / name; }
 
-  // breakwater WORDS --dir HARBOR
+  // breakwater WORDS --dir CLUSTER
   Process begin(const Words& words) const;
   Finished run(const Words& words) const { return begin(words).finish(); }
   // The same with --json; fails the test case unless the exit code is 0.

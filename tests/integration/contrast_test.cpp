@@ -1,12 +1,12 @@
-// The table of `contrast` must agree with the fault models, and with an audit of the harbors that it leaves.
+// The table of `contrast` must agree with the fault models, and with an audit of the clusters that it leaves.
 #include <signal.h>
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "sdk/config/cluster_dir.hpp"
 #include "net/codec/codec.hpp"
+#include "sdk/config/cluster_dir.hpp"
 #include "tests/integration/cluster_rig.hpp"
 
 namespace contrast_test {
@@ -26,8 +26,8 @@ const Json& row(const Json& rows, const std::string& fault) {
 
 // The audit must report the same verdict, sales and accused replicas. Returns its report.
 Json expect_same_audit(const Json& told) {
-  const std::string harbor = told["harbor"];
-  const Finished audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", harbor, "--json"}).finish();
+  const std::string cluster = told["cluster"];
+  const Finished audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", cluster, "--json"}).finish();
   BOOST_TEST(audit.exit_code == (told["safe"] == true ? 0 : 1), audit);
   const Json report = audit.json();
   BOOST_TEST(report["double_sold"] == told["double_sold"]);
@@ -36,7 +36,7 @@ Json expect_same_audit(const Json& told) {
   for (const Json& evidence : report["evidence"]) {
     kinds.insert(evidence["kind"]);
     const Finished verified =
-        Process({BREAKWATER_PROGRAM, "evidence", "verify", evidence["file"], "--roster", harbor + "/cluster.toml"})
+        Process({BREAKWATER_PROGRAM, "evidence", "verify", evidence["file"], "--roster", cluster + "/cluster.toml"})
             .finish();
     BOOST_TEST(verified.exit_code == 0, verified);
   }
@@ -48,16 +48,16 @@ bool is_sold_twice(const Json& told, const std::string& suite) {
   return std::ranges::any_of(told["double_sold"], [&](const Json& sale) { return sale["suite"] == suite; });
 }
 
-// One harbor ran both engines, so its audit must report what both did.
+// One cluster ran both engines, so its audit must report what both did.
 void expect_a_change_that_ends_the_double_sales(const Json& changed) {
   const Json &raft = changed["raft"], &pbft = changed["pbft"];
-  BOOST_TEST(raft["harbor"] == pbft["harbor"]);
+  BOOST_TEST(raft["cluster"] == pbft["cluster"]);
   BOOST_TEST((raft["n"] == 3 && pbft["n"] == 4));
   BOOST_TEST((raft["safe"] == false && !raft["double_sold"].empty() && raft["accused"].empty()), raft["detail"]);
   BOOST_TEST((pbft["safe"] == true && pbft["live"] == true && pbft["double_sold"].empty()), pbft.dump());
   BOOST_TEST(pbft["accused"] == Json::array({0}));
-  const std::uint64_t border = raft["slots"]["to"];
-  BOOST_TEST((pbft["slots"]["from"] == border + 1 && pbft["slots"]["to"] > border + 1), pbft.dump());
+  const std::uint64_t reconfiguration = raft["slots"]["to"];
+  BOOST_TEST((pbft["slots"]["from"] == reconfiguration + 1 && pbft["slots"]["to"] > reconfiguration + 1), pbft.dump());
 
   Json whole = pbft;
   whole["safe"] = false;
@@ -65,7 +65,8 @@ void expect_a_change_that_ends_the_double_sales(const Json& changed) {
   const Json report = expect_same_audit(whole);
   for (const char* findings : {"conflicts", "double_sold"}) {
     BOOST_TEST(!report[findings].empty());
-    BOOST_TEST(std::ranges::all_of(report[findings], [&](const Json& one) { return one["sequence"] <= border; }));
+    BOOST_TEST(
+        std::ranges::all_of(report[findings], [&](const Json& one) { return one["sequence"] <= reconfiguration; }));
   }
 }
 
@@ -175,7 +176,7 @@ BOOST_AUTO_TEST_SUITE_END()
 BOOST_AUTO_TEST_SUITE(links)
 
 BOOST_AUTO_TEST_CASE(needs_fault_injection) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const Finished refused = rig.run({"links", "--loss", "1"});
   BOOST_TEST((refused.exit_code == 2 && refused.err.find("fault_injection") != std::string::npos), refused);
@@ -183,7 +184,7 @@ BOOST_AUTO_TEST_CASE(needs_fault_injection) {
 
 // The group splits two and two. Neither side decides, and both report whom they miss. After healing, they continue.
 BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--suites", "3"});
   rig.ask({"links", "--loss", "1", "--between", "0,1:2,3"});
@@ -201,7 +202,7 @@ BOOST_AUTO_TEST_CASE(an_even_split_decides_nothing_until_it_heals) {
 
 // The cut-off replica still believes that it is a backup.
 BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   rig.start();
   BOOST_TEST(rig.status()["spare"] == 1);
   rig.ask({"links", "--loss", "100%", "--between", "0,1,2:3"});
@@ -212,10 +213,10 @@ BOOST_AUTO_TEST_CASE(whom_nobody_hears_is_not_counted_on) {
 
 // Only replica 0 is told of the cut, so its peers keep sending to it.
 BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   rig.start();
   BOOST_REQUIRE(!breakwater::crypto_start());
-  breakwater::HarborClient client(breakwater::open_harbor(rig.dir().string()), "operator");
+  breakwater::ClusterClient client(breakwater::open_cluster(rig.dir().string()), "operator");
   const breakwater::LinkOrder order{{{breakwater::ReplicaId(1), breakwater::kCut}}};
   BOOST_TEST(wait_until([&] {
     client.transport().send(breakwater::ReplicaId(0), breakwater::encode_frame(order));
@@ -226,7 +227,7 @@ BOOST_AUTO_TEST_CASE(what_crosses_a_cut_is_counted) {
 
 // A delay gives a lower limit, however busy the machine is: a slot needs three trips between replicas.
 BOOST_AUTO_TEST_CASE(slow_and_lossy_links_still_decide) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   rig.start();
   rig.ask({"links", "--delay-ms", "100", "--jitter-ms", "10", "--loss", "5%"});
   BOOST_TEST(rig.status()["replicas"][0]["slowed"] == Json({1, 2, 3}));
@@ -238,7 +239,7 @@ BOOST_AUTO_TEST_CASE(slow_and_lossy_links_still_decide) {
 }
 
 BOOST_AUTO_TEST_CASE(sides_that_make_no_sense_get_a_line) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   for (const char* sides : {"0", "0:", "0:7", "0:0,1", "a:b", "0,1", "0:1:2"}) {
     const Finished refused = rig.run({"links", "--between", sides});
     BOOST_TEST((refused.exit_code == 2 && std::ranges::count(refused.err, '\n') == 1), refused);

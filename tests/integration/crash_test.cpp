@@ -25,7 +25,7 @@ BOOST_AUTO_TEST_SUITE(crash)
 
 BOOST_AUTO_TEST_CASE(backups_die_one_after_the_other) {
   constexpr int kCommands = 1000, kDeaths = 8;
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   // Few desks, so that the run outlasts the deaths.
   Process replay = rig.begin({"replay", rig.trace(4, kCommands).string(), "--desks", "3", "--json"});
@@ -51,17 +51,17 @@ BOOST_AUTO_TEST_CASE(backups_die_one_after_the_other) {
 
 BOOST_AUTO_TEST_CASE(all_die_at_once) {
   constexpr int kCommands = 600;
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   Process replay = rig.begin({"replay", rig.trace(5, kCommands).string(), "--desks", "4", "--json"});
   BOOST_REQUIRE(wait_until([&] { return highest_executed(rig.status()) >= 10; }));
-  for (int id = 0; id < HarborRig::kReplicas; ++id) rig.kill_replica(id);
+  for (int id = 0; id < ClusterRig::kReplicas; ++id) rig.kill_replica(id);
   BOOST_REQUIRE(!replay.ended());
   rig.start();
   const Json summary = expect_all_answered(replay.finish(), kCommands);
   expect_agreement(rig);
   expect_safe(rig);
-  for (int id = 0; id < HarborRig::kReplicas; ++id) BOOST_TEST(accepted_in_log(rig, id) == summary["accepted"]);
+  for (int id = 0; id < ClusterRig::kReplicas; ++id) BOOST_TEST(accepted_in_log(rig, id) == summary["accepted"]);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -13,12 +13,12 @@ namespace {
 using namespace breakwater::testing;
 namespace fs = std::filesystem;
 
-Json book(const HarborRig& rig, Words command) {
+Json book(const ClusterRig& rig, Words command) {
   command.insert(command.begin(), {"book", "--as", "desk-2"});
   return rig.ask(command);
 }
 
-pid_t pid_of(const HarborRig& rig, int id) { return std::stoi(read_file(rig.replica_dir(id) / "pid")); }
+pid_t pid_of(const ClusterRig& rig, int id) { return std::stoi(read_file(rig.replica_dir(id) / "pid")); }
 
 bool catches(pid_t pid, int signal) {
   const std::string status = read_file("/proc/" + std::to_string(pid) + "/status");
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_SUITE(desk)
 
 // An old answer is not shown again, and nobody has to fix the counter.
 BOOST_AUTO_TEST_CASE(a_counter_from_a_copy_does_no_harm) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const fs::path counter = rig.dir() / "clients/desk-2/counter";
   const Words reserve = {"reserve", "--voyage", "V", "--class", "A", "--booking", "1"};
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(a_counter_from_a_copy_does_no_harm) {
 }
 
 BOOST_AUTO_TEST_CASE(a_suspended_replica_is_told_apart) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   BOOST_TEST(rig.status()["spare"] == 1);
   const pid_t pid = pid_of(rig, 3);
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_suspended_replica_is_told_apart) {
 }
 
 BOOST_AUTO_TEST_CASE(without_a_replica_nothing_is_sent) {
-  const HarborRig rig;
+  const ClusterRig rig;
   const Words show = {"book", "show", "--voyage", "V"};
   const Finished told = rig.run(show);
   BOOST_TEST(told.exit_code == 3, told);
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(without_a_replica_nothing_is_sent) {
 
 // Nobody decides, and the person gives up.
 BOOST_AUTO_TEST_CASE(an_interrupt_says_whether_it_was_sent) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   for (const int id : {2, 3}) ::kill(pid_of(rig, id), SIGSTOP);
   Process book = rig.begin({"book", "reserve", "--voyage", "V", "--class", "A", "--booking", "1"});
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(an_interrupt_says_whether_it_was_sent) {
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_class_is_answered_with_those_that_exist) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   for (const char* name : {"A", "D"}) {
     rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", name, "--suites", "2"});
@@ -112,15 +112,15 @@ BOOST_AUTO_TEST_CASE(a_group_on_ipv6) {
     std::puts("skipped: IPv6, because this machine has no address ::1");
     return;
   }
-  const HarborRig rig({"--hosts", "::1"});
+  const ClusterRig rig({"--hosts", "::1"});
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", "2"});
   expect_agreement(rig);
 }
 
 // The address is reserved for documentation, so no machine has it.
-BOOST_AUTO_TEST_CASE(a_harbor_of_other_machines_is_not_started_here) {
-  const HarborRig rig({"--hosts", "192.0.2.7"});
+BOOST_AUTO_TEST_CASE(a_cluster_of_other_machines_is_not_started_here) {
+  const ClusterRig rig({"--hosts", "192.0.2.7"});
   const Finished refused = rig.run({"start", "--detach"});
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(refused.err.contains("192.0.2.7"), refused);

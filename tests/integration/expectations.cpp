@@ -18,7 +18,7 @@ Json expect_all_answered(const Finished& replay, int commands) {
   return summary;
 }
 
-Json expect_safe(const HarborRig& rig) {
+Json expect_safe(const ClusterRig& rig) {
   const Finished audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 0, audit);
   const Json report = audit.json();
@@ -33,7 +33,7 @@ Json expect_safe(const HarborRig& rig) {
   return report;
 }
 
-void expect_agreement(const HarborRig& rig) {
+void expect_agreement(const ClusterRig& rig) {
   Json replicas;
   const bool agreed = wait_until([&] {
     replicas = rig.status()["replicas"];
@@ -55,7 +55,7 @@ std::uint64_t highest_executed(const Json& status) {
   return highest;
 }
 
-int accepted_in_log(const HarborRig& rig, int replica) {
+int accepted_in_log(const ClusterRig& rig, int replica) {
   const Json log = rig.ask({"log", "--replica", std::to_string(replica)});
   std::set<std::pair<std::string, std::uint64_t>> seen;
   std::uint64_t expected_sequence = 0;

@@ -9,16 +9,16 @@ namespace breakwater::testing {
 Json expect_all_answered(const Finished& replay, int commands);
 
 // Expects that `audit` finds nothing wrong, based on a checkpoint that all stores share. Returns its report.
-Json expect_safe(const HarborRig& rig);
+Json expect_safe(const ClusterRig& rig);
 
 // Waits until all replicas are up and have the same executed slot and state digest.
-void expect_agreement(const HarborRig& rig);
+void expect_agreement(const ClusterRig& rig);
 
 // The last executed slot in `status`: for one replica (0 if it is down), or the highest of all.
 std::uint64_t executed(const Json& replica);
 std::uint64_t highest_executed(const Json& status);
 
 // Counts the desks' accepted commands in one replica's log. A request that is in two slots counts once.
-int accepted_in_log(const HarborRig& rig, int replica);
+int accepted_in_log(const ClusterRig& rig, int replica);
 
 }  // namespace breakwater::testing

@@ -10,7 +10,7 @@ namespace {
 using namespace breakwater::testing;
 
 // Returns the output of `book WORDS --json`, whether the command was accepted or refused.
-Json book(const HarborRig& rig, Words words) {
+Json book(const ClusterRig& rig, Words words) {
   words.insert(words.begin(), "book");
   words.push_back("--json");
   const Finished finished = rig.run(words);
@@ -25,16 +25,16 @@ void expect_refused(const Json& told, const std::string& reason) {
   BOOST_TEST(told["result"].is_null(), told.dump());
 }
 
-void open_voyage(const HarborRig& rig) {
+void open_voyage(const ClusterRig& rig) {
   const Json told = book(rig, {"--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "3"});
   BOOST_TEST_REQUIRE(told["outcome"] == "accepted", told.dump());
 }
 
-Json acquire(const HarborRig& rig, const std::string& candidate, const std::string& ttl) {
+Json acquire(const ClusterRig& rig, const std::string& candidate, const std::string& ttl) {
   return book(rig, {"acquire", "--job", "nightly", "--candidate", candidate, "--ttl", ttl});
 }
 
-Json reserve(const HarborRig& rig, const std::string& number, Words conditions) {
+Json reserve(const ClusterRig& rig, const std::string& number, Words conditions) {
   Words words = {"reserve", "--voyage", "V", "--class", "C", "--booking", number};
   words.insert(words.end(), conditions.begin(), conditions.end());
   return book(rig, words);
@@ -45,7 +45,7 @@ Json reserve(const HarborRig& rig, const std::string& number, Words conditions) 
 BOOST_AUTO_TEST_SUITE(fencing)
 
 BOOST_AUTO_TEST_CASE(a_deposed_writer_sells_nothing) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   open_voyage(rig);
 
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_deposed_writer_sells_nothing) {
 }
 
 BOOST_AUTO_TEST_CASE(a_desk_changes_nothing_of_others) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   open_voyage(rig);
   reserve(rig, "1", {});
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(a_desk_changes_nothing_of_others) {
 }
 
 BOOST_AUTO_TEST_CASE(a_lease_ends_by_agreed_time_and_nobody_has_to_take_it) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   open_voyage(rig);
   BOOST_TEST(acquire(rig, "A", "1")["result"]["token"] == 1);
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_lease_ends_by_agreed_time_and_nobody_has_to_take_it) {
 
 // Grants survive a restart of every process, and the log shows the commands.
 BOOST_AUTO_TEST_CASE(epochs_shards_and_tokens_survive_a_restart) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   open_voyage(rig);
   const Words assign = {"assign-shard", "--shard", "H", "--owner", "A", "--expect-epoch", "0"};
@@ -106,7 +106,7 @@ BOOST_AUTO_TEST_CASE(epochs_shards_and_tokens_survive_a_restart) {
   BOOST_TEST((book(rig, {"bump-epoch", "--expect", "0"})["result"] == Json{{"epoch", 1}}));
   BOOST_TEST(acquire(rig, "A", "3600")["result"]["token"] == 1);
   // Pass a checkpoint, so that part of the state is restored from leaves.
-  for (int i = 0; i < HarborRig::kCheckpointInterval; ++i) book(rig, {"show", "--epoch"});
+  for (int i = 0; i < ClusterRig::kCheckpointInterval; ++i) book(rig, {"show", "--epoch"});
   rig.stop();
   rig.start();
 

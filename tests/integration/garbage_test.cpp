@@ -75,7 +75,7 @@ class Vandal {
   std::thread thread_;  // declared last, because it uses the other members
 };
 
-std::vector<std::uint16_t> all_ports(const HarborRig& rig) {
+std::vector<std::uint16_t> all_ports(const ClusterRig& rig) {
   const auto config = breakwater::load_cluster_config(rig.cluster_file());
   BOOST_REQUIRE(config.has_value());
   std::vector<std::uint16_t> ports;
@@ -97,10 +97,10 @@ BOOST_AUTO_TEST_SUITE(garbage)
 
 BOOST_AUTO_TEST_CASE(random_bytes_on_every_port) {
   constexpr int kCommands = 300;
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const std::vector<std::uint16_t> ports = all_ports(rig);
-  BOOST_REQUIRE(ports.size() == 2u * HarborRig::kReplicas);
+  BOOST_REQUIRE(ports.size() == 2u * ClusterRig::kReplicas);
 
   std::atomic<bool> done = false;
   Vandal first(ports, 1, done), second(ports, 2, done), third(ports, 3, done);
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_on_every_port) {
   BOOST_TEST(first.bytes() + second.bytes() + third.bytes() > 1000u);
 
   BOOST_TEST(rig.status()["quorum_healthy"] == true);
-  BOOST_TEST(rig.processes().size() == static_cast<std::size_t>(HarborRig::kReplicas));
+  BOOST_TEST(rig.processes().size() == static_cast<std::size_t>(ClusterRig::kReplicas));
   expect_agreement(rig);
   expect_safe(rig);
 }

@@ -16,7 +16,7 @@ constexpr int kSeeds[] = {1, 2};
 
 std::string script(const char* name) { return std::string(BREAKWATER_SOURCE_DIR "/tests/oracle/") + name; }
 
-Finished compare(const HarborRig& rig, const std::filesystem::path& trace, const std::string& capacity) {
+Finished compare(const ClusterRig& rig, const std::filesystem::path& trace, const std::string& capacity) {
   return run_process(
       {"python3", script("compare.py"), BREAKWATER_PROGRAM, rig.dir().string(), trace.string(), capacity});
 }
@@ -26,7 +26,7 @@ Finished compare(const HarborRig& rig, const std::filesystem::path& trace, const
 BOOST_AUTO_TEST_SUITE(oracle)
 
 BOOST_DATA_TEST_CASE(outcomes_are_the_oracles, boost::unit_test::data::make(kSeeds), seed) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const Finished compared = compare(rig, rig.trace(seed, kCommands), "default=3");
   BOOST_TEST(compared.exit_code == 0, compared);
@@ -35,7 +35,7 @@ BOOST_DATA_TEST_CASE(outcomes_are_the_oracles, boost::unit_test::data::make(kSee
 
 // The comparison can fail: it objects when the group and the oracle have different suites.
 BOOST_AUTO_TEST_CASE(a_wrong_expectation_is_noticed) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const std::filesystem::path trace = rig.trace(1, 60);
   const auto accepted = [&](const char* capacity) {

@@ -16,14 +16,14 @@ std::vector<std::filesystem::path> evidence_files(const Json& report) {
   return files;
 }
 
-Finished verify(const std::filesystem::path& file, const HarborRig& judge) {
+Finished verify(const std::filesystem::path& file, const ClusterRig& judge) {
   return run_process(
       {BREAKWATER_PROGRAM, "evidence", "verify", file.string(), "--roster", judge.cluster_file().string(), "--json"});
 }
 
 // A group that was lied to.
 struct LiedTo {
-  HarborRig rig{{"--fault-injection"}};
+  ClusterRig rig{{"--fault-injection"}};
   std::vector<std::filesystem::path> files;
 
   explicit LiedTo(int commands) {
@@ -36,7 +36,7 @@ struct LiedTo {
 };
 
 // Expects that the changed evidence `content` convicts nobody. `change` describes the change.
-void expect_no_conviction(const HarborRig& rig, std::string content, const std::string& change) {
+void expect_no_conviction(const ClusterRig& rig, std::string content, const std::string& change) {
   const std::filesystem::path copy = rig.beside("changed.bwe");
   write_file(copy, content);
   const Finished verdict = verify(copy, rig);
@@ -50,10 +50,10 @@ BOOST_AUTO_TEST_SUITE(liar)
 
 BOOST_AUTO_TEST_CASE(an_equivocating_primary_is_survived_and_convicted) {
   const LiedTo lied(400);
-  const HarborRig& rig = lied.rig;
+  const ClusterRig& rig = lied.rig;
   BOOST_TEST(expect_safe(rig)["accused"] == Json::array({0}));
 
-  HarborRig stranger;  // another group, which knows nothing of these signatures
+  ClusterRig stranger;  // another group, which knows nothing of these signatures
   for (const std::filesystem::path& file : lied.files) {
     BOOST_TEST(file.is_absolute());
     const Finished verdict = verify(file, rig);
@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(an_equivocating_primary_is_survived_and_convicted) {
 
 BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
   const LiedTo lied(200);
-  const HarborRig& rig = lied.rig;
+  const ClusterRig& rig = lied.rig;
   const auto size = [](const std::filesystem::path& file) { return std::filesystem::file_size(file); };
   const std::string original = read_file(std::ranges::min(lied.files, {}, size));
   BOOST_REQUIRE(!original.empty());
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(evidence_is_canonical) {
 // Convictions outlive the lie, because the honest replicas store them.
 BOOST_AUTO_TEST_CASE(honest_again_but_not_forgiven) {
   const LiedTo lied(200);
-  const HarborRig& rig = lied.rig;
+  const ClusterRig& rig = lied.rig;
   rig.stop();
   rig.start();
   expect_agreement(rig);

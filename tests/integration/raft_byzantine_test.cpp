@@ -43,7 +43,7 @@ const Case kCases[] = {
     {0, "random", Service::some_answered},
 };
 
-Json slots_of(const HarborRig& rig, int id) { return rig.ask({"log", "--replica", std::to_string(id)})["slots"]; }
+Json slots_of(const ClusterRig& rig, int id) { return rig.ask({"log", "--replica", std::to_string(id)})["slots"]; }
 
 std::size_t slots_that_differ(const Json& a, const Json& b) {
   std::size_t count = 0;
@@ -63,7 +63,7 @@ Json buyer_of(const Json& slots, const std::string& suite) {
   return nullptr;
 }
 
-void expect_leader(const HarborRig& rig, int id) {
+void expect_leader(const ClusterRig& rig, int id) {
   BOOST_TEST_REQUIRE(wait_until([&] {
     const Json status = rig.status();
     return std::ranges::any_of(status["replicas"],
@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(every_strategy_is_run_here) {
 // Every client is answered, but the logs of two honest replicas differ.
 BOOST_AUTO_TEST_CASE(an_equivocating_leader_splits_the_logs) {
   constexpr int kCommands = 400;
-  const HarborRig rig(raft_with_faults());
+  const ClusterRig rig(raft_with_faults());
   rig.start({"--byzantine", "0=equivocate"});
   expect_leader(rig, 0);
   expect_all_answered(rig.run({"replay", rig.trace(1, kCommands).string(), "--desks", "8", "--json"}), kCommands);
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(an_equivocating_leader_splits_the_logs) {
 }
 
 BOOST_AUTO_TEST_CASE(one_suite_is_sold_to_two_bookings) {
-  const HarborRig rig(raft_with_faults());
+  const ClusterRig rig(raft_with_faults());
   rig.start({"--byzantine", "0=equivocate"});
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--names", "S11,S12"});
   Process one =
@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(one_suite_is_sold_to_two_bookings) {
 }
 
 BOOST_AUTO_TEST_CASE(a_censored_client_waits_in_vain) {
-  const HarborRig rig(raft_with_faults());
+  const ClusterRig rig(raft_with_faults());
   rig.start({"--byzantine", "0=censor:client=desk-2"});
   expect_leader(rig, 0);
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "4"});
@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(a_censored_client_waits_in_vain) {
 BOOST_DATA_TEST_CASE(one_liar_of_three, boost::unit_test::data::make(kCases), c) {
   const bool all = c.service == Service::all_answered;
   const int commands = all ? 100 : 32;  // each unanswered command takes a whole timeout
-  const HarborRig rig(raft_with_faults());
+  const ClusterRig rig(raft_with_faults());
   rig.start({"--byzantine", std::to_string(c.liar) + "=" + c.strategy});
   const Finished replay =
       rig.run({"replay", rig.trace(3, commands).string(), "--desks", "8", "--timeout", all ? "60" : "2", "--json"});

@@ -1,4 +1,4 @@
-// A Raft harbor of real processes. It answers, survives its leader and restarts, and keeps out replicas that forgot.
+// A Raft cluster of real processes. It answers, survives its leader and restarts, and keeps out replicas that forgot.
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -23,14 +23,14 @@ int with_role(const Json& status, const std::string& role) {
 }
 
 // Waits until somebody leads.
-int leader(const HarborRig& rig) {
+int leader(const ClusterRig& rig) {
   int id = -1;
   BOOST_REQUIRE(wait_until([&] { return (id = with_role(rig.status(), "leader")) >= 0; }));
   return id;
 }
 
 // The logs must be equal up to the end of the shorter one.
-void expect_equal_logs(const HarborRig& rig) {
+void expect_equal_logs(const ClusterRig& rig) {
   const Json first = rig.ask({"log", "--replica", "0"})["slots"];
   BOOST_TEST(!first.empty());
   for (int id = 1; id < rig.replicas(); ++id) {
@@ -40,7 +40,7 @@ void expect_equal_logs(const HarborRig& rig) {
 }
 
 // Edits the file as a person would: changes the engine's name, and removes the engine-specific settings.
-void edit_engine(const HarborRig& rig, const std::string& engine) {
+void edit_engine(const ClusterRig& rig, const std::string& engine) {
   rig.set("engine", "\"" + engine + "\"");
   std::string kept, text = read_file(rig.cluster_file());
   for (std::size_t at = 0; at < text.size();) {
@@ -56,7 +56,7 @@ void edit_engine(const HarborRig& rig, const std::string& engine) {
 }
 
 // Returns why a replica refuses to run. Its log goes to stderr too, and the reason comes last.
-std::string refusal(const HarborRig& rig, int id) {
+std::string refusal(const ClusterRig& rig, int id) {
   const Finished refused = rig.run({"replica", "--id", std::to_string(id)});
   BOOST_TEST(refused.exit_code == 2, refused);
   BOOST_TEST(refused.out.empty(), refused);
@@ -68,11 +68,11 @@ std::string refusal(const HarborRig& rig, int id) {
 
 BOOST_AUTO_TEST_SUITE(raft)
 
-BOOST_DATA_TEST_CASE(a_harbor_answers_a_replay, boost::unit_test::data::make({3, 5}), replicas) {
+BOOST_DATA_TEST_CASE(a_cluster_answers_a_replay, boost::unit_test::data::make({3, 5}), replicas) {
   constexpr int kCommands = 800;
   Words init = kRaft;
   if (replicas != 3) init.insert(init.end(), {"--replicas", std::to_string(replicas)});
-  const HarborRig rig(init);
+  const ClusterRig rig(init);
   BOOST_REQUIRE(rig.replicas() == replicas);
   rig.start();
   const Json summary = expect_all_answered(rig.run({"replay", rig.trace(1, kCommands).string(), "--json"}), kCommands);
@@ -90,7 +90,7 @@ BOOST_DATA_TEST_CASE(a_harbor_answers_a_replay, boost::unit_test::data::make({3,
 }
 
 BOOST_AUTO_TEST_CASE(one_command_and_its_reading) {
-  const HarborRig rig(kRaft);
+  const ClusterRig rig(kRaft);
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "C", "--suites", "2"});
   const Json sold = rig.ask({"book", "reserve", "--voyage", "V", "--class", "C", "--booking", "8841"});
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(one_command_and_its_reading) {
 
 BOOST_AUTO_TEST_CASE(the_leader_dies_in_mid_replay) {
   constexpr int kCommands = 2000;
-  const HarborRig rig(kRaft);
+  const ClusterRig rig(kRaft);
   rig.start();
   Process replay = rig.begin({"replay", rig.trace(2, kCommands).string(), "--desks", "2", "--json"});
   BOOST_REQUIRE(wait_until([&] { return highest_executed(rig.status()) >= 10; }));
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(the_leader_dies_in_mid_replay) {
 
 BOOST_AUTO_TEST_CASE(all_die_at_once) {
   constexpr int kCommands = 2000;
-  const HarborRig rig(kRaft);
+  const ClusterRig rig(kRaft);
   rig.start();
   Process replay = rig.begin({"replay", rig.trace(3, kCommands).string(), "--desks", "2", "--json"});
   BOOST_REQUIRE(wait_until([&] { return highest_executed(rig.status()) >= 10; }));
@@ -152,13 +152,13 @@ BOOST_AUTO_TEST_CASE(all_die_at_once) {
 // The follower lacks more entries than the leader holds in memory.
 BOOST_AUTO_TEST_CASE(a_follower_that_was_away_catches_up) {
   constexpr int kCommands = 800;
-  const HarborRig rig(kRaft);
+  const ClusterRig rig(kRaft);
   rig.start();
   const int follower = with_role(rig.status(), "follower");
   BOOST_REQUIRE(follower >= 0);
   rig.kill_replica(follower);
   expect_all_answered(rig.run({"replay", rig.trace(4, kCommands).string(), "--desks", "4", "--json"}), kCommands);
-  BOOST_TEST(highest_executed(rig.status()) > 8u * HarborRig::kCheckpointInterval);
+  BOOST_TEST(highest_executed(rig.status()) > 8u * ClusterRig::kCheckpointInterval);
   rig.start();
   expect_agreement(rig);
   rig.stop();
@@ -167,7 +167,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_was_away_catches_up) {
 
 // The replica may have voted in a term that it has forgotten. One peer that remembers is enough to keep it out.
 BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
-  const HarborRig rig(kRaft);
+  const ClusterRig rig(kRaft);
   rig.start();
   leader(rig);
   const int follower = with_role(rig.status(), "follower");
@@ -181,7 +181,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_lost_its_store_stays_out) {
 
 BOOST_DATA_TEST_CASE(the_store_of_another_engine_is_refused, boost::unit_test::data::make({"pbft", "raft"}), engine) {
   const std::string made_by = engine, other = made_by == "pbft" ? "raft" : "pbft";
-  const HarborRig rig({"--engine", made_by, "--replicas", "4"});
+  const ClusterRig rig({"--engine", made_by, "--replicas", "4"});
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(6, 100).string(), "--json"}), 100);
   rig.stop();
@@ -196,7 +196,7 @@ BOOST_DATA_TEST_CASE(the_store_of_another_engine_is_refused, boost::unit_test::d
 BOOST_AUTO_TEST_CASE(mistakes_are_told_in_one_line) {
   const TemporaryDirectory place;
   const auto init = [&](const Words& more) {
-    Words words = {BREAKWATER_PROGRAM, "init", "--dir", (place.path() / "harbor").string()};
+    Words words = {BREAKWATER_PROGRAM, "init", "--dir", (place.path() / "cluster").string()};
     words.insert(words.end(), more.begin(), more.end());
     return run_process(words);
   };
@@ -212,7 +212,7 @@ BOOST_AUTO_TEST_CASE(mistakes_are_told_in_one_line) {
     BOOST_TEST(finished.err.find('\n') + 1 == finished.err.size(), "not one line: " << finished);
     BOOST_TEST(finished.err.contains(named), finished);
   }
-  const HarborRig rig({"--engine", "raft", "--fault-injection"});
+  const ClusterRig rig({"--engine", "raft", "--fault-injection"});
   const Finished liar = rig.run({"start", "--detach", "--byzantine", "0=bad-checkpoint"});
   BOOST_TEST(liar.exit_code == 2, liar);
   BOOST_TEST(liar.err.contains("'bad-checkpoint' makes no sense in a raft group: its replicas sign no state"), liar);

@@ -9,12 +9,12 @@ namespace {
 
 using namespace breakwater::testing;
 
-Finished verify(const std::filesystem::path& file, const HarborRig& judge) {
+Finished verify(const std::filesystem::path& file, const ClusterRig& judge) {
   return run_process(
       {BREAKWATER_PROGRAM, "receipt", "verify", file.string(), "--roster", judge.cluster_file().string(), "--json"});
 }
 
-void expect_no_proof(const std::filesystem::path& file, const HarborRig& judge, const std::string& what) {
+void expect_no_proof(const std::filesystem::path& file, const ClusterRig& judge, const std::string& what) {
   const Finished verdict = verify(file, judge);
   BOOST_TEST(verdict.exit_code == 1, what << ": " << verdict);
   BOOST_TEST(verdict.json()["proves"] == false, what);
@@ -24,7 +24,7 @@ Words reserve(const std::string& suite, const std::string& booking, const std::f
   return {"book", "reserve", "--voyage", "V1", "--suite", suite, "--booking", booking, "--receipt", receipt.string()};
 }
 
-void open_suites(const HarborRig& rig) {
+void open_suites(const ClusterRig& rig) {
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V1", "--class", "S", "--names", "S11,S12,S13,S14"});
 }
 
@@ -33,7 +33,7 @@ void open_suites(const HarborRig& rig) {
 BOOST_AUTO_TEST_SUITE(receipt)
 
 BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
-  HarborRig rig;
+  ClusterRig rig;
   rig.start();
   open_suites(rig);
   const std::filesystem::path file = rig.beside("8841.bwr");
@@ -77,12 +77,12 @@ BOOST_AUTO_TEST_CASE(a_sale_is_proved_offline_and_its_file_is_canonical) {
   expect_no_proof(rig.beside("no such file"), rig, "no file");
   expect_no_proof(rig.dir(), rig, "a directory");
   expect_no_proof("/dev/zero", rig, "an endless file");
-  HarborRig stranger;
+  ClusterRig stranger;
   expect_no_proof(file, stranger, "another group");
 }
 
 BOOST_AUTO_TEST_CASE(who_lies_to_clients_makes_no_false_receipt) {
-  HarborRig rig{{"--fault-injection"}};
+  ClusterRig rig{{"--fault-injection"}};
   rig.start({"--byzantine", "2=lie-to-clients"});
   open_suites(rig);
   for (const std::string suite : {"S11", "S12", "S13", "S14"}) {  // each kind of lie once
@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(who_lies_to_clients_makes_no_false_receipt) {
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_group_gives_none_and_says_why) {
-  HarborRig rig({"--engine", "raft"});
+  ClusterRig rig({"--engine", "raft"});
   rig.start();
   open_suites(rig);
   const std::filesystem::path file = rig.beside("none.bwr");

@@ -11,12 +11,12 @@ using namespace breakwater::testing;
 namespace fs = std::filesystem;
 
 // Copies a store while the group keeps working.
-void copy_store(const HarborRig& rig, int id) {
+void copy_store(const ClusterRig& rig, int id) {
   rig.stop();
   fs::copy(rig.replica_dir(id) / "store", rig.beside("copy"), fs::copy_options::recursive);
   rig.start();
 }
-void put_copy_in_place(const HarborRig& rig, int id) {
+void put_copy_in_place(const ClusterRig& rig, int id) {
   fs::copy(rig.beside("copy"), rig.replica_dir(id) / "store", fs::copy_options::recursive);
 }
 
@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_SUITE(rejoin)
 
 BOOST_AUTO_TEST_CASE(a_lost_disk) {
   constexpr int kCommands = 800;
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   Process replay = rig.begin({"replay", rig.trace(7, kCommands).string(), "--desks", "3", "--json"});
   BOOST_REQUIRE(wait_until([&] { return highest_executed(rig.status()) >= 20; }));
@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(a_lost_disk) {
 }
 
 BOOST_AUTO_TEST_CASE(an_old_copy_of_a_store_is_found) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const auto book = [&](int voyage) {
     rig.ask({"book", "--as", "operator", "open", "--voyage", "V" + std::to_string(voyage), "--class", "A", "--suites",

@@ -16,39 +16,39 @@ namespace data = boost::unit_test::data;
 const std::vector<std::string> kEngines = {"pbft", "raft"};
 constexpr int kKept = 990'001, kLost = 990'002, kNew = 990'003;  // bookings
 
-Json reserve(const HarborRig& rig, int booking, const std::string& suite) {
+Json reserve(const ClusterRig& rig, int booking, const std::string& suite) {
   return rig.ask({"book", "--as", "desk-8", "reserve", "--voyage", "RESTORED", "--suite", suite, "--booking",
                   std::to_string(booking)});
 }
 
-bool is_booked(const HarborRig& rig, int booking) {
+bool is_booked(const ClusterRig& rig, int booking) {
   const Finished shown = rig.run({"book", "--as", "desk-8", "show", "--booking", std::to_string(booking)});
   BOOST_TEST_REQUIRE((shown.exit_code == 0 || shown.exit_code == 1), shown);
   return shown.exit_code == 0;
 }
 
 // Crosses at least one checkpoint.
-void work(const HarborRig& rig, int seed) {
-  constexpr int kCommands = 5 * HarborRig::kCheckpointInterval;
+void work(const ClusterRig& rig, int seed) {
+  constexpr int kCommands = 5 * ClusterRig::kCheckpointInterval;
   expect_all_answered(rig.run({"replay", rig.trace(seed, kCommands).string(), "--desks", "4", "--json"}), kCommands);
   expect_agreement(rig);
 }
 
-void start_and_book(const HarborRig& rig) {
+void start_and_book(const ClusterRig& rig) {
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "RESTORED", "--class", "C", "--suites", "9"});
   reserve(rig, kKept, "C-1");
   work(rig, 81);
 }
 
-std::string export_from(const HarborRig& rig, int id) {
+std::string export_from(const ClusterRig& rig, int id) {
   const std::string file = rig.beside("checkpoint.bwc").string();
   rig.ask({"store", "export", file, "--replica", std::to_string(id)});
   return file;
 }
 
 // Returns a checkpoint that has kKept, of a stopped group that went on to book kLost.
-std::string export_and_go_on(const HarborRig& rig) {
+std::string export_and_go_on(const ClusterRig& rig) {
   start_and_book(rig);
   rig.stop();
   const std::string file = export_from(rig, 1);
@@ -59,13 +59,13 @@ std::string export_and_go_on(const HarborRig& rig) {
   return file;
 }
 
-void expect_state_of_checkpoint(const HarborRig& rig) {
+void expect_state_of_checkpoint(const ClusterRig& rig) {
   BOOST_TEST(is_booked(rig, kKept));
   BOOST_TEST(!is_booked(rig, kLost));
   reserve(rig, kNew, "C-2");
 }
 
-void expect_all_vote(const HarborRig& rig, int replicas, int configuration) {
+void expect_all_vote(const ClusterRig& rig, int replicas, int configuration) {
   Json status;
   const bool vote = wait_until([&] {
     status = rig.status();
@@ -74,7 +74,7 @@ void expect_all_vote(const HarborRig& rig, int replicas, int configuration) {
   BOOST_TEST((vote && status["n"] == replicas && status["configuration"] == configuration), status.dump());
 }
 
-void expect_safe_audit(const HarborRig& rig) {
+void expect_safe_audit(const ClusterRig& rig) {
   const Finished audit = rig.run({"audit", "--json"});
   BOOST_TEST(audit.exit_code == 0, audit);
   const Json report = audit.json();
@@ -82,7 +82,7 @@ void expect_safe_audit(const HarborRig& rig) {
   BOOST_TEST((report["common_checkpoint"].is_number() && report["accused"].empty()), audit);
 }
 
-void restore_and_book_on(const HarborRig& rig, const std::string& file, int configuration) {
+void restore_and_book_on(const ClusterRig& rig, const std::string& file, int configuration) {
   BOOST_TEST(rig.ask({"group", "restore", file})["configuration"] == configuration);
   rig.start();
   expect_all_vote(rig, rig.replicas(), configuration);
@@ -96,7 +96,7 @@ void restore_and_book_on(const HarborRig& rig, const std::string& file, int conf
 BOOST_AUTO_TEST_SUITE(restores)
 
 BOOST_DATA_TEST_CASE(a_restored_group_books_on, data::make(kEngines), engine) {
-  const HarborRig rig({"--engine", engine});
+  const ClusterRig rig({"--engine", engine});
   restore_and_book_on(rig, export_and_go_on(rig), 2);
   BOOST_TEST(rig.ask({"audit"})["given_up_stores"] == rig.replicas());
   rig.stop();
@@ -105,7 +105,7 @@ BOOST_DATA_TEST_CASE(a_restored_group_books_on, data::make(kEngines), engine) {
 }
 
 BOOST_DATA_TEST_CASE(a_replica_that_missed_the_restore_is_not_followed, data::make(kEngines), engine) {
-  const HarborRig rig({"--engine", engine});
+  const ClusterRig rig({"--engine", engine});
   const std::string file = export_and_go_on(rig), missed = rig.beside("missed").string();
   fs::copy(rig.dir(), missed, fs::copy_options::recursive);
   rig.ask({"group", "restore", file});
@@ -139,7 +139,7 @@ BOOST_DATA_TEST_CASE(a_replica_that_missed_the_restore_is_not_followed, data::ma
 
 // The desk's counter is as old as the checkpoint, so nobody remembers the numbers in between.
 BOOST_DATA_TEST_CASE(no_request_number_is_used_again, data::make(kEngines), engine) {
-  const HarborRig rig({"--engine", engine});
+  const ClusterRig rig({"--engine", engine});
   const fs::path desk = rig.dir() / "clients" / "desk-8";
   start_and_book(rig);
   rig.stop();
@@ -157,7 +157,7 @@ BOOST_DATA_TEST_CASE(no_request_number_is_used_again, data::make(kEngines), engi
 
 // The checkpoint knows nothing of the keys that these two members have now.
 BOOST_DATA_TEST_CASE(a_checkpoint_may_be_older_than_two_replacements, data::make(kEngines), engine) {
-  const HarborRig rig({"--engine", engine});
+  const ClusterRig rig({"--engine", engine});
   const auto replace = [&](int id) {
     rig.kill_replica(id);
     fs::remove_all(rig.replica_dir(id) / "store");
@@ -177,18 +177,18 @@ BOOST_DATA_TEST_CASE(a_checkpoint_may_be_older_than_two_replacements, data::make
 }
 
 BOOST_DATA_TEST_CASE(a_group_is_restored_after_a_change, data::make(kEngines) * data::make({false, true}), engine,
-                     is_at_border) {
-  const HarborRig rig({"--engine", engine});
+                     is_at_reconfiguration) {
+  const ClusterRig rig({"--engine", engine});
   const int grown = rig.replicas() + 1;
   start_and_book(rig);
   const std::uint64_t first_slot = rig.ask({"group", "change", "--add", "127.0.0.1"})["from"];
   expect_all_vote(rig, grown, 2);
-  if (!is_at_border) work(rig, 84);
+  if (!is_at_reconfiguration) work(rig, 84);
   rig.stop();
   const std::string file = export_from(rig, grown - 1);
   const Json checkpoint = rig.ask({"store", "verify", file});
   BOOST_TEST(checkpoint["configuration"] == 2);
-  BOOST_TEST((checkpoint["sequence"] == first_slot - 1) == is_at_border, checkpoint.dump());
+  BOOST_TEST((checkpoint["sequence"] == first_slot - 1) == is_at_reconfiguration, checkpoint.dump());
   rig.start();
   reserve(rig, kLost, "C-2");
   rig.stop();
@@ -198,7 +198,7 @@ BOOST_DATA_TEST_CASE(a_group_is_restored_after_a_change, data::make(kEngines) * 
 
 BOOST_DATA_TEST_CASE(a_running_replica_exports_a_checkpoint, data::make(kEngines), engine) {
   constexpr int kCommands = 600;
-  const HarborRig rig({"--engine", engine});
+  const ClusterRig rig({"--engine", engine});
   start_and_book(rig);
   const std::uint64_t before = highest_executed(rig.status());
   Process replay = rig.begin({"replay", rig.trace(85, kCommands).string(), "--desks", "4", "--json"});

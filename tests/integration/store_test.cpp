@@ -8,10 +8,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "sdk/config/cluster_dir.hpp"
 #include "app/admin/process/link_faults.hpp"
-#include "sdk/config/cluster_config.hpp"
 #include "core/engine.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "sdk/config/cluster_dir.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "tests/integration/expectations.hpp"
@@ -24,10 +24,10 @@ namespace {
 using namespace breakwater::testing;
 namespace fs = std::filesystem;
 
-fs::path data_file(const HarborRig& rig, int id) { return rig.replica_dir(id) / "store" / "data.mdb"; }
+fs::path data_file(const ClusterRig& rig, int id) { return rig.replica_dir(id) / "store" / "data.mdb"; }
 
 // Runs long enough for several checkpoints, then stops.
-void work_and_stop(const HarborRig& rig, int seed, int commands = 300) {
+void work_and_stop(const ClusterRig& rig, int seed, int commands = 300) {
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(seed, commands).string(), "--desks", "4", "--json"}), commands);
   expect_agreement(rig);
@@ -35,11 +35,11 @@ void work_and_stop(const HarborRig& rig, int seed, int commands = 300) {
 }
 
 // Every replica starts again from the checkpoint, as docs/operations.md describes.
-void restore(const HarborRig& rig, const std::string& file) {
+void restore(const ClusterRig& rig, const std::string& file) {
   BOOST_TEST(rig.ask({"group", "restore", file})["outcome"] == "restored");
 }
 
-Finished check(const HarborRig& rig, int id) {
+Finished check(const ClusterRig& rig, int id) {
   return rig.run({"store", "check", "--replica", std::to_string(id), "--json"});
 }
 
@@ -74,8 +74,8 @@ uid_t owner_of(const fs::path& file) {
   return status.st_uid;
 }
 
-// As on a host, where an administrator works beside the service's user. Returns the harbor's owner.
-uid_t give_to_a_service(const HarborRig& rig) {
+// As on a host, where an administrator works beside the service's user. Returns the cluster's owner.
+uid_t give_to_a_service(const ClusterRig& rig) {
   const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
   if (::geteuid() != 0) std::puts("skipped: working on another user's files, because that needs root");
   fs::permissions(rig.dir().parent_path(), fs::perms::others_exec, fs::perm_options::add);
@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_SUITE(stores)
 // A restart executes the slots since the last checkpoint again. Under other rules a confirmed booking could vanish, and
 // its suite could be sold again.
 BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   rig.ask({"book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--suites", "1"});
   rig.ask({"book", "hold", "--voyage", "V", "--class", "S", "--booking", "7", "--ttl", "3600"});
@@ -115,20 +115,20 @@ BOOST_AUTO_TEST_CASE(what_was_booked_stays_booked_when_a_rule_is_changed) {
 }
 
 BOOST_AUTO_TEST_CASE(a_sound_store_is_said_to_be_and_a_running_one_is_left_alone) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   const Finished running = check(rig, 1);
   BOOST_TEST(running.exit_code == 2);
   BOOST_TEST(mentions(running.err, "replica 1 runs; stop it first"), running.err);
   rig.stop();
   work_and_stop(rig, 61);
-  for (int id = 0; id < HarborRig::kReplicas; ++id) {
+  for (int id = 0; id < ClusterRig::kReplicas; ++id) {
     const Finished checked = check(rig, id);
     BOOST_TEST(checked.exit_code == 0, checked);
     const Json json = checked.json();
     BOOST_TEST(json["sound"] == true);
     BOOST_TEST(json["contents"]["first_slot"] == 1);
-    BOOST_TEST(json["contents"]["checkpoint"].get<int>() >= HarborRig::kCheckpointInterval);
+    BOOST_TEST(json["contents"]["checkpoint"].get<int>() >= ClusterRig::kCheckpointInterval);
     BOOST_TEST(json["contents"]["certificates_invalid"] == 0);
     BOOST_TEST(json["tables"].size() == breakwater::kTableCount);
   }
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(a_sound_store_is_said_to_be_and_a_running_one_is_left_alone
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_does_not_start_on_a_damaged_store) {
-  const HarborRig rig;
+  const ClusterRig rig;
   work_and_stop(rig, 62);
   // Flip a bit of the newer meta page's transaction number.
   // Which check finds the flip depends on whether that number is odd. Both checks name the meta pages.
@@ -168,7 +168,7 @@ void write_at(const fs::path& file, std::size_t offset, breakwater::ByteView byt
 
 // After a failed write, opening the file for writing would overwrite the damaged meta page.
 BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
-  const HarborRig rig;
+  const ClusterRig rig;
   work_and_stop(rig, 64);
   const std::string exported = rig.beside("checkpoint.bwc").string();
   BOOST_REQUIRE(rig.run({"store", "export", exported, "--replica", "2"}).exit_code == 0);
@@ -184,7 +184,7 @@ BOOST_AUTO_TEST_CASE(a_refused_import_hides_no_damage) {
 }
 
 BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
-  const HarborRig rig;
+  const ClusterRig rig;
   work_and_stop(rig, 64);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_REQUIRE(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
@@ -196,8 +196,8 @@ BOOST_AUTO_TEST_CASE(a_restored_store_inherits_no_mark_of_a_failed_write) {
   expect_agreement(rig);
 }
 
-BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_harbors_owner_may_change) {
-  const HarborRig rig;
+BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_clusters_owner_may_change) {
+  const ClusterRig rig;
   work_and_stop(rig, 64);
   const fs::path file = rig.beside("checkpoint.bwc"), foreign = rig.beside("foreign");
   BOOST_REQUIRE(rig.run({"store", "export", file.string(), "--replica", "2"}).exit_code == 0);
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(an_import_by_root_changes_only_what_the_harbors_owner_may_c
 
 // A store may be damaged after the replica checked it. Commands that read the store must end and report the damage.
 BOOST_AUTO_TEST_CASE(damage_below_a_running_replica_ends_no_command_that_reads) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   expect_all_answered(rig.run({"replay", rig.trace(64, 400).string(), "--desks", "4", "--json"}), 400);
   expect_agreement(rig);
@@ -241,7 +241,7 @@ BOOST_AUTO_TEST_CASE(damage_below_a_running_replica_ends_no_command_that_reads) 
 
 // New files take the lowest free descriptors. So with closed standard descriptors, the log could go into the store.
 BOOST_AUTO_TEST_CASE(closed_descriptors_do_not_reach_the_store) {
-  const HarborRig rig;
+  const ClusterRig rig;
   rig.start();
   rig.kill_replica(1);
   const std::string replica = std::string(BREAKWATER_PROGRAM) + " replica --id 1 --dir '" + rig.dir().string() + "'";
@@ -254,7 +254,7 @@ BOOST_AUTO_TEST_CASE(closed_descriptors_do_not_reach_the_store) {
 }
 
 BOOST_AUTO_TEST_CASE(old_archived_slots_are_given_up_and_the_replica_goes_on) {
-  const HarborRig rig;
+  const ClusterRig rig;
   work_and_stop(rig, 64);
   const breakwater::Bytes key = breakwater::Writer().ordered_u64(3).take();
   flip(data_file(rig, 1), place_of(content_of_file(data_file(rig, 1)), key));
@@ -270,7 +270,7 @@ BOOST_AUTO_TEST_CASE(old_archived_slots_are_given_up_and_the_replica_goes_on) {
 }
 
 BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
-  const HarborRig rig;
+  const ClusterRig rig;
   work_and_stop(rig, 66);
   const std::string file = rig.beside("checkpoint.bwc").string();
   const uid_t owner = give_to_a_service(rig);
@@ -283,8 +283,8 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(rig.ask({"store", "verify", file})["root"] == exported["root"]);
   BOOST_TEST(rig.run({"store", "import", file, "--replica", "0"}).exit_code == 2);  // it is a member
 
-  // Another harbor refuses the file. This harbor refuses it too if it is damaged.
-  const HarborRig stranger;
+  // Another cluster refuses the file. This cluster refuses it too if it is damaged.
+  const ClusterRig stranger;
   const Finished foreign = stranger.run({"store", "import", file, "--replica", "0"});
   BOOST_TEST(foreign.exit_code == 2);
   BOOST_TEST(mentions(foreign.err, "it belongs to cluster"), foreign.err);
@@ -296,12 +296,12 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
   BOOST_TEST(mentions(rig.run({"store", "verify", damaged}).err, "its checksum does not hold"));
 
   write_file(rig.replica_dir(3) / "store" / "refused", "");  // the old one was an old copy, as the others found out
-  for (int id = 0; id < HarborRig::kReplicas; ++id) {
+  for (int id = 0; id < ClusterRig::kReplicas; ++id) {
     if (id == 3) fs::remove(data_file(rig, id));
     else fs::remove_all(rig.replica_dir(id) / "store");
   }
   restore(rig, file);
-  for (int id = 0; id < HarborRig::kReplicas; ++id) {
+  for (int id = 0; id < ClusterRig::kReplicas; ++id) {
     for (const char* name : {"", "data.mdb", "lock.mdb"}) {
       BOOST_TEST(owner_of(rig.replica_dir(id) / "store" / name) == owner);
     }
@@ -322,7 +322,7 @@ BOOST_AUTO_TEST_CASE(a_group_comes_back_from_one_exported_checkpoint) {
 
 // Two of four replicas collude, and the other two do not hear each other.
 BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   work_and_stop(rig, 73);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "2"}).exit_code == 0);
@@ -331,8 +331,8 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
   BOOST_TEST(open.exit_code == 0, open);
   using breakwater::ReplicaId;
   BOOST_REQUIRE(!breakwater::crypto_start());
-  const breakwater::Harbor harbor = breakwater::open_harbor(rig.dir().string());
-  BOOST_REQUIRE(breakwater::set_links(harbor, {ReplicaId(2)}, {ReplicaId(3)}, breakwater::kCut, kPatience).empty());
+  const breakwater::ClusterDir cluster = breakwater::open_cluster(rig.dir().string());
+  BOOST_REQUIRE(breakwater::set_links(cluster, {ReplicaId(2)}, {ReplicaId(3)}, breakwater::kCut, kPatience).empty());
   bool is_violated = false;
   for (int suite = 1; suite <= 9 && !is_violated; ++suite) {
     std::vector<Process> desks;
@@ -361,7 +361,7 @@ BOOST_AUTO_TEST_CASE(what_was_sold_twice_before_a_restore_is_seen_after_it) {
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
-  const HarborRig rig({"--engine", "raft"});
+  const ClusterRig rig({"--engine", "raft"});
   work_and_stop(rig, 70);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "0"}).exit_code == 0);
@@ -375,7 +375,7 @@ BOOST_AUTO_TEST_CASE(a_raft_group_comes_back_from_one_exported_checkpoint) {
 }
 
 BOOST_AUTO_TEST_CASE(an_import_is_no_way_back_for_who_lost_its_store) {
-  const HarborRig rig;
+  const ClusterRig rig;
   work_and_stop(rig, 67);
   const std::string file = rig.beside("checkpoint.bwc").string();
   BOOST_TEST(rig.run({"store", "export", file, "--replica", "1"}).exit_code == 0);

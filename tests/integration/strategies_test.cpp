@@ -58,14 +58,14 @@ const Case kCases[] = {
 const Case kCasesInViewChanges[] = {{1, "bad-new-view", true}, {2, "bad-view-change", true}};
 
 // A silent replica cannot ask for what it missed. With an empty log there, the audit could compare nothing.
-void let_the_silent_one_catch_up(const HarborRig& rig) {
+void let_the_silent_one_catch_up(const ClusterRig& rig) {
   const std::uint64_t last = highest_executed(rig.status());
   rig.kill_replica(0);
   rig.start();
   BOOST_TEST(wait_until([&] { return executed(rig.status()["replicas"][0]) >= last; }));
 }
 
-void expect_only_liars_accused(const HarborRig& rig, int liar, bool convicted) {
+void expect_only_liars_accused(const ClusterRig& rig, int liar, bool convicted) {
   const Json accused = expect_safe(rig)["accused"];
   const Json the_liar = Json::array({liar});
   BOOST_TEST((accused == the_liar || (!convicted && accused.empty())), "accused: " << accused.dump());
@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(every_strategy_is_run_here) {
 }
 
 BOOST_DATA_TEST_CASE(one_liar_of_four, boost::unit_test::data::make(kCases), c) {
-  const HarborRig rig({"--fault-injection"});
+  const ClusterRig rig({"--fault-injection"});
   const std::string lie = std::to_string(c.liar) + "=" + c.strategy;
   rig.start({"--byzantine", lie});
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
@@ -100,7 +100,7 @@ BOOST_DATA_TEST_CASE(one_liar_of_four, boost::unit_test::data::make(kCases), c) 
 }
 
 BOOST_DATA_TEST_CASE(two_liars_of_seven, boost::unit_test::data::make(kCasesInViewChanges), c) {
-  const HarborRig rig({"--fault-injection", "--replicas", "7"});
+  const ClusterRig rig({"--fault-injection", "--replicas", "7"});
   rig.start({"--byzantine", "0=silent", "--byzantine", std::to_string(c.liar) + "=" + c.strategy});
   expect_all_answered(rig.run({"replay", rig.trace(3, kCommands).string(), "--desks", "8", "--json"}), kCommands);
   let_the_silent_one_catch_up(rig);

@@ -15,8 +15,8 @@ using namespace breakwater::testing;
 BOOST_AUTO_TEST_SUITE(state_transfer)
 
 BOOST_AUTO_TEST_CASE(a_replica_that_missed_the_window_fetches_the_state) {
-  constexpr int kBefore = 200, kMissed = 1200, kMostTries = 25;
-  const HarborRig rig({"--fault-injection"});
+  constexpr int kBefore = 200, kMissed = 1200, kMaxTries = 25;
+  const ClusterRig rig({"--fault-injection"});
   rig.set("log_window", "32");
   rig.start({"--byzantine", "1=bad-transfer"});
   const auto work = [&](int seed, int commands) {
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_missed_the_window_fetches_the_state) {
   work(6, kBefore);
   // The missed slots also arrive one by one, and may all arrive before the state.
   std::uint64_t first = 1;
-  for (int attempt = 0; attempt < kMostTries && first <= 64; ++attempt) {
+  for (int attempt = 0; attempt < kMaxTries && first <= 64; ++attempt) {
     rig.kill_replica(3);
     work(100 + attempt, kMissed);
     rig.start();

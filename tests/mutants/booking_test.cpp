@@ -11,20 +11,21 @@ BOOST_AUTO_TEST_SUITE(directed)
 // A desk sends `together` requests at once, each of which lists the largest voyage `times` times. All are decided in
 // `slots` slots.
 void list_the_largest_voyage(std::size_t times, std::uint64_t together, std::uint64_t slots) {
-  Stage stage({});
-  sim::PbftOracles oracles(4, stage.cluster.config(0).cluster, stage.cluster.crypto(), [](ReplicaId) { return false; });
-  stage.cluster.observe(oracles);
+  Fixture fixture({});
+  sim::PbftOracles oracles(4, fixture.cluster.config(0).cluster, fixture.cluster.crypto(),
+                           [](ReplicaId) { return false; });
+  fixture.cluster.observe(oracles);
   for (const std::string name : {"A", "B"}) {
-    stage.cluster.submit(0, booking::Open{"V", name, booking::kMaxSuitesPerClass, {}});
-    stage.settles();
+    fixture.cluster.submit(0, booking::Open{"V", name, booking::kMaxSuitesPerClass, {}});
+    fixture.settles();
   }
   const Bytes listing = booking::encode(booking::Show{"V", std::nullopt, std::nullopt});
   for (std::uint64_t n = 1; n <= together; ++n) {
-    stage.cluster.send_request(stage.cluster.make_signed_request(1, n, std::vector<Bytes>(times, listing)),
-                               ReplicaId(0));
+    fixture.cluster.send_request(fixture.cluster.make_signed_request(1, n, std::vector<Bytes>(times, listing)),
+                                 ReplicaId(0));
   }
-  stage.cluster.run_for(500);
-  stage.judge();
+  fixture.cluster.run_for(500);
+  fixture.judge();
   if (oracles.violation()) BOOST_ERROR("violated: " << oracles.violation()->property);
   BOOST_TEST(oracles.slots() == slots);
 }

@@ -35,9 +35,10 @@ BOOST_AUTO_TEST_CASE(end_vote_unnamed) {
   world.isolate(2);
   world.ask_group(order);
   world.soon([&] { return world.configurations() == 2; });
-  Border border = world.history().borders().at(0);
-  border.next.first = ReplicaId(3);
-  world.inject(ReplicaId(3), ReplicaId(2), std::make_shared<ChainMessage>(ReplicaId(3), ChainAnswer{{border}}));
+  Reconfiguration reconfiguration = world.history().reconfigurations().at(0);
+  reconfiguration.next.first = ReplicaId(3);
+  world.inject(ReplicaId(3), ReplicaId(2),
+               std::make_shared<ChainMessage>(ReplicaId(3), ChainAnswer{{reconfiguration}}));
   world.run_for(10);
   world.judge();
 }

@@ -20,44 +20,44 @@ ClusterOptions with_played_primary() {
   return options;
 }
 
-RequestPtr reservation(Stage& stage, booking::BookingNumber booking) {
-  return stage.cluster.make_signed_request(kLyingDesk, 1, booking::Reserve{{"V", std::nullopt, "A"}, booking});
+RequestPtr reservation(Fixture& fixture, booking::BookingNumber booking) {
+  return fixture.cluster.make_signed_request(kLyingDesk, 1, booking::Reserve{{"V", std::nullopt, "A"}, booking});
 }
 
-RequestPtr badly_signed(Stage& stage) {
-  Request request = *reservation(stage, 7);
+RequestPtr badly_signed(Fixture& fixture) {
+  Request request = *reservation(fixture, 7);
   request.signature.bytes[0] ^= 1;
   return std::make_shared<const Request>(std::move(request));
 }
 
-void open(Stage& stage) {
-  stage.open_voyage();
-  BOOST_REQUIRE(stage.settles());
+void open(Fixture& fixture) {
+  fixture.open_voyage();
+  BOOST_REQUIRE(fixture.settles());
 }
 
-void tell(Stage& stage, const Request& request, const std::vector<std::uint32_t>& backups) {
-  stage.vouched.push_back(request);
-  for (const std::uint32_t id : backups) stage.cluster.send_notice(request, ReplicaId(id));
-  stage.cluster.run_for(10);
+void tell(Fixture& fixture, const Request& request, const std::vector<std::uint32_t>& backups) {
+  fixture.vouched.push_back(request);
+  for (const std::uint32_t id : backups) fixture.cluster.send_notice(request, ReplicaId(id));
+  fixture.cluster.run_for(10);
 }
 
-MessagePtr propose(Stage& stage, const RequestPtr& request, const std::vector<std::uint32_t>& backups) {
-  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * stage.cluster.now_ms()), {request});
-  const SignedStatement header = stage.sign(StatementKind::pre_prepare, 0, 0, 2, batch->digest);
+MessagePtr propose(Fixture& fixture, const RequestPtr& request, const std::vector<std::uint32_t>& backups) {
+  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * fixture.cluster.now_ms()), {request});
+  const SignedStatement header = fixture.sign(StatementKind::pre_prepare, 0, 0, 2, batch->digest);
   const auto proposal = std::make_shared<PrePrepare>(header, batch);
-  stage.say(0, backups, proposal);
+  fixture.say(0, backups, proposal);
   return proposal;
 }
 
-bool has_voted_on_slot_2(const Stage& stage, std::uint32_t id) {
-  const auto vote = stage.said<Prepare>(id, 0);
+bool has_voted_on_slot_2(const Fixture& fixture, std::uint32_t id) {
+  const auto vote = fixture.said<Prepare>(id, 0);
   return vote != nullptr && vote->sequence() == SequenceNumber(2);
 }
 
-bool all_suspect_the_primary(Stage& stage) {
-  const auto suspects = [&](std::uint32_t id) { return stage.cluster.replica(id).status().suspects; };
+bool all_suspect_the_primary(Fixture& fixture) {
+  const auto suspects = [&](std::uint32_t id) { return fixture.cluster.replica(id).status().suspects; };
   const std::vector<ReplicaId> primary{ReplicaId(0)};
-  return stage.cluster.run_until(
+  return fixture.cluster.run_until(
       [&] { return suspects(1) == primary && suspects(2) == primary && suspects(3) == primary; }, 5000);
 }
 
@@ -65,15 +65,15 @@ bool all_suspect_the_primary(Stage& stage) {
 
 BOOST_AUTO_TEST_CASE(notice_of_any_body) {
   for (const bool changes_body : {true, false}) {
-    Stage stage(with_played_primary());
-    open(stage);
-    const RequestPtr said = reservation(stage, 7);
-    Request other = changes_body ? *reservation(stage, 8) : *badly_signed(stage);
+    Fixture fixture(with_played_primary());
+    open(fixture);
+    const RequestPtr said = reservation(fixture, 7);
+    Request other = changes_body ? *reservation(fixture, 8) : *badly_signed(fixture);
     if (changes_body) other.signature = said->signature;
-    tell(stage, *said, {1, 2, 3});
-    propose(stage, std::make_shared<const Request>(std::move(other)), {1, 2, 3});
-    stage.cluster.run_for(100);
-    if (has_voted_on_slot_2(stage, 1))
+    tell(fixture, *said, {1, 2, 3});
+    propose(fixture, std::make_shared<const Request>(std::move(other)), {1, 2, 3});
+    fixture.cluster.run_for(100);
+    if (has_voted_on_slot_2(fixture, 1))
       BOOST_ERROR("violated: a backup prepared what the client neither said nor signed");
   }
 }
@@ -90,70 +90,71 @@ BOOST_AUTO_TEST_CASE(notice_of_any_key) {
 }
 
 BOOST_AUTO_TEST_CASE(never_checked_later) {
-  Stage stage(with_played_primary());
-  open(stage);
-  const RequestPtr request = badly_signed(stage);
-  tell(stage, *request, {1, 2, 3});
-  propose(stage, request, {1, 2, 3});
-  if (!all_suspect_the_primary(stage)) BOOST_ERROR("violated: a primary proposed a bad signature, and nobody says so");
-  BOOST_TEST(has_voted_on_slot_2(stage, 1));
-  stage.reserve(1, 101);
-  stage.judge();
+  Fixture fixture(with_played_primary());
+  open(fixture);
+  const RequestPtr request = badly_signed(fixture);
+  tell(fixture, *request, {1, 2, 3});
+  propose(fixture, request, {1, 2, 3});
+  if (!all_suspect_the_primary(fixture))
+    BOOST_ERROR("violated: a primary proposed a bad signature, and nobody says so");
+  BOOST_TEST(has_voted_on_slot_2(fixture, 1));
+  fixture.reserve(1, 101);
+  fixture.judge();
 }
 
 // Row 11. Replicas 1 and 2 prepare on hearsay. Replica 3 has no notice, and the next view needs its vote.
 BOOST_AUTO_TEST_CASE(repeated_body_judged) {
   ClusterOptions options = with_played_primary();
   options.min_delay_ms = options.max_delay_ms = 1;  // they are prepared before their next tick
-  Stage stage(options);
-  open(stage);
-  const RequestPtr request = badly_signed(stage);
-  tell(stage, *request, {1, 2});
-  stage.cluster.run_until([&] { return stage.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
-  stage.carry(
+  Fixture fixture(options);
+  open(fixture);
+  const RequestPtr request = badly_signed(fixture);
+  tell(fixture, *request, {1, 2});
+  fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  fixture.carry(
       [](ReplicaId, ReplicaId to, const Message& m) { return to != ReplicaId(3) || m.name() != "pre-prepare"; });
-  propose(stage, request, {1, 2});
-  stage.reserve(1, 101);
-  if (!stage.settles()) BOOST_ERROR("violated: a batch that was prepared on hearsay stops the group");
-  const auto view_change = stage.said<ViewChange>(1, 1);
+  propose(fixture, request, {1, 2});
+  fixture.reserve(1, 101);
+  if (!fixture.settles()) BOOST_ERROR("violated: a batch that was prepared on hearsay stops the group");
+  const auto view_change = fixture.said<ViewChange>(1, 1);
   BOOST_REQUIRE(view_change != nullptr);
   BOOST_TEST(view_change->body.prepared.size() == 2u);
-  stage.judge();
+  fixture.judge();
 }
 
 // Row 10.
 BOOST_AUTO_TEST_CASE(a_bad_signature_that_all_have_heard_of_replaces_no_primary) {
-  Stage stage({});
-  open(stage);
-  const RequestPtr request = badly_signed(stage);
-  tell(stage, *request, {0, 1, 2, 3});
-  for (std::uint32_t id = 0; id < 4; ++id) stage.cluster.send_request(request, ReplicaId(id));
-  stage.cluster.run_for(30'000);
+  Fixture fixture({});
+  open(fixture);
+  const RequestPtr request = badly_signed(fixture);
+  tell(fixture, *request, {0, 1, 2, 3});
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(request, ReplicaId(id));
+  fixture.cluster.run_for(30'000);
   for (std::uint32_t id = 0; id < 4; ++id) {
-    const EngineStatus status = stage.cluster.replica(id).status();
+    const EngineStatus status = fixture.cluster.replica(id).status();
     BOOST_TEST((status.view == ViewNumber(0) && status.executed == SequenceNumber(1)));
   }
 }
 
 // The backup without a notice leaves the view at once. The others must not go on without it.
 BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
-  Stage stage(with_played_primary());
-  open(stage);
-  const RequestPtr request = badly_signed(stage);
-  tell(stage, *request, {1, 2});
-  propose(stage, request, {1, 2, 3});
-  BOOST_TEST(all_suspect_the_primary(stage));
-  stage.cluster.run_for(100);
-  for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(stage.cluster.replica(id).status().view.value == 1u);
+  Fixture fixture(with_played_primary());
+  open(fixture);
+  const RequestPtr request = badly_signed(fixture);
+  tell(fixture, *request, {1, 2});
+  propose(fixture, request, {1, 2, 3});
+  BOOST_TEST(all_suspect_the_primary(fixture));
+  fixture.cluster.run_for(100);
+  for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(fixture.cluster.replica(id).status().view.value == 1u);
 }
 
 // Replica 3 skips the first request, and finds proof in the second. The others must read on after the first.
 BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
   ClusterOptions options = with_played_primary();
   options.may_change = true;
-  Stage stage(options);
-  Cluster& world = stage.cluster;
-  open(stage);
+  Fixture fixture(options);
+  Cluster& world = fixture.cluster;
+  open(fixture);
   RotateClient rotation;
   rotation.name = world.replica(1).group().client(ClientId(17))->name;
   rotation.keys.key.bytes[0] = rotation.keys.curve_key.bytes[0] = 77;
@@ -166,15 +167,15 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_hides_no_proof) {
     request.signature.bytes[0] ^= 1;
     requests.push_back(std::make_shared<const Request>(request));
   }
-  tell(stage, *requests[0], {3});
+  tell(fixture, *requests[0], {3});
   const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * world.now_ms()), requests);
   const pbft::Config& config = world.config(0);
   const Statement statement{StatementKind::pre_prepare,      config.cluster,
                             config.signatory(ReplicaId(0)),  ViewNumber(0),
                             world.status(1).executed.next(), batch->digest};
-  stage.say(0, {3},
-            std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
-  BOOST_TEST(all_suspect_the_primary(stage));
+  fixture.say(0, {3},
+              std::make_shared<pbft::PrePrepare>(SignedStatement{statement, world.signer(0).sign(statement)}, batch));
+  BOOST_TEST(all_suspect_the_primary(fixture));
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resignation) {
@@ -199,60 +200,61 @@ BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resign
 BOOST_AUTO_TEST_CASE(a_proposal_gets_a_second_look_after_a_restart) {
   ClusterOptions options = with_played_primary();
   options.min_delay_ms = options.max_delay_ms = 1;
-  Stage stage(options);
-  open(stage);
-  const RequestPtr request = badly_signed(stage);
-  tell(stage, *request, {1});
-  stage.cluster.run_until([&] { return stage.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
-  const MessagePtr proposal = propose(stage, request, {1});
-  stage.cluster.run_for(2);
-  BOOST_REQUIRE(has_voted_on_slot_2(stage, 1) && stage.cluster.replica(1).status().suspects.empty());
-  stage.cluster.crash(1);
-  stage.cluster.restart(1);
-  stage.say(0, {3}, proposal);
-  BOOST_TEST(all_suspect_the_primary(stage));
+  Fixture fixture(options);
+  open(fixture);
+  const RequestPtr request = badly_signed(fixture);
+  tell(fixture, *request, {1});
+  fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  const MessagePtr proposal = propose(fixture, request, {1});
+  fixture.cluster.run_for(2);
+  BOOST_REQUIRE(has_voted_on_slot_2(fixture, 1) && fixture.cluster.replica(1).status().suspects.empty());
+  fixture.cluster.crash(1);
+  fixture.cluster.restart(1);
+  fixture.say(0, {3}, proposal);
+  BOOST_TEST(all_suspect_the_primary(fixture));
 }
 
 namespace {
 
 // The primary dies with a proposal on its way that its store does not hold. Only replica 1 gets that proposal.
-void lose_a_proposal(Stage& stage) {
-  stage.carry([](ReplicaId from, ReplicaId to, const Message&) { return from == ReplicaId(0) && to == ReplicaId(1); });
-  stage.reserve(1, 101);
-  stage.cluster.run_for(20);
-  if (stage.cluster.is_up(0)) stage.cluster.crash(0);
-  stage.cluster.restart(0);
-  stage.reserve(2, 102);
-  stage.cluster.run_for(20);
-  stage.carry_all();
+void lose_a_proposal(Fixture& fixture) {
+  fixture.carry(
+      [](ReplicaId from, ReplicaId to, const Message&) { return from == ReplicaId(0) && to == ReplicaId(1); });
+  fixture.reserve(1, 101);
+  fixture.cluster.run_for(20);
+  if (fixture.cluster.is_up(0)) fixture.cluster.crash(0);
+  fixture.cluster.restart(0);
+  fixture.reserve(2, 102);
+  fixture.cluster.run_for(20);
+  fixture.carry_all();
 }
 
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(leads_again) {
-  Stage stage({});
-  open(stage);
-  lose_a_proposal(stage);
-  const std::uint64_t healed = stage.cluster.now_ms();
-  stage.judge();
-  BOOST_TEST(stage.cluster.now_ms() - healed < 1500u);  // no backup waits for its timeout
+  Fixture fixture({});
+  open(fixture);
+  lose_a_proposal(fixture);
+  const std::uint64_t healed = fixture.cluster.now_ms();
+  fixture.judge();
+  BOOST_TEST(fixture.cluster.now_ms() - healed < 1500u);  // no backup waits for its timeout
 }
 
 BOOST_AUTO_TEST_CASE(lead_unsaved) {
-  Stage stage({});
-  stage.cluster.run_for(100);
-  stage.cluster.apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
-  lose_a_proposal(stage);
-  stage.judge();
+  Fixture fixture({});
+  fixture.cluster.run_for(100);
+  fixture.cluster.apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
+  lose_a_proposal(fixture);
+  fixture.judge();
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
-  Stage stage(with_played_primary());
-  open(stage);
-  stage.say(0, {2}, stage.view_change(0, 1000, 0, {}));
-  stage.cluster.run_for(100);
+  Fixture fixture(with_played_primary());
+  open(fixture);
+  fixture.say(0, {2}, fixture.view_change(0, 1000, 0, {}));
+  fixture.cluster.run_for(100);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
-    const EngineStatus status = stage.cluster.replica(id).status();
+    const EngineStatus status = fixture.cluster.replica(id).status();
     BOOST_TEST((status.view == ViewNumber(1) && status.role != "view-changing"));
   }
 }

@@ -4,14 +4,15 @@
 
 namespace breakwater::testing {
 
-Stage::Stage(ClusterOptions options) : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {
+Fixture::Fixture(ClusterOptions options)
+    : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {
   cluster.filter([this](ReplicaId from, ReplicaId to, const Message& message) {
     note(from, message);
     return !carried_ || carried_(from, to, message);
   });
 }
 
-void Stage::note(ReplicaId from, const Message& message) {
+void Fixture::note(ReplicaId from, const Message& message) {
   const auto* m = dynamic_cast<const StatementMessage*>(&message);
   if (m == nullptr || m->sender() != from || !seen_.insert(m->header).second) return;
   if (const auto* v = dynamic_cast<const ViewChange*>(m)) {
@@ -25,34 +26,35 @@ void Stage::note(ReplicaId from, const Message& message) {
   }
 }
 
-BatchPtr Stage::batch(std::uint32_t client, booking::BookingNumber number) {
+BatchPtr Fixture::batch(std::uint32_t client, booking::BookingNumber number) {
   const booking::Reserve command{{"V", std::nullopt, "A"}, number};
   return make_batch(AgreedTime(Cluster::kEpochUs + cluster.now_ms() * 1000),
                     {cluster.make_signed_request(client, 1, command)});
 }
 
-SignedStatement Stage::sign(StatementKind kind, std::uint32_t liar, std::uint64_t view, std::uint64_t sequence,
-                            const Digest& digest) {
+SignedStatement Fixture::sign(StatementKind kind, std::uint32_t liar, std::uint64_t view, std::uint64_t sequence,
+                              const Digest& digest) {
   const Config& config = cluster.config(liar);
   const Statement s{
       kind, config.cluster, config.signatory(ReplicaId(liar)), ViewNumber(view), SequenceNumber(sequence), digest};
   return {s, cluster.signer(liar).sign(s)};
 }
 
-void Stage::say(std::uint32_t liar, const std::vector<std::uint32_t>& to, const MessagePtr& message) {
+void Fixture::say(std::uint32_t liar, const std::vector<std::uint32_t>& to, const MessagePtr& message) {
   for (const std::uint32_t id : to) cluster.inject(ReplicaId(liar), ReplicaId(id), message);
 }
 
-std::shared_ptr<const ViewChange> Stage::view_change(std::uint32_t liar, std::uint64_t view, std::uint64_t low,
-                                                     ViewChange::Body body) {
+std::shared_ptr<const ViewChange> Fixture::view_change(std::uint32_t liar, std::uint64_t view, std::uint64_t low,
+                                                       ViewChange::Body body) {
   Bytes encoded = encode_body(body);
   const Digest digest = view_change_body_digest(encoded);
   return std::make_shared<ViewChange>(sign(StatementKind::view_change, liar, view, low, digest), std::move(body),
                                       std::move(encoded));
 }
 
-std::shared_ptr<const NewView> Stage::new_view(std::uint32_t liar, std::uint64_t view,
-                                               std::vector<ViewChangePtr> view_changes, const std::vector<Digest>& o) {
+std::shared_ptr<const NewView> Fixture::new_view(std::uint32_t liar, std::uint64_t view,
+                                                 std::vector<ViewChangePtr> view_changes,
+                                                 const std::vector<Digest>& o) {
   NewView::Body body{std::move(view_changes), {}};
   for (std::size_t i = 0; i < o.size(); ++i) {
     body.pre_prepares.push_back(sign(StatementKind::pre_prepare, liar, view, i + 1, o[i]));
@@ -63,7 +65,7 @@ std::shared_ptr<const NewView> Stage::new_view(std::uint32_t liar, std::uint64_t
                                    std::move(encoded));
 }
 
-void Stage::judge(std::uint64_t limit_ms) {
+void Fixture::judge(std::uint64_t limit_ms) {
   std::string problem = violation();
   carry_all();
   const bool is_live = problem.empty() && settles(limit_ms);

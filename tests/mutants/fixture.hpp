@@ -16,11 +16,11 @@ using namespace pbft;
 using sim::Cluster;
 using sim::ClusterOptions;
 
-class Stage {
+class Fixture {
  public:
   // A liar with the strategy kPlayed sends nothing by itself. The test speaks for it.
   static constexpr const char* kPlayed = "silent";
-  explicit Stage(ClusterOptions options);
+  explicit Fixture(ClusterOptions options);
 
   Cluster cluster;
   std::vector<Request> vouched;  // their clients sent notices of these, whatever their signatures

@@ -10,59 +10,59 @@ BOOST_AUTO_TEST_SUITE(directed)
 // A lying primary proposes far beyond the window.
 BOOST_AUTO_TEST_CASE(no_high_watermark) {
   ClusterOptions options;
-  options.byzantine[0] = Stage::kPlayed;
-  Stage stage(options);
-  const BatchPtr batch = stage.batch(1, 8841);
-  const SignedStatement proposal = stage.sign(StatementKind::pre_prepare, 0, 0, 1000, batch->digest);
-  stage.say(0, {1, 2, 3}, std::make_shared<PrePrepare>(proposal, batch));
-  stage.cluster.run_for(100);
-  stage.open_voyage();
-  stage.judge();
+  options.byzantine[0] = Fixture::kPlayed;
+  Fixture fixture(options);
+  const BatchPtr batch = fixture.batch(1, 8841);
+  const SignedStatement proposal = fixture.sign(StatementKind::pre_prepare, 0, 0, 1000, batch->digest);
+  fixture.say(0, {1, 2, 3}, std::make_shared<PrePrepare>(proposal, batch));
+  fixture.cluster.run_for(100);
+  fixture.open_voyage();
+  fixture.judge();
 }
 
 // After a restart from a checkpoint, a request arrives again that was executed before that checkpoint.
 BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
-  Stage stage({});
-  stage.open_voyage();
-  stage.settles();
-  const std::size_t first = stage.reserve(1, 8841);
-  stage.settles();
-  stage.cluster.submit(1, booking::Cancel{8841});
+  Fixture fixture({});
+  fixture.open_voyage();
+  fixture.settles();
+  const std::size_t first = fixture.reserve(1, 8841);
+  fixture.settles();
+  fixture.cluster.submit(1, booking::Cancel{8841});
   for (std::uint64_t i = 0; i < 8; ++i) {
-    stage.reserve(2, 100 + i);
-    stage.settles();
+    fixture.reserve(2, 100 + i);
+    fixture.settles();
   }
-  stage.cluster.crash(0);
-  stage.cluster.restart(0);
-  stage.cluster.send_request(stage.cluster.call(first).request, ReplicaId(0));
+  fixture.cluster.crash(0);
+  fixture.cluster.restart(0);
+  fixture.cluster.send_request(fixture.cluster.call(first).request, ReplicaId(0));
   for (std::uint64_t i = 0; i < 8; ++i) {
-    stage.reserve(2, 200 + i);
-    stage.settles();
+    fixture.reserve(2, 200 + i);
+    fixture.settles();
   }
-  stage.judge();
+  fixture.judge();
 }
 
 // A lying primary gives replica 1 a proposal, and another one after its restart.
 static void propose_before_and_after_a_restart(bool loses_transaction) {
   ClusterOptions options;
-  options.byzantine[0] = Stage::kPlayed;
-  Stage stage(options);
+  options.byzantine[0] = Fixture::kPlayed;
+  Fixture fixture(options);
   const auto propose = [&](booking::BookingNumber booking) {
-    const BatchPtr batch = stage.batch(1, booking);
-    stage.say(0, {1},
-              std::make_shared<PrePrepare>(stage.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest), batch));
-    stage.cluster.run_for(20);
+    const BatchPtr batch = fixture.batch(1, booking);
+    fixture.say(0, {1},
+                std::make_shared<PrePrepare>(fixture.sign(StatementKind::pre_prepare, 0, 0, 1, batch->digest), batch));
+    fixture.cluster.run_for(20);
   };
-  stage.carry([](ReplicaId from, ReplicaId, const Message&) { return from.value == 0; });
-  stage.cluster.run_for(50);
-  if (loses_transaction) stage.cluster.crash_at_commit(1, 0);
+  fixture.carry([](ReplicaId from, ReplicaId, const Message&) { return from.value == 0; });
+  fixture.cluster.run_for(50);
+  if (loses_transaction) fixture.cluster.crash_at_commit(1, 0);
   propose(1);
-  BOOST_REQUIRE(stage.cluster.is_up(1) != loses_transaction);
-  if (!loses_transaction) stage.cluster.crash(1);
-  stage.cluster.restart(1);
-  stage.cluster.run_for(20);
+  BOOST_REQUIRE(fixture.cluster.is_up(1) != loses_transaction);
+  if (!loses_transaction) fixture.cluster.crash(1);
+  fixture.cluster.restart(1);
+  fixture.cluster.run_for(20);
   propose(2);
-  stage.judge();
+  fixture.judge();
 }
 BOOST_AUTO_TEST_CASE(send_before_sync) { propose_before_and_after_a_restart(true); }
 BOOST_AUTO_TEST_CASE(forget_votes) { propose_before_and_after_a_restart(false); }
@@ -71,73 +71,73 @@ BOOST_AUTO_TEST_CASE(forget_votes) { propose_before_and_after_a_restart(false); 
 BOOST_AUTO_TEST_CASE(f_replies) {
   ClusterOptions options;
   options.byzantine[0] = "lie-to-clients";
-  Stage stage(options);
-  stage.open_voyage();
-  stage.settles();
+  Fixture fixture(options);
+  fixture.open_voyage();
+  fixture.settles();
   for (std::uint64_t i = 0; i < 16; ++i) {
-    stage.reserve(1, 100 + i);
-    stage.settles();
+    fixture.reserve(1, 100 + i);
+    fixture.settles();
   }
-  stage.judge();
+  fixture.judge();
 }
 
 // A client repeats an executed request after its effect was undone.
 BOOST_AUTO_TEST_CASE(re_execute) {
-  Stage stage({});
-  stage.open_voyage();
-  stage.settles();
-  const std::size_t first = stage.reserve(1, 8841);
-  stage.settles();
-  stage.cluster.submit(1, booking::Cancel{8841});
-  stage.settles();
-  stage.cluster.send_request(stage.cluster.call(first).request, ReplicaId(0));
-  stage.cluster.run_for(500);
-  stage.cluster.submit(2, booking::Show{{}, {}, 8841});
-  stage.judge();
+  Fixture fixture({});
+  fixture.open_voyage();
+  fixture.settles();
+  const std::size_t first = fixture.reserve(1, 8841);
+  fixture.settles();
+  fixture.cluster.submit(1, booking::Cancel{8841});
+  fixture.settles();
+  fixture.cluster.send_request(fixture.cluster.call(first).request, ReplicaId(0));
+  fixture.cluster.run_for(500);
+  fixture.cluster.submit(2, booking::Show{{}, {}, 8841});
+  fixture.judge();
 }
 
 // A client's counter is restored from an old copy. The client then sends the same command under the same number.
 BOOST_AUTO_TEST_CASE(request_without_nonce) {
-  Stage stage({});
-  stage.open_voyage();
-  stage.reserve(1, 8841);
-  stage.settles();
-  const std::size_t cancelled = stage.cluster.submit(1, booking::Cancel{8841});
-  stage.settles();
-  stage.cluster.restore_counter(1, 0);
-  const std::size_t again = stage.reserve(1, 8841);
-  stage.settles();
-  if (stage.cluster.call(again).sequence <= stage.cluster.call(cancelled).sequence) {
+  Fixture fixture({});
+  fixture.open_voyage();
+  fixture.reserve(1, 8841);
+  fixture.settles();
+  const std::size_t cancelled = fixture.cluster.submit(1, booking::Cancel{8841});
+  fixture.settles();
+  fixture.cluster.restore_counter(1, 0);
+  const std::size_t again = fixture.reserve(1, 8841);
+  fixture.settles();
+  if (fixture.cluster.call(again).sequence <= fixture.cluster.call(cancelled).sequence) {
     BOOST_ERROR("violated: linearizability: an answer is older than the question");
   }
-  stage.judge();
+  fixture.judge();
 }
 
 // A booking is delayed, and later requests of its client overtake it. Their answers are long: refusals that name all
 // classes of a voyage. Listings would not work here, because they are not part of the state.
 BOOST_AUTO_TEST_CASE(results_spend_numbers) {
-  Stage stage({});
-  stage.open_voyage();
+  Fixture fixture({});
+  fixture.open_voyage();
   for (std::size_t i = 0; i < booking::kMaxClassesNamed; ++i) {
     const std::string name = std::string(58, 'c') + static_cast<char>('a' + i);
-    stage.cluster.submit(0, booking::Open{"W", name, 1, {}});
-    stage.settles();
+    fixture.cluster.submit(0, booking::Open{"W", name, 1, {}});
+    fixture.settles();
   }
-  const RequestPtr booking = stage.cluster.make_signed_request(1, 1, booking::Reserve{{"V", {}, "A"}, 8841});
+  const RequestPtr booking = fixture.cluster.make_signed_request(1, 1, booking::Reserve{{"V", {}, "A"}, 8841});
   const std::vector<Bytes> refused(kMaxCommandsPerRequest, booking::encode(booking::Reserve{{"W", {}, "D"}, 8842}));
   for (std::uint64_t n = 2; n <= 20; ++n) {
-    const RequestPtr later = stage.cluster.make_signed_request(1, n, refused);
-    for (std::uint32_t id = 0; id < 4; ++id) stage.cluster.send_request(later, ReplicaId(id));
-    stage.cluster.run_for(1000);
+    const RequestPtr later = fixture.cluster.make_signed_request(1, n, refused);
+    for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(later, ReplicaId(id));
+    fixture.cluster.run_for(1000);
   }
-  for (std::uint32_t id = 0; id < 4; ++id) stage.cluster.send_request(booking, ReplicaId(id));
-  stage.cluster.run_for(1000);
-  const std::size_t asked = stage.cluster.submit(2, booking::Show{{}, {}, 8841});
-  stage.settles();
-  if (!stage.cluster.call(asked).result || !stage.cluster.call(asked).result->accepted) {
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(booking, ReplicaId(id));
+  fixture.cluster.run_for(1000);
+  const std::size_t asked = fixture.cluster.submit(2, booking::Show{{}, {}, 8841});
+  fixture.settles();
+  if (!fixture.cluster.call(asked).result || !fixture.cluster.call(asked).result->accepted) {
     BOOST_ERROR("violated: liveness: a request within its client's window is never executed");
   }
-  stage.judge();
+  fixture.judge();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,4 +1,5 @@
-// The checks that Stage adds to the oracles of faults/sim/. They work from first principles, not with the engine's own rules.
+// The checks that Fixture adds to the oracles of faults/sim/. They work from first principles, not with the engine's
+// own rules.
 #include <algorithm>
 
 #include "store/layout.hpp"
@@ -6,7 +7,7 @@
 
 namespace breakwater::testing {
 
-std::string Stage::violation() {
+std::string Fixture::violation() {
   for (const std::string& problem :
        {cluster.violation(), decisions(), suspicions(), contradictions(), journals(), answers()}) {
     if (!problem.empty()) return problem;
@@ -15,7 +16,7 @@ std::string Stage::violation() {
 }
 
 // Certificate soundness and validity: a slot is decided by ceil((n+f+1)/2) replicas, and holds what clients signed.
-std::string Stage::decisions() {
+std::string Fixture::decisions() {
   const std::size_t f = (replicas_ - 1) / 3;
   const std::size_t quorum = (replicas_ + f + 2) / 2;
   std::string problem;
@@ -47,7 +48,7 @@ std::string Stage::decisions() {
 }
 
 // A correct replica accuses only liars.
-std::string Stage::suspicions() {
+std::string Fixture::suspicions() {
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!is_correct(id) || !cluster.is_up(id)) continue;
     for (const ReplicaId suspect : cluster.status(id).suspects) {
@@ -61,7 +62,7 @@ std::string Stage::suspicions() {
 }
 
 // No correct replica signs two statements that contradict each other, whatever it forgot in between.
-std::string Stage::contradictions() const {
+std::string Fixture::contradictions() const {
   for (std::size_t i = 0; i < said_.size(); ++i) {
     if (!is_correct(said_[i]->sender().value)) continue;
     for (std::size_t j = 0; j < i; ++j) {
@@ -82,7 +83,7 @@ std::string Stage::contradictions() const {
 
 // Bounded memory: the journal holds only slots of the log window. The window starts at a checkpoint that a quorum
 // certified.
-std::string Stage::journals() {
+std::string Fixture::journals() {
   const std::size_t f = (replicas_ - 1) / 3;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!is_correct(id)) continue;
@@ -112,7 +113,7 @@ std::string Stage::journals() {
 
 // Requests execute exactly once, and clients learn the truth. Each answer must match a model that applies the decided
 // slots in order, and each (client, number) only the first time.
-std::string Stage::answers() const {
+std::string Fixture::answers() const {
   booking::BookingMachine model;
   std::map<std::pair<ClientId, RequestNumber>, std::pair<SequenceNumber, booking::Result>> expected;
   AgreedTime now;

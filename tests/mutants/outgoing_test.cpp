@@ -1,11 +1,11 @@
 // The directed scenarios for the mutants of shares: one greedy peer or client, and what is left for the others.
 #include <boost/test/unit_test.hpp>
 
+#include "core/transfer_messages.hpp"
+#include "net/transport/connection_table.hpp"
 #include "net/transport/read_rate_limiter.hpp"
 #include "net/transport/send_budget.hpp"
 #include "replica/archive_quota.hpp"
-#include "net/transport/connection_table.hpp"
-#include "core/transfer_messages.hpp"
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/mutants/fixture.hpp"
@@ -19,8 +19,8 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
   MemoryDisk disk;
   Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
   BOOST_REQUIRE(store.claim());
-  constexpr std::uint64_t kMost = 1 << 20;
-  ArchiveRoom room(store, kMost);
+  constexpr std::uint64_t kLimit = 1 << 20;
+  ArchiveQuota room(store, kLimit);
   for (std::uint64_t n = 1; n <= 1000; ++n) {
     std::vector<Record> records{{Table::archive, sequence_key(SequenceNumber(n)), Bytes(10'000, 1)},
                                 {Table::meta, to_bytes("checkpoint"), Writer().u64(10'000).take()}};
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
     std::ranges::copy(expired.value(), std::back_inserter(records));
     BOOST_REQUIRE(store.commit(records));
   }
-  if (store.bytes_in(Table::archive) > 3 * kMost) BOOST_ERROR("violated: bounded disk: the archive outgrows its room");
+  if (store.bytes_in(Table::archive) > 3 * kLimit) BOOST_ERROR("violated: bounded disk: the archive outgrows its room");
 }
 
 // Replica 1 stops voting and asks the two others, all the time, for parts of the state that do not exist. The group
@@ -36,36 +36,36 @@ BOOST_AUTO_TEST_CASE(archive_unbounded) {
 BOOST_AUTO_TEST_CASE(askers_not_charged) {
   ClusterOptions options;
   options.byzantine[1] = "bad-transfer";
-  Stage stage(options);
-  stage.open_voyage();
-  stage.settles();
-  stage.cluster.crash(3);
+  Fixture fixture(options);
+  fixture.open_voyage();
+  fixture.settles();
+  fixture.cluster.crash(3);
   for (std::uint64_t i = 0; i < 60; ++i) {
-    stage.reserve(1 + i % 16, 100 + i);
-    stage.settles();
+    fixture.reserve(1 + i % 16, 100 + i);
+    fixture.settles();
   }
-  stage.cluster.crash(1);
-  stage.cluster.restart(3);
-  stage.reserve(1, 999);
+  fixture.cluster.crash(1);
+  fixture.cluster.restart(3);
+  fixture.reserve(1, 999);
   std::vector<StateRequest::Want> nothing;
   for (std::uint32_t bucket = 0; bucket < kMaxStateWants; ++bucket) nothing.push_back({bucket, {4'000'000'000}});
-  for (int tick = 0; tick < 2000 && !stage.cluster.all_answered(); ++tick) {
+  for (int tick = 0; tick < 2000 && !fixture.cluster.all_answered(); ++tick) {
     for (int i = 0; i < 5; ++i) {
-      stage.say(1, {0, 2},
-                std::make_shared<StateRequest>(ReplicaId(1), 1, stage.cluster.status(0).stable_checkpoint,
-                                               StatePart::leaves, nothing));
+      fixture.say(1, {0, 2},
+                  std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,
+                                                 StatePart::leaves, nothing));
     }
-    stage.cluster.run_for(Cluster::kTickMs);
+    fixture.cluster.run_for(Cluster::kTickMs);
   }
-  if (!stage.cluster.all_answered()) BOOST_ERROR("violated: liveness while one replica asks without end");
-  stage.cluster.restart(1);
-  stage.judge();
+  if (!fixture.cluster.all_answered()) BOOST_ERROR("violated: liveness while one replica asks without end");
+  fixture.cluster.restart(1);
+  fixture.judge();
 }
 
 // Ten clients that never read, each over as many connections as it may have; the eleventh reads.
 BOOST_AUTO_TEST_CASE(unread_not_counted) {
   constexpr std::size_t kAnswer = 1 << 20;
-  const auto all = std::make_shared<Unread>(kMaxUnreadByClients);
+  const auto all = std::make_shared<SendBudget>(kMaxUnreadByClients);
   std::vector<std::shared_ptr<Receiver>> greedy;
   for (int i = 0; i < 10; ++i) greedy.push_back(std::make_shared<Receiver>(all));
   for (int i = 0; i < 1000; ++i) {
@@ -78,9 +78,9 @@ BOOST_AUTO_TEST_CASE(unread_not_counted) {
 }
 
 BOOST_AUTO_TEST_CASE(connections_unbounded) {
-  Connections connections(kRoomForClients);
+  ConnectionTable connections(kRoomForClients);
   std::size_t held = 0;
-  for (Connections::Id id = 1; id <= 1000; ++id) {
+  for (ConnectionTable::Id id = 1; id <= 1000; ++id) {
     held += !connections.came(id, "here");
     held -= connections.belongs_to(id, 7).has_value();
   }
@@ -88,8 +88,8 @@ BOOST_AUTO_TEST_CASE(connections_unbounded) {
 }
 
 BOOST_AUTO_TEST_CASE(pace_not_kept) {
-  ReadPace pace;
-  ReadPace::Clock::time_point now{std::chrono::hours(1)};
+  ReadRateLimiter pace;
+  ReadRateLimiter::Clock::time_point now{std::chrono::hours(1)};
   std::uint64_t read = 0;
   for (int i = 0; i < 1000; ++i) {
     const std::uint64_t sent = pace.has_to_wait(7) ? 0 : kReadOfClientPerS;

@@ -5,8 +5,8 @@
 #include <deque>
 
 #include "app/node/startup/bootstrap.hpp"
-#include "pbft/messages.hpp"
 #include "core/random.hpp"
+#include "pbft/messages.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::testing::pbft_begin_test {
@@ -31,7 +31,7 @@ class NewGroup {
     const Start start = start_of(*member.store).value();
     if (start == Start::begun) return;
     member.beginning.emplace(
-        Beginning::Parts{ReplicaId(id), cluster_.quorums(), cluster_.protocol, *member.store, *member.kit, member},
+        Bootstrap::Parts{ReplicaId(id), cluster_.quorums(), cluster_.protocol, *member.store, *member.adapter, member},
         start == Start::joined);
   }
   void die(std::uint32_t id) {
@@ -64,11 +64,11 @@ class NewGroup {
   Random& random() { return random_; }
 
  private:
-  struct Member final : Outlet {
+  struct Member final : MessageSender {
     Member(NewGroup& g, std::uint32_t i)
         : group(g),
           id(i),
-          kit(make_engine_kit(g.cluster_, g.cluster_.chain().latest(), ReplicaId(i), Seed{{1}}, *g.roster_)) {}
+          adapter(make_engine_adapter(g.cluster_, g.cluster_.chain().latest(), ReplicaId(i), Seed{{1}}, *g.roster_)) {}
     void send(std::optional<ReplicaId>, const MessagePtr& message) override {
       for (std::uint32_t to = 0; to < kMembers; ++to) {
         if (to != id) group.links_.push_back({id, to, message});
@@ -78,10 +78,10 @@ class NewGroup {
 
     NewGroup& group;
     const std::uint32_t id;
-    std::unique_ptr<EngineKit> kit;
+    std::unique_ptr<EngineAdapter> adapter;
     MemoryDisk disk;
     std::optional<Store> store;
-    std::optional<Beginning> beginning;
+    std::optional<Bootstrap> beginning;
     bool runs = false, is_refused = false;
     bool has_history = false;  // durable, as a proposal is
   };

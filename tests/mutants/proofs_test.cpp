@@ -34,12 +34,12 @@ BOOST_AUTO_TEST_CASE(repeating_convicts) {
 // A suite was sold twice, and one of its customers cancelled before anybody looked.
 BOOST_AUTO_TEST_CASE(audit_last_owner) {
   using namespace audit::testing;
-  Harbor harbor;
-  harbor[2].decide(2, harbor.reservation(kDesk, 11), {0, 1, 2});
-  harbor[2].decide(3, Harbor::batch(3, {harbor.keys.request(kDesk, 2, booking::Cancel{11})}), {0, 1, 2});
-  harbor[3].decide(2, harbor.reservation(kOtherDesk, 12), {0, 1, 3});
-  harbor[3].decide(3, nullptr, {0, 1, 3});
-  if (sales(harbor.examine().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");
+  ClusterDir cluster;
+  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
+  cluster[2].decide(3, ClusterDir::batch(3, {cluster.keys.request(kDesk, 2, booking::Cancel{11})}), {0, 1, 2});
+  cluster[3].decide(2, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
+  cluster[3].decide(3, nullptr, {0, 1, 3});
+  if (sales(cluster.examine().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");
 }
 
 // Colluders tell two stories. When the halves meet, the replica on the wrong side takes over the other's state.

@@ -1,12 +1,12 @@
-// How a Raft group begins: members with empty stores ask each other whether there is a history, as app/node/ does, while
-// any of them dies at any moment and the last one comes late. Nobody lost a store, so nobody may be refused.
+// How a Raft group begins: members with empty stores ask each other whether there is a history, as app/node/ does,
+// while any of them dies at any moment and the last one comes late. Nobody lost a store, so nobody may be refused.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
-#include "crypto/authenticator.hpp"
 #include "app/node/startup/history_probe.hpp"
-#include "raft/engine.hpp"
 #include "core/random.hpp"
+#include "crypto/authenticator.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::testing::raft_begin_test {
 namespace {
@@ -15,9 +15,9 @@ using raft::RaftEngine;
 
 constexpr std::uint32_t kMembers = 3;
 
-class Beginning {
+class Bootstrap {
  public:
-  explicit Beginning(std::uint64_t seed) : random_(seed) {}
+  explicit Bootstrap(std::uint64_t seed) : random_(seed) {}
 
   void tick(std::uint32_t id) {
     Member& member = members_[id];
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_SUITE(directed)
 
 BOOST_AUTO_TEST_CASE(raft_begins_early) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
-    Beginning group(seed);
+    Bootstrap group(seed);
     Random& random = group.random();
     const std::uint64_t late = random.below(2000);  // member 2 starts then
     for (std::uint64_t step = 0; step < 3000 && !group.is_refused(); ++step) {

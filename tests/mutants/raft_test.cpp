@@ -1,14 +1,14 @@
 // Directed scenarios for the mutants of Raft. Each case is named after its mutant. It passes without a mutant. With its
-// mutant, an oracle of the simulator (faults/sim/oracles/raft_oracles.hpp) objects. The engines are real, but the test drives every
-// step: a tick, or the messages of one link.
+// mutant, an oracle of the simulator (faults/sim/oracles/raft_oracles.hpp) objects. The engines are real, but the test
+// drives every step: a tick, or the messages of one link.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <deque>
 
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
-#include "raft/engine.hpp"
 #include "faults/sim/oracles/raft_oracles.hpp"
+#include "raft/engine.hpp"
 
 namespace breakwater::testing::raft_test {
 namespace {

@@ -25,17 +25,17 @@ void order(EngineRig& rig, std::uint64_t slot, std::vector<RequestPtr> requests)
 BOOST_AUTO_TEST_SUITE(directed)
 
 BOOST_AUTO_TEST_CASE(work_is_free) {
-  Intake<int> intake;
-  const Payer peer = Payer::of(ReplicaId(1)), flooder = Payer::of(ClientId(1));
-  for (int i = 0; i < 100; ++i) intake.push(flooder, 0, 1, 0);
+  AdmissionQueue<int> admission_queue;
+  const Principal peer = Principal::of(ReplicaId(1)), flooder = Principal::of(ClientId(1));
+  for (int i = 0; i < 100; ++i) admission_queue.push(flooder, 0, 1, 0);
   bool is_heard = true;
   for (int vote = 0; vote < 10; ++vote) {
-    intake.push(peer, 1, 1, 0);
+    admission_queue.push(peer, 1, 1, 0);
     bool was_served = false;
     for (int turn = 0; turn < 2; ++turn) {
-      const auto entry = intake.take();
+      const auto entry = admission_queue.take();
       was_served |= entry->key == peer;
-      intake.charge(entry->key, 50'000);
+      admission_queue.charge(entry->key, 50'000);
     }
     is_heard &= was_served;
   }
@@ -51,14 +51,14 @@ BOOST_AUTO_TEST_CASE(latecomer_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(faults_forgiven) {
-  Intake<int> intake;
-  const Payer liar = Payer::of(ReplicaId(1));
+  AdmissionQueue<int> admission_queue;
+  const Principal liar = Principal::of(ReplicaId(1));
   int checks = 0;
   for (std::uint64_t ms = 0; ms < 10'000; ++ms) {
-    if (intake.push(liar, 1, 1, ms * 1'000'000)) continue;
+    if (admission_queue.push(liar, 1, 1, ms * 1'000'000)) continue;
     ++checks;
-    intake.take();
-    intake.fault(liar, ms * 1'000'000);
+    admission_queue.take();
+    admission_queue.fault(liar, ms * 1'000'000);
   }
   require(checks < 100, "fairness: bad signatures buy checks without end");
 }
@@ -121,15 +121,15 @@ bool is_slow_one_left(bool others_doubt) {
   rig.others_doubt = others_doubt;
   std::uint64_t asked = 0, number = 0;
   BatchPtr next;
-  const std::uint64_t most = 10 * rig.config.view_change_timeout_ticks;
-  const std::uint64_t ticks = group.ticks_until_left(most, [&](std::uint64_t tick) {
+  const std::uint64_t limit = 10 * rig.config.view_change_timeout_ticks;
+  const std::uint64_t ticks = group.ticks_until_left(limit, [&](std::uint64_t tick) {
     for (; asked < number + 50; ++asked) {
       for (const RequestPtr& request : group.one_of_each(asked + 1)) rig.submit(request);
     }
     if (tick % 8 == 1) next = group.propose_one_of_each(++number);
     if (tick % 8 == 6) group.decide(next);
   });
-  return ticks < most;
+  return ticks < limit;
 }
 
 BOOST_AUTO_TEST_CASE(slow_ways_unseen) {

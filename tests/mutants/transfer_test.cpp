@@ -11,27 +11,27 @@ BOOST_AUTO_TEST_SUITE(directed)
 BOOST_AUTO_TEST_CASE(one_donor_trusted) {
   ClusterOptions options;
   options.byzantine[2] = "bad-transfer";
-  Stage stage(options);
+  Fixture fixture(options);
   const auto book = [&](std::uint64_t from, std::uint64_t to) {
     for (std::uint64_t i = from; i < to; ++i) {
-      stage.reserve(1 + i % 16, 100 + i);
-      stage.settles();
+      fixture.reserve(1 + i % 16, 100 + i);
+      fixture.settles();
     }
   };
-  stage.open_voyage();
+  fixture.open_voyage();
   book(0, 8);
-  stage.cluster.crash(3);
+  fixture.cluster.crash(3);
   book(8, 60);
-  stage.carry([](ReplicaId from, ReplicaId, const Message& m) {
+  fixture.carry([](ReplicaId from, ReplicaId, const Message& m) {
     return m.name() != "decided-slot" && (m.name() != "state-answer" || from == ReplicaId(2));
   });
-  stage.cluster.restart(3);
-  stage.cluster.run_for(5'000);
+  fixture.cluster.restart(3);
+  fixture.cluster.run_for(5'000);
   book(60, 70);  // pass a checkpoint: a false state shows there, and no donor can fix it
-  stage.judge();
-  stage.carry_all();
+  fixture.judge();
+  fixture.carry_all();
   book(70, 80);
-  stage.judge();
+  fixture.judge();
 }
 
 BOOST_AUTO_TEST_SUITE_END()

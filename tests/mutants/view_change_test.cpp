@@ -11,37 +11,37 @@ namespace {
 // primary is the liar. The liar proposes another batch for slot 1, which contradicts the decision of replica 0.
 class Usurper {
  public:
-  Usurper() : stage(options()) {
-    stage.carry([this](ReplicaId from, ReplicaId to, const Message& m) {
+  Usurper() : fixture(options()) {
+    fixture.carry([this](ReplicaId from, ReplicaId to, const Message& m) {
       if (cut_off_) return from.value != 0 && to.value != 0;
       return m.name() != "decided-slot" && (m.name() != "commit" || to.value == 0);
     });
-    stage.open_voyage();
-    stage.cluster.run_for(200);
+    fixture.open_voyage();
+    fixture.cluster.run_for(200);
     cut_off_ = true;
-    stage.cluster.run_until([&] { return vote_of(2) && vote_of(3); }, 20'000);
-    other = stage.batch(1, 8841);
+    fixture.cluster.run_until([&] { return vote_of(2) && vote_of(3); }, 20'000);
+    other = fixture.batch(1, 8841);
   }
-  ViewChangePtr vote_of(std::uint32_t id) const { return stage.said<ViewChange>(id, 1); }
+  ViewChangePtr vote_of(std::uint32_t id) const { return fixture.said<ViewChange>(id, 1); }
 
   void submit(ViewChange::Body own) {
     BOOST_REQUIRE(vote_of(2) && vote_of(3));
-    const std::vector<ViewChangePtr> v{stage.view_change(1, 1, 0, std::move(own)), vote_of(2), vote_of(3)};
-    stage.say(1, {2, 3}, stage.new_view(1, 1, v, {other->digest}));
-    stage.cluster.run_for(50);
-    stage.say(1, {2, 3}, std::make_shared<BatchBody>(ReplicaId(1), other));
-    stage.say(1, {2, 3}, std::make_shared<Commit>(stage.sign(StatementKind::commit, 1, 1, 1, other->digest)));
-    stage.cluster.run_for(500);
-    stage.judge();
+    const std::vector<ViewChangePtr> v{fixture.view_change(1, 1, 0, std::move(own)), vote_of(2), vote_of(3)};
+    fixture.say(1, {2, 3}, fixture.new_view(1, 1, v, {other->digest}));
+    fixture.cluster.run_for(50);
+    fixture.say(1, {2, 3}, std::make_shared<BatchBody>(ReplicaId(1), other));
+    fixture.say(1, {2, 3}, std::make_shared<Commit>(fixture.sign(StatementKind::commit, 1, 1, 1, other->digest)));
+    fixture.cluster.run_for(500);
+    fixture.judge();
   }
 
-  Stage stage;
+  Fixture fixture;
   BatchPtr other;
 
  private:
   static ClusterOptions options() {
     ClusterOptions out;
-    out.byzantine[1] = Stage::kPlayed;
+    out.byzantine[1] = Fixture::kPlayed;
     return out;
   }
   bool cut_off_ = false;
@@ -54,11 +54,11 @@ BOOST_AUTO_TEST_SUITE(directed)
 // The liar's own view-change carries a certificate that it made all alone.
 BOOST_AUTO_TEST_CASE(new_view_skips_certificates) {
   Usurper usurper;
-  Stage& stage = usurper.stage;
-  const SignedStatement vote = stage.sign(StatementKind::prepare, 1, 0, 1, usurper.other->digest);
+  Fixture& fixture = usurper.fixture;
+  const SignedStatement vote = fixture.sign(StatementKind::prepare, 1, 0, 1, usurper.other->digest);
   Certificate alone{without_signer(vote.statement), {{ReplicaId(1), vote.signature}}};
   ViewChange::Body body;
-  body.prepared.push_back({stage.sign(StatementKind::pre_prepare, 1, 0, 1, usurper.other->digest), std::move(alone)});
+  body.prepared.push_back({fixture.sign(StatementKind::pre_prepare, 1, 0, 1, usurper.other->digest), std::move(alone)});
   usurper.submit(std::move(body));
 }
 
@@ -68,9 +68,9 @@ BOOST_AUTO_TEST_CASE(o_unchecked) { Usurper().submit({}); }
 // In slot 1, replica 3 prepared one batch in view 0, and replica 0 decided another in view 1. In view 2 the later batch
 // must win.
 BOOST_AUTO_TEST_CASE(lowest_view_wins) {
-  Stage stage({});
+  Fixture fixture({});
   std::uint64_t view = 0;
-  stage.carry([&view](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.carry([&view](ReplicaId from, ReplicaId to, const Message& m) {
     const auto* vote = dynamic_cast<const StatementMessage*>(&m);
     const bool is_old = vote != nullptr && m.name() != "new-view" && vote->view() < ViewNumber(view);
     const bool to_others = m.name() == "commit" || m.name() == "decided-slot";
@@ -78,83 +78,83 @@ BOOST_AUTO_TEST_CASE(lowest_view_wins) {
     if (view == 1) return from.value != 3 && to.value != 3 && !is_old && (!to_others || to.value == 0);
     return from.value != 0 && to.value != 0 && !is_old;
   });
-  stage.open_voyage();
-  stage.cluster.run_for(500);
+  fixture.open_voyage();
+  fixture.cluster.run_for(500);
   view = 1;
-  const auto decided = [&] { return stage.cluster.status(0).executed.value == 1; };
-  BOOST_REQUIRE(stage.cluster.run_until(decided, 20'000));
+  const auto decided = [&] { return fixture.cluster.status(0).executed.value == 1; };
+  BOOST_REQUIRE(fixture.cluster.run_until(decided, 20'000));
   view = 2;
-  stage.cluster.run_until([&] { return stage.cluster.status(2).executed.value > 0; }, 20'000);
-  stage.judge();
+  fixture.cluster.run_until([&] { return fixture.cluster.status(2).executed.value > 0; }, 20'000);
+  fixture.judge();
 }
 
 // A liar claims a stable checkpoint that nobody but itself signed; the new primary counts its view-change.
 BOOST_AUTO_TEST_CASE(min_s_unproven) {
   ClusterOptions options;
-  options.byzantine[0] = Stage::kPlayed;
-  Stage stage(options);
+  options.byzantine[0] = Fixture::kPlayed;
+  Fixture fixture(options);
   const SignedStatement vote =
-      stage.sign(StatementKind::checkpoint, 0, 0, options.checkpoint_interval, hash("any root", {}));
+      fixture.sign(StatementKind::checkpoint, 0, 0, options.checkpoint_interval, hash("any root", {}));
   ViewChange::Body body;
   body.stable_checkpoint = Certificate{without_signer(vote.statement), {{ReplicaId(0), vote.signature}}};
   // The new primary lacks replica 3's view-change, and reads the bodies once it is in that view.
-  stage.carry([](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.carry([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 1 || !m.name().starts_with("view-change");
   });
-  stage.open_voyage();
-  BOOST_REQUIRE(stage.cluster.run_until([&] { return stage.cluster.status(1).view.value == 1; }, 20'000));
-  stage.say(0, {1, 2, 3}, stage.view_change(0, 1, options.checkpoint_interval, std::move(body)));
-  stage.cluster.run_for(500);
-  stage.carry_all();
-  stage.judge();
+  fixture.open_voyage();
+  BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.cluster.status(1).view.value == 1; }, 20'000));
+  fixture.say(0, {1, 2, 3}, fixture.view_change(0, 1, options.checkpoint_interval, std::move(body)));
+  fixture.cluster.run_for(500);
+  fixture.carry_all();
+  fixture.judge();
 }
 
 // Slot 2 is prepared, slot 1 was never seen: it must become a null request, or nothing executes ever again.
 BOOST_AUTO_TEST_CASE(gaps_not_filled) {
-  Stage stage({});
+  Fixture fixture({});
   bool lossy = true;
-  stage.carry([&lossy](ReplicaId, ReplicaId, const Message& m) {
+  fixture.carry([&lossy](ReplicaId, ReplicaId, const Message& m) {
     const auto* proposal = dynamic_cast<const PrePrepare*>(&m);
     const bool is_first = proposal != nullptr && proposal->sequence() == SequenceNumber(1);
     return !lossy || (!is_first && m.name() != "commit");
   });
-  stage.open_voyage();
-  stage.cluster.run_for(50);
-  stage.reserve(1, 8841);
-  stage.cluster.run_until([&] { return stage.cluster.status(1).view.value == 1; }, 20'000);
+  fixture.open_voyage();
+  fixture.cluster.run_for(50);
+  fixture.reserve(1, 8841);
+  fixture.cluster.run_until([&] { return fixture.cluster.status(1).view.value == 1; }, 20'000);
   lossy = false;
-  stage.judge();
+  fixture.judge();
 }
 
 // Only replica 2 asks for view 1, because a liar makes it believe that others doubt the primary too. Then the prepares
 // of view 0 arrive late. A commit from replica 2 would now be hidden from the new view.
 BOOST_AUTO_TEST_CASE(votes_after_asking) {
-  Stage stage({});
-  stage.carry([](ReplicaId, ReplicaId to, const Message& m) {
+  Fixture fixture({});
+  fixture.carry([](ReplicaId, ReplicaId to, const Message& m) {
     return to.value != 2 || m.name() == "pre-prepare" || m.name() == "relayed-request";
   });
   const auto doubt = std::make_shared<Status>(ReplicaId(1));
   doubt->doubts = true;
-  stage.say(1, {2}, doubt);
-  const std::size_t call = stage.open_voyage();
-  stage.cluster.send_request(stage.cluster.call(call).request, ReplicaId(2));
-  BOOST_REQUIRE(stage.cluster.run_until([&] { return stage.said<ViewChange>(2, 1) != nullptr; }, 20'000));
-  for (const std::uint32_t backup : {1u, 3u}) stage.say(backup, {2}, stage.said<Prepare>(backup, 0));
-  stage.cluster.run_for(500);
-  stage.judge();
+  fixture.say(1, {2}, doubt);
+  const std::size_t call = fixture.open_voyage();
+  fixture.cluster.send_request(fixture.cluster.call(call).request, ReplicaId(2));
+  BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.said<ViewChange>(2, 1) != nullptr; }, 20'000));
+  for (const std::uint32_t backup : {1u, 3u}) fixture.say(backup, {2}, fixture.said<Prepare>(backup, 0));
+  fixture.cluster.run_for(500);
+  fixture.judge();
 }
 
 // A liar stuffs its view-changes. Each must cost a receiver only one signature check, or the liar could stall it.
 BOOST_AUTO_TEST_CASE(bodies_unasked) {
   ClusterOptions options;
-  options.byzantine[3] = Stage::kPlayed;
-  Stage stage(options);
-  stage.open_voyage();
-  stage.settles();
-  const Config& config = stage.cluster.config(0);
+  options.byzantine[3] = Fixture::kPlayed;
+  Fixture fixture(options);
+  fixture.open_voyage();
+  fixture.settles();
+  const Config& config = fixture.cluster.config(0);
   const auto signed_by = [&](std::uint32_t id, StatementKind kind, std::uint64_t n) {
     const Statement s{kind, config.cluster, config.signatory(ReplicaId(id)), ViewNumber(0), SequenceNumber(n), {}};
-    return SignedStatement{s, stage.cluster.crypto().sign(s)};
+    return SignedStatement{s, fixture.cluster.crypto().sign(s)};
   };
   ViewChange::Body body;  // genuine: others signed all of it
   for (std::uint64_t n = 1; n <= 30; ++n) {
@@ -164,24 +164,25 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
     }
     body.prepared.push_back({signed_by(0, StatementKind::pre_prepare, n), std::move(prepares)});
   }
-  const std::uint64_t before = stage.cluster.crypto().checks();
-  for (std::uint64_t view = 1; view <= 10; ++view) stage.say(3, {0}, stage.view_change(3, view, 0, body));
-  stage.cluster.run_for(5);
-  const std::uint64_t checks = stage.cluster.crypto().checks() - before;
+  const std::uint64_t before = fixture.cluster.crypto().checks();
+  for (std::uint64_t view = 1; view <= 10; ++view) fixture.say(3, {0}, fixture.view_change(3, view, 0, body));
+  fixture.cluster.run_for(5);
+  const std::uint64_t checks = fixture.cluster.crypto().checks() - before;
   if (checks > 50) BOOST_ERROR("violated: bounded work: 10 view-changes cost " << checks << " signature checks");
-  stage.judge();
+  fixture.judge();
 }
 
 // The primary is correct, but no request reaches it. It must leave its view when f+1 others do. A liar is silent, so
 // every quorum needs the primary.
 BOOST_AUTO_TEST_CASE(no_join) {
   ClusterOptions options;
-  options.byzantine[3] = Stage::kPlayed;
-  Stage stage(options);
-  stage.carry([](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || m.name() != "pre-prepare"; });
-  stage.open_voyage();
-  stage.cluster.run_for(10'000);
-  stage.judge();
+  options.byzantine[3] = Fixture::kPlayed;
+  Fixture fixture(options);
+  fixture.carry(
+      [](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || m.name() != "pre-prepare"; });
+  fixture.open_voyage();
+  fixture.cluster.run_for(10'000);
+  fixture.judge();
 }
 
 // The primary is gone for good, so that the others need each other. Replica 3 was down while two left the view, and
@@ -189,16 +190,17 @@ BOOST_AUTO_TEST_CASE(no_join) {
 BOOST_AUTO_TEST_CASE(left_while_silent) {
   ClusterOptions options;
   options.recollection_ticks = 30;
-  Stage stage(options);
-  stage.open_voyage();
-  stage.settles();
-  stage.cluster.crash(3);
-  stage.cluster.crash(0);
-  for (const std::uint32_t id : {1u, 2u}) stage.cluster.send_request(stage.batch(1, 8841)->requests[0], ReplicaId(id));
-  BOOST_REQUIRE(
-      stage.cluster.run_until([&] { return stage.said<ViewChange>(1, 1) && stage.said<ViewChange>(2, 1); }, 60'000));
-  stage.cluster.restart(3);
-  if (!stage.cluster.run_until([&] { return stage.said<ViewChange>(3, 1) != nullptr; }, 1000))
+  Fixture fixture(options);
+  fixture.open_voyage();
+  fixture.settles();
+  fixture.cluster.crash(3);
+  fixture.cluster.crash(0);
+  for (const std::uint32_t id : {1u, 2u})
+    fixture.cluster.send_request(fixture.batch(1, 8841)->requests[0], ReplicaId(id));
+  BOOST_REQUIRE(fixture.cluster.run_until(
+      [&] { return fixture.said<ViewChange>(1, 1) && fixture.said<ViewChange>(2, 1); }, 60'000));
+  fixture.cluster.restart(3);
+  if (!fixture.cluster.run_until([&] { return fixture.said<ViewChange>(3, 1) != nullptr; }, 1000))
     BOOST_ERROR("violated: liveness: a replica stays in a view that the others have left");
 }
 
@@ -207,35 +209,35 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
 BOOST_AUTO_TEST_CASE(withheld_stays_so) {
   ClusterOptions options;
   options.replicas = 7;
-  Stage stage(options);
-  stage.carry([](ReplicaId from, ReplicaId to, const Message& m) {
+  Fixture fixture(options);
+  fixture.carry([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 0 || to.value > 2 || m.name() != "pre-prepare";
   });
-  stage.cluster.crash(6);
-  stage.open_voyage();
-  if (!stage.settles(1000)) BOOST_ERROR("violated: liveness: what most backups know is not decided");
-  stage.judge();
+  fixture.cluster.crash(6);
+  fixture.open_voyage();
+  if (!fixture.settles(1000)) BOOST_ERROR("violated: liveness: what most backups know is not decided");
+  fixture.judge();
 }
 
 // One backup is gone, and one sends the primary no votes. The primary can commit only if the third passes them on.
 BOOST_AUTO_TEST_CASE(words_kept) {
-  Stage stage({});
-  stage.carry([](ReplicaId from, ReplicaId to, const Message& m) {
+  Fixture fixture({});
+  fixture.carry([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 0 || (m.name() != "prepare" && m.name() != "commit");
   });
-  stage.cluster.crash(2);
-  stage.open_voyage();
-  if (!stage.settles(1000)) BOOST_ERROR("violated: liveness: the primary lacks votes that a backup has");
-  stage.judge();
+  fixture.cluster.crash(2);
+  fixture.open_voyage();
+  if (!fixture.settles(1000)) BOOST_ERROR("violated: liveness: the primary lacks votes that a backup has");
+  fixture.judge();
 }
 
 // A network slower than the first timeout: only a timeout that grows lets a view live long enough.
 BOOST_AUTO_TEST_CASE(no_back_off) {
   ClusterOptions options;
   options.min_delay_ms = options.max_delay_ms = 2500;
-  Stage stage(options);
-  stage.open_voyage();
-  stage.judge(300'000);
+  Fixture fixture(options);
+  fixture.open_voyage();
+  fixture.judge(300'000);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -180,7 +180,7 @@ class InBrowser(BoardTest):
         self.run_words("stop")
         self.dir.rename(self.home / "other")
         self.start()
-        self.see("body", "cannot use its harbor")
+        self.see("body", "cannot use its cluster")
         self.stop_gateway()
         self.start_gateway("--listen", self.url.removeprefix("http://"))
         self.see("#headline", "^All 4 replicas are up")

@@ -13,12 +13,12 @@ EXIT_CODES = {"healthy": 0, "degraded": 1, "stuck": 3, "cannot_tell": 3}
 
 
 class Doctor(WatchTest):
-    def expect(self, verdict, *causes, harbor=None, where=lambda said: True):
+    def expect(self, verdict, *causes, cluster=None, where=lambda said: True):
         """A cause is (word, replica). Nothing else may be found, but for a disk that this machine makes slow."""
         said = {}
 
         def agrees():
-            doctor = self.begin("doctor", "--json", "--timeout", 2, harbor=harbor)
+            doctor = self.begin("doctor", "--json", "--timeout", 2, cluster=cluster)
             said.update(json.loads(doctor.communicate()[0]))
             self.assertEqual(doctor.returncode, EXIT_CODES[said["verdict"]])
             found = {(finding["cause"], finding["replica"]) for finding in said["findings"]}
@@ -32,14 +32,14 @@ class Doctor(WatchTest):
         return said
 
     def with_own_file(self, number, old, new):
-        """Restarts the replica from a harbor whose cluster.toml differs."""
+        """Restarts the replica from a cluster whose cluster.toml differs."""
         self.kill(number)
-        harbor = self.home / "own"
-        harbor.mkdir()
-        shutil.copy(self.dir / "cluster.toml", harbor)
-        (self.dir / f"replica-{number}").rename(harbor / f"replica-{number}")
-        self.edit_cluster_file(old, new, harbor)
-        self.run_replica(number, harbor=harbor)
+        cluster = self.home / "own"
+        cluster.mkdir()
+        shutil.copy(self.dir / "cluster.toml", cluster)
+        (self.dir / f"replica-{number}").rename(cluster / f"replica-{number}")
+        self.edit_cluster_file(old, new, cluster)
+        self.run_replica(number, cluster=cluster)
 
     def test_replicas_stop_until_no_quorum_is_left(self):
         self.start()
@@ -49,7 +49,7 @@ class Doctor(WatchTest):
         self.kill(3)
         said = self.expect("degraded", ("down", 3))
         self.assertEqual(said["faults_left"], 0)
-        self.assertIn("breakwater start", said["findings"][-1]["mend"])
+        self.assertIn("breakwater start", said["findings"][-1]["fix"])
         self.expect_alert("ReplicaDown", replica=3)
         self.expect_alert("NoSpare")
         self.assertEqual(get(self.url + "/readyz")[0], 200)
@@ -83,7 +83,7 @@ class Doctor(WatchTest):
     def test_a_raft_group_without_links_is_stuck_for_a_reason(self):
         self.start("--fault-injection", "--engine", "raft")
         self.run_words("links", "--loss", 1)
-        self.assertIn("links", self.expect("stuck", ("no_agreement", None), ("link", None))["findings"][-1]["mend"])
+        self.assertIn("links", self.expect("stuck", ("no_agreement", None), ("link", None))["findings"][-1]["fix"])
 
     def test_a_link_that_works_one_way(self):
         self.start()
@@ -153,7 +153,7 @@ class Doctor(WatchTest):
                          ['convicted{replica="0"}'])
 
     def test_a_replica_that_fetches_state(self):
-        """It has missed a border, and no donor runs. So it goes on trying for as long as the test needs."""
+        """It has missed a reconfiguration, and no donor runs. So it goes on trying for as long as the test needs."""
         self.start()
         self.run_words("status", "--wait")
         self.kill(3)
@@ -167,12 +167,12 @@ class Doctor(WatchTest):
         old = self.home / "old"
         shutil.copytree(self.dir, old, ignore=shutil.ignore_patterns("replica-*"))
         self.change("--rotate", 1)
-        said = self.expect("healthy", harbor=old)
+        said = self.expect("healthy", cluster=old)
         self.assertEqual(said["configuration"], 2)
         shutil.copytree(self.dir / "clients/desk-1", self.home / "desk/clients/desk-1")
         shutil.copy(self.dir / "cluster.toml", self.home / "desk")
         self.ask("client", "revoke", "desk-1")
-        self.expect("cannot_tell", ("old_cluster_file", None), *(("no_answer", n) for n in range(3)), harbor=self.home / "desk")
+        self.expect("cannot_tell", ("old_cluster_file", None), *(("no_answer", n) for n in range(3)), cluster=self.home / "desk")
 
     def test_a_report_has_the_logs_and_no_secret(self):
         self.start()

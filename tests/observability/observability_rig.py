@@ -1,4 +1,4 @@
-"""A harbor with a gateway and, where it is installed, a Prometheus that evaluates our alert rules."""
+"""A cluster with a gateway and, where it is installed, a Prometheus that evaluates our alert rules."""
 import json
 import os
 import pathlib
@@ -14,7 +14,7 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/reconfig"))
-from rig import PROGRAM, HarborTest, wait_until  # noqa: E402
+from rig import PROGRAM, ClusterTest, wait_until  # noqa: E402
 
 MONITORING = ROOT / "docs/operations"
 NO_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -39,14 +39,14 @@ def get(url, **headers):
             return refusal.code, refusal.read().decode()
 
 
-class WatchTest(HarborTest):
+class WatchTest(ClusterTest):
     prometheus = None
 
     def need(self, name):
         return tool(name) or self.skipTest(f"{name} is not installed (Debian: scripts/setup --test-tools)")
 
-    def edit_cluster_file(self, old, new, harbor=None):
-        file = (harbor or self.dir) / "cluster.toml"
+    def edit_cluster_file(self, old, new, cluster=None):
+        file = (cluster or self.dir) / "cluster.toml"
         text, count = re.subn(old, new, file.read_text(), count=1)
         self.assertEqual(count, 1, old)
         file.write_text(text)
@@ -54,9 +54,9 @@ class WatchTest(HarborTest):
     def pid(self, number):
         return int((self.dir / f"replica-{number}/pid").read_text())
 
-    def run_replica(self, number, *words, harbor=None, log=None, **environment):
+    def run_replica(self, number, *words, cluster=None, log=None, **environment):
         with open(self.home / f"log-{number}", "a") as file:
-            self.children.append(subprocess.Popen([PROGRAM, "replica", "--id", str(number), "--dir", harbor or self.dir, *words],
+            self.children.append(subprocess.Popen([PROGRAM, "replica", "--id", str(number), "--dir", cluster or self.dir, *words],
                                                   stderr=log or file, env={**os.environ, **environment}))
         return self.children[-1]
 

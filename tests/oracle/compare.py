@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Replays a trace with one desk and bundle 1 against a running harbor, and compares every outcome with the oracle.
+"""Replays a trace with one desk and bundle 1 against a running cluster, and compares every outcome with the oracle.
 
-    compare.py BREAKWATER HARBOR TRACE.csv [CAPACITIES]
+    compare.py BREAKWATER CLUSTER TRACE.csv [CAPACITIES]
 
 Exit code 1 when anything differs: the counts, or who has which suite of which voyage in which state.
 """
@@ -20,11 +20,11 @@ def ask(*words):
 
 
 def main():
-    program, harbor, trace = sys.argv[1:4]
+    program, cluster, trace = sys.argv[1:4]
     capacity = sys.argv[4] if len(sys.argv) > 4 else ""
     events = booking_oracle.read(trace)
     expected = booking_oracle.run(events, booking_oracle.capacities(capacity))
-    common = ["--dir", harbor, "--json"]
+    common = ["--dir", cluster, "--json"]
     replayed = ask(program, "replay", trace, "--desks", "1", "--bundle", "1", "--capacity", capacity, *common)
     differences = []
     if replayed["unknown"] or replayed["commands"] != len(events):

@@ -83,12 +83,12 @@ class Package(unittest.TestCase):
     def test_the_program(self):
         program = self.root / "usr/bin/breakwater"
         self.assertIn(", stripped", run("file", "-b", program))
-        harbor = pathlib.Path(self.scratch.name) / "harbor"
-        run(program, "init", "--dir", harbor, "--desks", "1")
-        self.assertTrue((harbor / "cluster.toml").exists())
-        # Run the unit's command line. Its options must be known, and a missing harbor must give exit code 2.
+        cluster = pathlib.Path(self.scratch.name) / "cluster"
+        run(program, "init", "--dir", cluster, "--desks", "1")
+        self.assertTrue((cluster / "cluster.toml").exists())
+        # Run the unit's command line. Its options must be known, and a missing cluster must give exit code 2.
         words = SETTINGS["ExecStart"].replace("%i", "0").split()[1:]
-        words[words.index("--dir") + 1] = str(harbor.parent / "nothing")
+        words[words.index("--dir") + 1] = str(cluster.parent / "nothing")
         refused = subprocess.run([program, *words], capture_output=True, text=True)
         self.assertEqual(refused.returncode, 2)
         self.assertIn("cluster.toml", refused.stderr)

@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(a_restored_group_orders_no_request_from_before) {
 }
 
 // Found by the simulator: a clock that was ahead once spoiled every later proposal of its replica.
-BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_when_it_is_mended) {
+BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_when_it_is_fixed) {
   EngineRig rig(0);
   rig.now_us += 3'600'000'000;
   rig.tick();

@@ -1,4 +1,4 @@
-// Tests of PrimaryJudge: a primary that is slow, but never exceeds the timeout.
+// Tests of PrimaryMonitor: a primary that is slow, but never exceeds the timeout.
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/busy.hpp"
@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_far_ahead_hides_no_idle_primary) {
 }
 
 // The primary serves all clients in turn, a few per slot. Its rests between slots are short but fill most of the time.
-BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_most_of_the_time_is_left) {
+BOOST_AUTO_TEST_CASE(a_primary_that_is_idle_for_max_of_the_time_is_left) {
   for (const std::uint64_t rest : {3u, 9u}) {
     Busy group;
     EngineRig& rig = group.rig;
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_holds_back_its_votes_is_left) {
 }
 
 // The primary is also replaced if no single vote is late enough to count as a fault.
-BOOST_AUTO_TEST_CASE(votes_that_are_late_for_most_of_the_time_add_up) {
+BOOST_AUTO_TEST_CASE(votes_that_are_late_for_max_of_the_time_add_up) {
   for (const std::uint32_t silent : {0u, 2u}) {
     EngineRig rig(1);
     for (std::uint64_t n = 1; n <= 25 && rig.sent_of<ViewChange>().empty(); ++n) {

@@ -5,10 +5,10 @@ import shutil
 import signal
 import socket
 
-from rig import HarborTest, wait_until
+from rig import ClusterTest, wait_until
 
 
-class Changes(HarborTest):
+class Changes(ClusterTest):
     def test_from_three_that_may_crash_to_seven_that_may_lie_and_back(self):
         self.start("--engine", "raft")
         self.start_load()
@@ -48,7 +48,7 @@ class Changes(HarborTest):
         self.ask("rejoin", "--id", 0)
         self.kill(2)  # from here on, the group needs the new member
         self.books_on()
-        self.reserve(1, harbor=old)  # a client that slept through all of it
+        self.reserve(1, cluster=old)  # a client that slept through all of it
         self.assertIn("configuration = 5", (old / "cluster.toml").read_text())
         self.expect_sound()
 
@@ -120,7 +120,7 @@ class Changes(HarborTest):
         (self.dir / "change.pending").write_bytes(note)  # as if the command had been killed at the very end
         with self.paused(2):
             self.assertEqual(self.change("--replace", 2, "--as", "operator")["configuration"], 3)
-            refusal = self.change("--rotate", 1, "--as", "second", "--timeout", 4, harbor=other, expect=1)["reason"]
+            refusal = self.change("--rotate", 1, "--as", "second", "--timeout", 4, cluster=other, expect=1)["reason"]
         self.assertIn("--absent 2", refusal)
         self.wait_for_votes(2)
 
@@ -143,18 +143,18 @@ class Changes(HarborTest):
         note = self.dir / "change.pending"
         removal = self.propose("change", "--remove", 4)
         for _ in range(2):  # as after an interruption
-            self.assertEqual(self.ask("group", "approve", removal, "--as", "second", harbor=other)["configuration"], 3)
+            self.assertEqual(self.ask("group", "approve", removal, "--as", "second", cluster=other)["configuration"], 3)
         kept = note.read_bytes()
         self.run_words("group", "request", self.home / "request", "--id", 4, "--host", "127.0.0.1", "--lost")
         self.begin_replica("--id", 4)
-        self.ask("group", "approve", self.propose("change", "--request", self.home / "request"), "--as", "second", harbor=other)
+        self.ask("group", "approve", self.propose("change", "--request", self.home / "request"), "--as", "second", cluster=other)
         note.write_bytes(kept)
         self.propose("change", "--remove", 4)
         first = self.propose("lead", 1)
         self.propose("lead", 3)
         kept = note.read_bytes()
         self.assertEqual(self.propose("lead", 1), first)
-        self.ask("group", "approve", first, "--as", "second", harbor=other)
+        self.ask("group", "approve", first, "--as", "second", cluster=other)
         note.write_bytes(kept)
         self.propose("lead", 3)
 
@@ -210,7 +210,7 @@ class Changes(HarborTest):
         shutil.copytree(self.dir, other, ignore=shutil.ignore_patterns("replica-*"))
         first = self.begin("group", "change", "--add", "far.invalid:7000")
         wait_until(lambda: self.ask("group", "show")["pending"], "the first plan is approved")
-        self.change("--set", "pipeline=4", "--as", "second", harbor=other)
+        self.change("--set", "pipeline=4", "--as", "second", cluster=other)
         self.assertIn("another operator", first.communicate()[1])
         self.assertEqual((first.returncode, self.ask("status")["n"]), (1, 4))
 
@@ -219,12 +219,12 @@ class Changes(HarborTest):
         host = self.home / "host"
         host.mkdir()
         shutil.copy(self.dir / "cluster.toml", host)
-        self.run_words("group", "request", self.home / "request", "--id", 7, "--host", "127.0.0.1", harbor=host)
-        self.begin_replica("--id", 7, harbor=host)
+        self.run_words("group", "request", self.home / "request", "--id", 7, "--host", "127.0.0.1", cluster=host)
+        self.begin_replica("--id", 7, cluster=host)
         self.assertIn(7, self.change("--request", self.home / "request")["voting"])
         self.assertFalse((self.dir / "replica-7").exists() or (host / "clients").exists())
 
-    def test_a_learner_follows_from_nothing_across_a_border(self):
+    def test_a_learner_follows_from_nothing_across_a_reconfiguration(self):
         self.start()
         self.start_load()
         self.begin_replica("--learn")

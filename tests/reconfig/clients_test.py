@@ -4,10 +4,10 @@ import shutil
 import signal
 import subprocess
 
-from rig import HarborTest, wait_until
+from rig import ClusterTest, wait_until
 
 
-class Clients(HarborTest):
+class Clients(ClusterTest):
     def test_what_a_client_signed_stays_valid(self):
         self.start()
         self.start_load()
@@ -17,7 +17,7 @@ class Clients(HarborTest):
         thief = self.home / "thief"
         shutil.copytree(self.dir, thief, ignore=shutil.ignore_patterns("replica-*"))
         self.ask("client", "rotate", "night")
-        self.reserve(2, "--as", "night", "--timeout", 2, harbor=thief, expect=3)
+        self.reserve(2, "--as", "night", "--timeout", 2, cluster=thief, expect=3)
         self.reserve(3, "--as", "night", "--receipt", self.home / "second")
         self.assertTrue(self.ask("client", "revoke", "night")["revoked"])
         self.run_words("book", "--as", "night", "reserve", "--voyage", "V", "--class", "C", "--booking", 4, expect=2)
@@ -65,11 +65,11 @@ class Clients(HarborTest):
     def test_the_second_operator_sees_the_proposed_keys(self):
         self.start_with_two_operators()
         host = self.elsewhere("host")
-        asked = self.ask("client", "request", "carol", self.home / "carol", harbor=host)["fingerprint"]
+        asked = self.ask("client", "request", "carol", self.home / "carol", cluster=host)["fingerprint"]
         self.ask("client", "add", "carol", "--role", "desk", "--request", self.home / "carol", expect=1)
         self.assertEqual((self.proposal()["fingerprint"], len(self.proposal()["id"])), (asked, 32))
         self.assertIn(asked, self.run_words("group", "show")[0])
-        asked = self.ask("group", "request", self.home / "two", "--id", 2, harbor=host)["fingerprint"]
+        asked = self.ask("group", "request", self.home / "two", "--id", 2, cluster=host)["fingerprint"]
         self.change("--request", self.home / "two", expect=1)
         self.assertEqual([(member["what"], member["fingerprint"]) for member in self.proposal()["change"]["members"]],
                          [("stays", None), ("stays", None), ("is replaced", asked)])
@@ -79,11 +79,11 @@ class Clients(HarborTest):
         office = self.elsewhere("office", "operator")
         versions = []
         for machine in (office, self.dir, office, office):  # only the office's own command could retire its spare
-            self.assertEqual(self.ask("client", "rotate", "desk-1", harbor=machine, expect=1)["outcome"], "approvals_missing")
+            self.assertEqual(self.ask("client", "rotate", "desk-1", cluster=machine, expect=1)["outcome"], "approvals_missing")
             versions.append(self.ask("group", "approve", self.proposal()["id"], "--as", "second")["key_version"])
         self.assertEqual(versions, [1, 2, 3, 4])
 
-    def test_a_rotation_makes_no_keys_where_its_harbor_was(self):
+    def test_a_rotation_makes_no_keys_where_its_cluster_was(self):
         self.start()
         pids = [int(file.read_text()) for file in self.dir.glob("replica-*/pid")]
         for pid in pids:
@@ -104,20 +104,20 @@ class Clients(HarborTest):
     def test_an_operator_whose_keys_no_longer_count_is_told_so(self):
         self.start_with_two_operators()
         office, stale = self.elsewhere("office", "operator"), self.elsewhere("stale", "operator")
-        self.ask("client", "rotate", "operator", harbor=office, expect=1)
+        self.ask("client", "rotate", "operator", cluster=office, expect=1)
         self.ask("group", "approve", self.proposal()["id"], "--as", "second")
-        self.assertIn("client rotate operator", self.run_words("client", "list", harbor=office, expect=3)[1])
+        self.assertIn("client rotate operator", self.run_words("client", "list", cluster=office, expect=3)[1])
         self.assertIn("revoked or given new keys",
-                      self.ask("client", "revoke", "desk-1", "--timeout", 2, harbor=stale, expect=3)["reason"])
-        self.ask("client", "rotate", "operator", harbor=office)
-        self.ask("client", "list", harbor=office)
+                      self.ask("client", "revoke", "desk-1", "--timeout", 2, cluster=stale, expect=3)["reason"])
+        self.ask("client", "rotate", "operator", cluster=office)
+        self.ask("client", "list", cluster=office)
 
     def test_a_request_counts_for_one_rotation(self):
         self.start("--engine", "raft")
         desk = self.elsewhere("desk")
         for request in (self.home / "first", self.home / "second"):
-            self.ask("client", "request", "desk-1", request, harbor=desk)
+            self.ask("client", "request", "desk-1", request, cluster=desk)
             self.ask("client", "rotate", "desk-1", "--request", request)
             self.assertIn("already", self.ask("client", "rotate", "desk-1", "--request", request, expect=1)["reason"])
             shutil.copy(self.dir / "cluster.toml", desk)
-        self.reserve(1, "--as", "desk-1", harbor=desk)
+        self.reserve(1, "--as", "desk-1", cluster=desk)

@@ -1,10 +1,10 @@
 """What a host can do for its replicas without an operator's key."""
 import shutil
 
-from rig import HarborTest, wait_until
+from rig import ClusterTest, wait_until
 
 
-class Homes(HarborTest):
+class Homes(ClusterTest):
     def test_start_includes_a_member_that_has_not_finished_leaving(self):
         self.start("--engine", "raft")
         self.kill(2)

@@ -2,10 +2,10 @@
 import shutil
 import time
 
-from rig import HarborTest, wait_until
+from rig import ClusterTest, wait_until
 
 
-class Distance(HarborTest):
+class Distance(ClusterTest):
     def seconds_of_a_booking(self, number):
         begun = time.monotonic()
         self.reserve(number, "--timeout", 60)
@@ -44,10 +44,10 @@ class Distance(HarborTest):
         self.reserve(1)
 
     def test_the_ladder_counts_round_trips_and_checks_a_request_once(self):
-        report = self.home / "ladder.html"
-        rungs = self.ask("bench", "--round-trip-ms", "0,40", "--outstanding", 64, "--bundle", 1, "--windows", 2, "--report", report)["rungs"]
-        self.assertEqual([rung["round_trip_ms"] for rung in rungs], [0, 40])
-        self.assertGreaterEqual(rungs[1]["latency_us"]["p50"], 100_000)
+        report = self.home / "suite.html"
+        cases = self.ask("bench", "--round-trip-ms", "0,40", "--outstanding", 64, "--bundle", 1, "--windows", 2, "--report", report)["cases"]
+        self.assertEqual([case["round_trip_ms"] for case in cases], [0, 40])
+        self.assertGreaterEqual(cases[1]["latency_us"]["p50"], 100_000)
         self.assertIn("Latency in round trips against load", report.read_text())
-        near = rungs[0]
+        near = cases[0]
         self.assertLess(near["verifications_per_request"] - 16 / near["requests_per_slot"], 3)  # without notices, it is 4

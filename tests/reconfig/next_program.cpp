@@ -1,6 +1,6 @@
 // Stands for the next release: this program with one rule more. Under rules 4, nobody may book under the number 13.
-#include "booking/booking_machine.hpp"
 #include "app/cli/app.hpp"
+#include "booking/booking_machine.hpp"
 
 namespace {
 

@@ -3,10 +3,10 @@ import itertools
 import re
 import shutil
 
-from rig import HarborTest, wait_until
+from rig import ClusterTest, wait_until
 
 
-class Restore(HarborTest):
+class Restore(ClusterTest):
     def export(self, name, replica=0):
         self.wait_for_votes(replica)
         return self.run_words("store", "export", "--replica", replica, self.home / name)[1]
@@ -31,7 +31,7 @@ class Restore(HarborTest):
         self.assertIn("operators changed", self.export("after"))
         self.assertIn("operators changed", self.run_words("store", "verify", self.home / "before")[1])
         # The group no longer takes the operator's key in that copy, and must be found running all the same.
-        self.assertIn("still answer", self.restore("before", harbor=stale, expect=1)["reason"])
+        self.assertIn("still answer", self.restore("before", cluster=stale, expect=1)["reason"])
         self.run_words("stop")
         self.assertEqual(self.restore("before")["outcome"], "restored")
         self.goes_on()
@@ -121,10 +121,10 @@ class Restore(HarborTest):
         shutil.copytree(self.dir, self.home / name, ignore=shutil.ignore_patterns("replica-*"))
         return self.home / name
 
-    def edit_desks_key(self, harbor):
-        text = (harbor / "cluster.toml").read_text()
+    def edit_desks_key(self, cluster):
+        text = (cluster / "cluster.toml").read_text()
         key = re.search(r'name = "desk-1"\nrole = .*\nkey = "(\w+)"', text)[1]
-        (harbor / "cluster.toml").write_text(text.replace(key, key[::-1]))
+        (cluster / "cluster.toml").write_text(text.replace(key, key[::-1]))
 
     def fingerprint_from_restore(self, *words, **where):
         return re.search(r"has the fingerprint (\w+)", self.run_words("group", "restore", self.home / "snapshot", *words, **where)[1])[1]
@@ -141,7 +141,7 @@ class Restore(HarborTest):
         for some, outcome in ((requests[:4], "another machine made"), (requests, "more operators must sign")):
             for given_up in bobs.glob("restore.*"):
                 given_up.unlink()
-            self.assertEqual(self.restore("snapshot", *some, "--as", "bob", harbor=bobs, expect=1)["outcome"], "approvals_missing")
+            self.assertEqual(self.restore("snapshot", *some, "--as", "bob", cluster=bobs, expect=1)["outcome"], "approvals_missing")
             shutil.copy(bobs / "restore.pending", self.dir)
             self.assertIn(outcome, self.restore("snapshot", *some, "--as", "operator", expect=1)["reason"])  # bob does not count
 
@@ -156,15 +156,15 @@ class Restore(HarborTest):
         self.restore("snapshot", *first, expect=1)
         shutil.copy(self.dir / "restore.pending", carols)
         self.edit_desks_key(carols)
-        forged = self.fingerprint_from_restore(*second, harbor=carols)
+        forged = self.fingerprint_from_restore(*second, cluster=carols)
         # The last signer cannot hand back another restore, and a slip in the options begins none.
-        self.restore("snapshot", *second, harbor=other, expect=1)
+        self.restore("snapshot", *second, cluster=other, expect=1)
         shutil.copy(other / "restore.pending", self.dir)
         self.assertIn("not the restore that was signed", self.restore("snapshot", *first, expect=1)["reason"])
         shutil.copy(carols / "restore.signed", self.dir / "restore.pending")
         self.assertIn("another restore", self.restore("snapshot", *first, "--set", "pipeline=3", expect=1)["reason"])
         late = self.machine_of("late")
-        honest = self.fingerprint_from_restore(*first, harbor=self.machine_of("in-time"))
+        honest = self.fingerprint_from_restore(*first, cluster=self.machine_of("in-time"))
         self.assertNotEqual(honest, forged)
         shutil.copy(carols / "cluster.toml", self.dir)  # against the recipe
         self.assertEqual(self.fingerprint_from_restore(*first), honest)
@@ -176,7 +176,7 @@ class Restore(HarborTest):
             self.ask(*change, "--as", "operator", expect=1)
             self.ask(*change, "--as", "carol")
             shutil.copy(self.dir / "cluster.toml", late)
-            self.assertIn("cannot be finished", self.restore("snapshot", *first, harbor=late, expect=1)["reason"])
+            self.assertIn("cannot be finished", self.restore("snapshot", *first, cluster=late, expect=1)["reason"])
 
     def test_a_violation_stays_known_after_a_second_restore_from_the_same_snapshot(self):
         self.start()
@@ -186,16 +186,16 @@ class Restore(HarborTest):
         self.restore("snapshot")
         twin = self.home / "twin"
         shutil.copytree(self.dir, twin)
-        for booking, harbor in enumerate((twin, self.dir), 1):
-            self.run_words("start", "--detach", harbor=harbor)
-            self.reserve(booking, harbor=harbor)
-            self.run_words("status", "--wait", harbor=harbor)
-            self.run_words("stop", harbor=harbor)
+        for booking, cluster in enumerate((twin, self.dir), 1):
+            self.run_words("start", "--detach", cluster=cluster)
+            self.reserve(booking, cluster=cluster)
+            self.run_words("status", "--wait", cluster=cluster)
+            self.run_words("stop", cluster=cluster)
         shutil.copy(twin / "replica-3/store/data.mdb", self.dir / "replica-3/store")
         self.assertEqual(self.ask("audit", expect=1)["verdict"], "violated")
         self.restore("snapshot")
         self.assertEqual(self.ask("audit", expect=1)["verdict"], "violated")
-        # A store that holds the restore's own border must not make the given-up slots void.
+        # A store that holds the restore's own reconfiguration must not make the given-up slots void.
         given_up = min((self.dir / "replica-0").glob("store.given-up-at-*"))
         shutil.copytree(self.dir / "replica-0/store", f"{given_up}-9")
         self.assertEqual(self.ask("audit", expect=1)["verdict"], "violated")
@@ -219,12 +219,12 @@ class Restore(HarborTest):
         stale = self.home / "stale"
         shutil.copytree(self.dir, stale, ignore=shutil.ignore_patterns("replica-*"))
         self.change("--set", "operators_needed=2")
-        self.export("border")
+        self.export("reconfiguration")
         self.run_words("stop")
-        for name, harbor in (("border", stale), ("border", self.dir), ("older", self.dir)):
-            for given_up in harbor.glob("restore.*"):
+        for name, cluster in (("reconfiguration", stale), ("reconfiguration", self.dir), ("older", self.dir)):
+            for given_up in cluster.glob("restore.*"):
                 given_up.unlink()
-            self.assertEqual(self.restore(name, harbor=harbor, expect=1)["outcome"], "approvals_missing")
+            self.assertEqual(self.restore(name, cluster=cluster, expect=1)["outcome"], "approvals_missing")
         self.assertEqual(self.restore("older", "--as", "bob")["outcome"], "restored")
 
     def test_a_finished_restore_is_not_made_again(self):
@@ -245,4 +245,4 @@ class Restore(HarborTest):
         self.begin_replica("--learn")
         words = ("store", "export", "--replica", 100, "--timeout", 1)
         attempts = (self.run_words(*words, self.home / str(n), expect=None)[1] for n in itertools.count())
-        wait_until(lambda: "export the store of a member" in next(attempts), "the learner is beyond the border")
+        wait_until(lambda: "export the store of a member" in next(attempts), "the learner is beyond the reconfiguration")

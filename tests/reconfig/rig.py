@@ -1,4 +1,4 @@
-"""A harbor of real processes, with bookings that go on while a test changes it."""
+"""A cluster of real processes, with bookings that go on while a test changes it."""
 import json
 import os
 import pathlib
@@ -20,7 +20,7 @@ def wait_until(condition, what):
         time.sleep(0.05)
 
 
-class HarborTest(unittest.TestCase):
+class ClusterTest(unittest.TestCase):
     def setUp(self):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="breakwater-group-"))
         self.dir = self.home / "h"
@@ -35,8 +35,8 @@ class HarborTest(unittest.TestCase):
         subprocess.run([PROGRAM, "stop", "--dir", self.dir], capture_output=True)
         shutil.rmtree(self.home)
 
-    def begin(self, *words, program=PROGRAM, harbor=None, output=subprocess.PIPE):
-        child = subprocess.Popen([program, *map(str, words), "--dir", harbor or self.dir], stdout=output, stderr=output, text=True)
+    def begin(self, *words, program=PROGRAM, cluster=None, output=subprocess.PIPE):
+        child = subprocess.Popen([program, *map(str, words), "--dir", cluster or self.dir], stdout=output, stderr=output, text=True)
         self.children.append(child)
         return child
 

@@ -1,12 +1,12 @@
 """Upgrades a running group to a program with one rule more."""
 import os
 
-from rig import HarborTest, wait_until
+from rig import ClusterTest, wait_until
 
 NEXT = os.environ["BREAKWATER_NEXT_PROGRAM"]
 
 
-class Upgrade(HarborTest):
+class Upgrade(ClusterTest):
     def upgrade(self, number):
         self.kill(number)
         self.run_words("start", "--detach", program=NEXT)

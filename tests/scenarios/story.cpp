@@ -19,7 +19,7 @@ using sim::ClusterOptions;
 
 constexpr const char* kTraceLine = "--- trace";
 
-class Teller {
+class Client {
  public:
   Told tell(const Story& story) {
     for (const std::string& line : story.lines) {
@@ -250,6 +250,6 @@ void write_story(const std::filesystem::path& file, const Story& story, const st
   out << kTraceLine << "\n" << trace;
 }
 
-Told tell(const Story& story) { return Teller().tell(story); }
+Told tell(const Story& story) { return Client().tell(story); }
 
 }  // namespace breakwater::testing

@@ -39,10 +39,10 @@ BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
   for (const std::uint64_t seed : {102, 1286, 1862}) expect_clean(seed, options, faults);
 }
 
-BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_border) {
+BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_reconfiguration) {
   constexpr std::uint64_t kSchedules = 16'384, kStride = 163;  // a prime, so that every digit varies
   PlanOptions options;
-  options.profile = Profile::border;
+  options.profile = Profile::reconfig;
   options.commands = 20;
   FaultCounts faults;
   std::uint64_t worlds = 0;

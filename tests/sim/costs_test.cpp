@@ -1,5 +1,5 @@
-// Checks that the simulated processor costs (faults/sim/cluster/costs.hpp) match this code. Absolute times vary between machines and
-// from hour to hour, but their ratios hardly do.
+// Checks that the simulated processor costs (faults/sim/cluster/costs.hpp) match this code. Absolute times vary between
+// machines and from hour to hour, but their ratios hardly do.
 #include "faults/sim/cluster/costs.hpp"
 
 #include <time.h>
@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "core/assert.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "net/codec/codec.hpp"
 #include "pbft/messages.hpp"
-#include "core/assert.hpp"
 
 namespace breakwater::sim::costs_test {
 namespace {

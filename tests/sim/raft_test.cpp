@@ -2,9 +2,9 @@
 //   breakwater sim --engine raft --seeds A..B --replicas mixed
 #include <boost/test/unit_test.hpp>
 
-#include "raft/messages.hpp"
 #include "faults/sim/oracles/raft_oracles.hpp"
 #include "faults/sim/run.hpp"
+#include "raft/messages.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::sim::raft_test {

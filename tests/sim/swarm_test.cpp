@@ -195,10 +195,10 @@ BOOST_AUTO_TEST_CASE(real_signatures_are_used_on_one_seed_in_sixteen) {
 // A signature that is absent or forged is refused, by the stand-in and by Ed25519.
 BOOST_DATA_TEST_CASE(nobody_signs_for_another, boost::unit_test::data::make({false, true}), real) {
   const Digest cluster = hash("a world", {});
-  const StandInCrypto crypto(cluster, real);
+  const FakeCrypto crypto(cluster, real);
   const Signatory one{SignerRole::replica, 1}, two{SignerRole::replica, 2};
   const Statement statement{StatementKind::commit, cluster, one, ViewNumber(0), SequenceNumber(1), hash("batch", {})};
-  StandInSigner signer(crypto, one), other(crypto, two);
+  FakeSigner signer(crypto, one), other(crypto, two);
   BOOST_TEST(crypto.holds({statement, signer.sign(statement)}));
   BOOST_TEST(!crypto.holds({statement, Signature{}}));
   BOOST_TEST(!crypto.holds({statement, other.sign(statement)}));

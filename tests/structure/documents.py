@@ -2,7 +2,7 @@
 import pathlib
 import re
 
-TOP = (r"(?:adversary|audit|bench|board|booking|cli|client|crypto|docs|events|examples|feed|gateway|harbor|net|node|packaging|pbft|raft|replica|replication|scripts|"
+TOP = (r"(?:adversary|audit|bench|board|booking|cli|client|crypto|docs|events|examples|feed|gateway|cluster|net|node|packaging|pbft|raft|replica|replication|scripts|"
        r"sim|store|tests)")
 PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|json))(?![\w/])")
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")

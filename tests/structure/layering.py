@@ -20,11 +20,11 @@ ALLOWED = {
     "client": {"replication", "crypto", "chain", "net"},
     "sim": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "audit"},
     "bench": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "adversary", "net", "audit", "sim"},
-    "harbor": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
+    "cluster": {"replication", "crypto", "chain", "booking", "pbft", "raft", "store", "replica", "net", "node", "audit", "client"},
 }
 ALLOWED["bench/live"] = set(ALLOWED)
-ALLOWED["feed"] = {"replication", "crypto", "booking", "node", "harbor"}
-ALLOWED["gateway"] = {"replication", "crypto", "chain", "booking", "adversary", "events", "net", "node", "harbor", "feed"}
+ALLOWED["feed"] = {"replication", "crypto", "booking", "node", "cluster"}
+ALLOWED["gateway"] = {"replication", "crypto", "chain", "booking", "adversary", "events", "net", "node", "cluster", "feed"}
 ALLOWED["cli"] = set(ALLOWED)
 # Narrower than the folder: net knows pbft's messages, not its engine.
 ONLY_HEADERS = {("net", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},

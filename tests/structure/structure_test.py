@@ -35,7 +35,7 @@ class Layering(unittest.TestCase):
                              ("pbft", "#include <thread>"), ("pbft", "#include <unordered_map>"),
                              ("node", "#include <lmdb.h>"), ("client", "#include <zmq.hpp>"),
                              ("net", '#include "pbft/engine.hpp"'), ("replication", '#include "crypto/digest.hpp"'),
-                             ("harbor", '#include "app/cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
+                             ("cluster", '#include "app/cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
                              ("cli", "#include <CLI/CLI.hpp>"), ("node", "auto t = Clock::now();"),
                              ("pbft", '#include "core/mutant.hpp"')]:
             with self.subTest(line=line), tree({f"{folder}/a.hpp": line + "\n"}) as root:

@@ -7,11 +7,11 @@
 #include <ostream>
 #include <set>
 
-#include "replica/audit/audit.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "replica/application.hpp"
+#include "replica/audit/audit.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::audit {
@@ -140,8 +140,8 @@ struct Ledger {
 inline booking::Reserve reserve_of_class(std::uint64_t number) { return {{"V", std::nullopt, "C"}, number}; }
 
 // A group with a ledger per replica. Slot 1 of every history opens suites C-1 and C-2 of voyage V.
-struct Harbor {
-  Harbor() {
+struct ClusterDir {
+  ClusterDir() {
     for (std::uint32_t id = 0; id < kReplicas; ++id) ledgers.push_back(std::make_unique<Ledger>(keys, id));
     decide(1, batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
   }
@@ -169,7 +169,7 @@ struct Harbor {
   }
   Report examine_all(
       const Exhibits& stores, const audit::OnProgress& progress = [](auto, auto) {},
-      const std::vector<FormerStore>& former = {}, const Unread& unread = {}) const {
+      const std::vector<FormerStore>& former = {}, const SendBudget& unread = {}) const {
     const Ed25519Checker checker(keys.roster);
     const GroupRules rules{keys.config.checkpoint_interval, {}};
     const SignedGroup signatures{checker, keys.config};

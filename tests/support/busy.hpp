@@ -51,9 +51,9 @@ class Busy {
   // Ticks until the backup leaves its primary, at most `most` times, and returns the count. Calls `step` before each
   // tick.
   template <class Step>
-  std::uint64_t ticks_until_left(std::uint64_t most, const Step& step) {
+  std::uint64_t ticks_until_left(std::uint64_t limit, const Step& step) {
     std::uint64_t ticks = 0;
-    for (; !is_left() && ticks < most; ++ticks) {
+    for (; !is_left() && ticks < limit; ++ticks) {
       step(ticks);
       rig.tick();
     }

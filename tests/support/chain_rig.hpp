@@ -5,8 +5,8 @@
 
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
-#include "replica/past_history.hpp"
 #include "replica/membership/past_memberships.hpp"
+#include "replica/past_history.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::testing {
@@ -29,32 +29,33 @@ inline Configuration configuration_of(std::uint32_t number, const std::string& e
   return made;
 }
 
-inline SignedStatement signed_in(const Era& era, std::uint32_t id, Statement statement) {
+inline SignedStatement signed_in(const ChainEntry& chain_entry, std::uint32_t id, Statement statement) {
   statement.signer = {SignerRole::replica, id};
-  return {statement, member_key(era.configuration.number, id).sign(statement.encode())};
+  return {statement, member_key(chain_entry.configuration.number, id).sign(statement.encode())};
 }
 
-inline Certificate certified_in(const Era& era, StatementKind kind, SequenceNumber n, const Digest& digest,
-                                const std::vector<std::uint32_t>& signers = kQuorum) {
-  Certificate out{without_signer({kind, era.name, {}, {}, n, digest}), {}};
+inline Certificate certified_in(const ChainEntry& chain_entry, StatementKind kind, SequenceNumber n,
+                                const Digest& digest, const std::vector<std::uint32_t>& signers = kQuorum) {
+  Certificate out{without_signer({kind, chain_entry.name, {}, {}, n, digest}), {}};
   for (const std::uint32_t id : signers)
-    out.entries.push_back({ReplicaId(id), signed_in(era, id, out.statement).signature});
+    out.entries.push_back({ReplicaId(id), signed_in(chain_entry, id, out.statement).signature});
   return out;
 }
 
-inline pbft::Evidence contradiction_in(const Era& era, std::uint32_t id) {
+inline pbft::Evidence contradiction_in(const ChainEntry& chain_entry, std::uint32_t id) {
   const auto prepare = [&](std::uint8_t digest) {
-    return signed_in(era, id, {StatementKind::prepare, era.name, {}, {}, era.base.next(), Digest{{digest}}});
+    return signed_in(chain_entry, id,
+                     {StatementKind::prepare, chain_entry.name, {}, {}, chain_entry.base.next(), Digest{{digest}}});
   };
   return pbft::contradiction(prepare(1), prepare(2), {}).value();
 }
 
-// Returns the archive's record of a slot that `era` decided, even beyond its end.
-inline Bytes archived_in(const Era& era, SequenceNumber n, const BatchPtr& batch,
+// Returns the archive's record of a slot that `configuration` decided, even beyond its end.
+inline Bytes archived_in(const ChainEntry& chain_entry, SequenceNumber n, const BatchPtr& batch,
                          const std::vector<std::uint32_t>& signers = kQuorum) {
-  if (!era.configuration.kind().signs) return raft::encode_archived({n, {ViewNumber(1), batch}});
+  if (!chain_entry.configuration.kind().signs) return raft::encode_archived({n, {ViewNumber(1), batch}});
   const Digest digest = batch == nullptr ? kNullDigest : batch->digest;
-  return pbft::encode_archived(certified_in(era, StatementKind::commit, n, digest, signers), batch);
+  return pbft::encode_archived(certified_in(chain_entry, StatementKind::commit, n, digest, signers), batch);
 }
 
 // Slot 1 opens suites C-1 and C-2 of voyage V. Each ledger's own application is the state of that replica.
@@ -64,7 +65,7 @@ struct ChangingGroup {
       present[id] = &ledgers.emplace_back(keys, id);
       present[id]->application.enter(chain.latest());
     }
-    decide(Harbor::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
+    decide(ClusterDir::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
   }
 
   Ledger& operator[](std::uint32_t id) { return *present.at(id); }
@@ -75,10 +76,10 @@ struct ChangingGroup {
     ledger.keep_root(n.value, ledger.application.root());
     ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(n.value).take());
   }
-  void execute(std::uint32_t id, const Era& era, SequenceNumber n, const BatchPtr& batch,
+  void execute(std::uint32_t id, const ChainEntry& chain_entry, SequenceNumber n, const BatchPtr& batch,
                const std::vector<std::uint32_t>& signers = kQuorum) {
     Ledger& ledger = (*this)[id];
-    ledger.put(Table::archive, sequence_key(n), archived_in(era, n, batch, signers));
+    ledger.put(Table::archive, sequence_key(n), archived_in(chain_entry, n, batch, signers));
     ledger.application.apply({n, {}, batch, false});
     if (n.value % 4 == 0) keep_checkpoint(ledger, n);
   }
@@ -91,33 +92,35 @@ struct ChangingGroup {
     while (last.value < n) decide();
   }
   BatchPtr sale(ClientId client, std::uint64_t booking) const {
-    return Harbor::batch(2, {keys.request(client, booking, booking::Reserve{{"V", "C-1", std::nullopt}, booking})});
+    return ClusterDir::batch(2, {keys.request(client, booking, booking::Reserve{{"V", "C-1", std::nullopt}, booking})});
   }
 
-  // Returns a certified border at the last slot, with the state of replica 0.
-  Border border_to(const std::string& engine) {
-    const Era& era = chain.latest();
-    Border border{era.name, last, (*this)[0].application.root(),
-                  configuration_of(era.configuration.number + 1, engine)};
+  // Returns a certified reconfiguration at the last slot, with the state of replica 0.
+  Reconfiguration reconfiguration_to(const std::string& engine) {
+    const ChainEntry& chain_entry = chain.latest();
+    Reconfiguration reconfiguration{chain_entry.name, last, (*this)[0].application.root(),
+                                    configuration_of(chain_entry.configuration.number + 1, engine)};
     for (const std::uint32_t id : kQuorum) {
-      border.votes[id] = member_key(era.configuration.number, id).sign(border.statement(id).encode());
+      reconfiguration.votes[id] =
+          member_key(chain_entry.configuration.number, id).sign(reconfiguration.statement(id).encode());
     }
-    return border;
+    return reconfiguration;
   }
-  void cross(const Border& border) {
-    const auto added = chain.add(border, Chain::Breaks::trusted);
+  void cross(const Reconfiguration& reconfiguration) {
+    const auto added = chain.add(reconfiguration, Chain::Breaks::trusted);
     BOOST_REQUIRE_MESSAGE(added.has_value(), (added ? "" : added.error()));
     for (const std::uint32_t id : up) {
       keep_checkpoint((*this)[id], last);
       seat(id, 1);
     }
   }
-  void change_to(const std::string& engine) { cross(border_to(engine)); }
+  void change_to(const std::string& engine) { cross(reconfiguration_to(engine)); }
   void seat(std::uint32_t id, std::uint64_t votes_from) {
-    const Seat before = seat_of((*this)[id].store).value();
-    if (before.votes && chain.named(before.era)->base.value + 1 >= votes_from)
-      write((*this)[id], voted_in_record(before.era));
-    for (const Border& border : chain.borders()) write((*this)[id], border_record(border));
+    const MembershipRecord before = seat_of((*this)[id].store).value();
+    if (before.votes && chain.named(before.chain_entry)->base.value + 1 >= votes_from)
+      write((*this)[id], voted_in_record(before.chain_entry));
+    for (const Reconfiguration& reconfiguration : chain.reconfigurations())
+      write((*this)[id], reconfiguration_record(reconfiguration));
     write((*this)[id], seat_record({chain.latest().name, true, SequenceNumber(votes_from)}));
     (*this)[id].application.enter(chain.latest());
   }
@@ -132,13 +135,14 @@ struct ChangingGroup {
     keep_checkpoint(ledger, last);
     write(ledger, taken_over_record({last}));
     write(ledger, installed_states_record({{last, ledger.application.root()}}));
-    if (const Era& era = chain.latest(); !era.configuration.kind().signs && last > era.base) {  // for its term
+    if (const ChainEntry& chain_entry = chain.latest();
+        !chain_entry.configuration.kind().signs && last > chain_entry.base) {  // for its term
       ledger.put(Table::archive, sequence_key(last), (*this)[0].store.get(Table::archive, sequence_key(last))->value());
     }
     seat(id, votes_from);
     up.insert(id);
   }
-  // The replica loses its store, and begins again at the latest border.
+  // The replica loses its store, and begins again at the latest reconfiguration.
   void replace(std::uint32_t id) {
     present[id] = &ledgers.emplace_back(keys, id);
     take_over(id, last.value + 1);
@@ -146,7 +150,7 @@ struct ChangingGroup {
 
   // The reader trusts `trusted`, and learns the rest from the stores.
   Group group(Chain trusted) const {
-    for (const auto& [id, ledger] : present) follow_borders_in(ledger->store, trusted);
+    for (const auto& [id, ledger] : present) follow_reconfigurations_in(ledger->store, trusted);
     return {std::move(trusted), keys.roster.clients()};
   }
   Report examine(const Chain& trusted) const {

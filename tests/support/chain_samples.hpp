@@ -1,9 +1,9 @@
 // A group that has changed twice, and one chain message of every kind. The keys are fixed, and so are the bytes.
 #pragma once
 
-#include "replica/reconfig/messages.hpp"
-#include "crypto/keys.hpp"
 #include "core/assert.hpp"
+#include "crypto/keys.hpp"
+#include "replica/reconfig/messages.hpp"
 
 namespace breakwater::samples {
 
@@ -30,11 +30,11 @@ inline Chain first_chain() { return {Digest{{7}}, configuration(1, "pbft", {0, 1
 inline Chain chain() {
   Chain made = first_chain();
   for (const Configuration& next : {configuration(2, "pbft", {1, 2, 3, 4}), configuration(3, "raft", {1, 2, 4})}) {
-    Border border{made.latest().name, SequenceNumber(100 * next.number), Digest{{8}}, next};
+    Reconfiguration reconfiguration{made.latest().name, SequenceNumber(100 * next.number), Digest{{8}}, next};
     for (const std::uint32_t id : {1u, 2u, 3u}) {
-      border.votes[id] = key_in(next.number - 1, ReplicaId(id)).sign(border.statement(id).encode());
+      reconfiguration.votes[id] = key_in(next.number - 1, ReplicaId(id)).sign(reconfiguration.statement(id).encode());
     }
-    const auto added = made.add(border, Chain::Breaks::refused);
+    const auto added = made.add(reconfiguration, Chain::Breaks::refused);
     BW_ASSERT(added.has_value());
   }
   return made;
@@ -68,7 +68,7 @@ inline std::vector<ChainSample> chain_samples() {
   return {
       {"end_vote", EndVote{SequenceNumber(200), Digest{{9}}, Signature{{1}}}},
       {"chain_question", ChainQuestion{Digest{{7}}}},
-      {"chain_answer", ChainAnswer{chain().borders(), 3}},
+      {"chain_answer", ChainAnswer{chain().reconfigurations(), 3}},
       {"follow", Follow{SequenceNumber(128), true, false}},
       {"followed", Followed{SequenceNumber(130), true, checkpoint, SequenceNumber(128),
                             std::vector{to_bytes("one"), to_bytes("two")}}},

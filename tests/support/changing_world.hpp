@@ -3,8 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "pbft/messages.hpp"
 #include "faults/sim/oracles/reconfig_oracles.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::testing {
 
@@ -32,7 +32,7 @@ class ChangingWorld : public sim::Cluster {
     settles();
   }
 
-  sim::ChainOracles oracles;
+  sim::ReconfigOracles oracles;
 
   bool soon(const std::function<bool()>& holds) { return run_until(holds, kPatienceMs); }
   bool settles() {

@@ -4,9 +4,9 @@
 #include <boost/test/unit_test.hpp>
 #include <string>
 
-#include "sdk/client/client_proxy.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "sdk/client/client_proxy.hpp"
 
 namespace breakwater::testing {
 
@@ -42,10 +42,11 @@ class FakeTransport final : public ClientTransport {
 
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group that its guide knows.
 struct Desk {
-  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_guide(Quorums::byzantine(replicas))) {}
-  explicit Desk(std::unique_ptr<Guide> guide) : client({kSelf, kCluster}, std::move(guide), transport, signer) {}
+  explicit Desk(std::uint32_t replicas = 4) : Desk(pbft_routing_policy(Quorums::byzantine(replicas))) {}
+  explicit Desk(std::unique_ptr<RoutingPolicy> routing_policy)
+      : client({kSelf, kCluster}, std::move(routing_policy), transport, signer) {}
 
-  void submit(std::uint64_t number = 3, Client::Clock::duration timeout = std::chrono::seconds(30)) {
+  void submit(std::uint64_t number = 3, ClientProxy::Clock::duration timeout = std::chrono::seconds(30)) {
     client.submit(RequestNumber(number), kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
   }
   // What a correct replica answers.
@@ -68,7 +69,7 @@ struct Desk {
     transport.inbox.emplace_back(from, frame);
     client.receive(now);
   }
-  void after(Client::Clock::duration time) {
+  void after(ClientProxy::Clock::duration time) {
     now += time;
     client.drive(now);
   }
@@ -76,8 +77,8 @@ struct Desk {
 
   FakeTransport transport;
   Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
-  Client client;
-  Client::Clock::time_point now{std::chrono::hours(1)};
+  ClientProxy client;
+  ClientProxy::Clock::time_point now{std::chrono::hours(1)};
   std::vector<Outcome> outcomes;
 };
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "crypto/authenticator.hpp"
-#include "pbft/engine.hpp"
 #include "core/assert.hpp"
+#include "crypto/authenticator.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
+#include "pbft/engine.hpp"
 
 namespace breakwater::testing {
 
@@ -30,7 +30,7 @@ class EngineRig {
     config.cluster = cluster_;
     config.checkpoint_interval = 8;
     config.log_window = 32;
-    signer_ = std::make_unique<sim::StandInSigner>(crypto_, config.signatory(config.self));
+    signer_ = std::make_unique<sim::FakeSigner>(crypto_, config.signatory(config.self));
     engine = PbftEngine::create(config, *signer_, {}).value();
     tick();
   }
@@ -218,7 +218,7 @@ class EngineRig {
              judge(decode_evidence(e.bytes).value(), crypto_, config).has_value();
     });
   }
-  const sim::StandInCrypto& crypto() const { return crypto_; }
+  const sim::FakeCrypto& crypto() const { return crypto_; }
 
  private:
   void collect() {
@@ -274,9 +274,9 @@ class EngineRig {
 
   Digest cluster_;
   std::set<std::pair<ClientId, RequestNumber>> known_;  // executed
-  sim::StandInCrypto crypto_;
+  sim::FakeCrypto crypto_;
   SignatureAuthenticator authenticator_;
-  std::unique_ptr<sim::StandInSigner> signer_;
+  std::unique_ptr<sim::FakeSigner> signer_;
 };
 
 }  // namespace breakwater::testing

@@ -43,7 +43,7 @@ struct ScriptedFactory final : EngineFactory {
   Scripted* engine = nullptr;
 };
 
-struct Mailbox final : Outlet {
+struct Mailbox final : MessageSender {
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (to) sent.emplace_back(*to, message);
   }

@@ -7,19 +7,19 @@
 #include <thread>
 #include <utility>
 
-#include "replica/audit/store_report.hpp"
 #include "app/admin/file_lock.hpp"
+#include "app/admin/ownership.hpp"
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/stores/offline_store.hpp"
-#include "app/admin/ownership.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/node/engines/engine_config.hpp"
+#include "app/node/os/process_table.hpp"
 #include "app/node/startup/first_start.hpp"
 #include "app/node/startup/former_stores.hpp"
-#include "app/node/os/process_table.hpp"
-#include "store/lmdb/store_guard.hpp"
+#include "replica/audit/store_report.hpp"
 #include "store/lmdb/salvage.hpp"
+#include "store/lmdb/store_guard.hpp"
 
 namespace breakwater {
 
@@ -33,22 +33,22 @@ void expect_secure(const ClusterConfig& config) {
   if (const std::string warning = config.bench.warning(); !warning.empty()) throw UserError("this group is " + warning);
 }
 
-std::unique_ptr<StoreFile> open_for_export(const Harbor& harbor, ReplicaId id, bool runs) {
-  const std::filesystem::path directory = harbor.replica_dir(id) / "store";
+std::unique_ptr<StoreFile> open_for_export(const ClusterDir& cluster, ReplicaId id, bool runs) {
+  const std::filesystem::path directory = cluster.replica_dir(id) / "store";
   if (runs) {
     if (const auto read = try_reading(directory); !read) throw UserError(read.error().message);
-  } else if (const FileCheck found = check_offline(harbor, id); !found.sound()) {
+  } else if (const FileCheck found = check_offline(cluster, id); !found.sound()) {
     throw UserError(directory.string() + " is damaged: " + found.problems().front() + "; export another replica's");
   }
-  auto file = StoreFile::open(harbor, id);
+  auto file = StoreFile::open(cluster, id);
   if (file == nullptr) throw UserError(directory.string() + " holds no store yet; export another replica's");
   return file;
 }
 
 // The new store remembers none of the promises that were made under the member's key.
-void expect_no_member_key(const Harbor& harbor, ReplicaId id, const Configuration& latest) {
+void expect_no_member_key(const ClusterDir& cluster, ReplicaId id, const Configuration& latest) {
   const Member* const member = latest.member(id);
-  const auto keys = load_secret_keys(harbor.replica_dir(id) / "key");
+  const auto keys = load_secret_keys(cluster.replica_dir(id) / "key");
   if (member == nullptr || !keys || keys->public_keys() != member->keys()) return;
   const std::string number = std::to_string(id.value);
   throw UserError("replica " + number + " has the key of a member, and must not vote with it on another store; " +
@@ -64,33 +64,33 @@ Bytes read_checkpoint_bytes(const std::string& path) {
   return std::move(*bytes);
 }
 
-CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const Harbor& harbor) {
-  expect_secure(harbor.config);
+CheckpointFile verified_checkpoint(const std::string& path, ByteView bytes, const ClusterDir& cluster) {
+  expect_secure(cluster.config);
   auto file = audit::decode_checkpoint_file(bytes);
   if (!file) throw UserError(path + ": " + file.error());
-  if (const auto refusal = audit::refusal_of(*file, harbor.config.chain())) throw UserError(path + ": " + *refusal);
-  audit::forget_unproven_break(*file, harbor.config.chain());
+  if (const auto refusal = audit::refusal_of(*file, cluster.config.chain())) throw UserError(path + ": " + *refusal);
+  audit::forget_unproven_break(*file, cluster.config.chain());
   return std::move(*file);
 }
 
-CheckpointFile read_verified_checkpoint(const std::string& path, const Harbor& harbor) {
-  return verified_checkpoint(path, read_checkpoint_bytes(path), harbor);
+CheckpointFile read_verified_checkpoint(const std::string& path, const ClusterDir& cluster) {
+  return verified_checkpoint(path, read_checkpoint_bytes(path), cluster);
 }
 
-Clients clients_in(const CheckpointFile& file, const Harbor& harbor) {
-  auto clients = audit::clients_in(file, harbor.config.clients);
+Clients clients_in(const CheckpointFile& file, const ClusterDir& cluster) {
+  auto clients = audit::clients_in(file, cluster.config.clients);
   if (!clients) throw UserError("checkpoint " + std::to_string(file.sequence.value) + ": " + clients.error());
   return std::move(*clients);
 }
 
-RestoreAuthority authority_over(const CheckpointFile& file, const Harbor& harbor) {
-  const Chain chain = audit::chain_with(file, harbor.config.chain());
-  Clients operators = clients_in(file, harbor);
+RestoreAuthority authority_over(const CheckpointFile& file, const ClusterDir& cluster) {
+  const Chain chain = audit::chain_with(file, cluster.config.chain());
+  Clients operators = clients_in(file, cluster);
   std::erase_if(operators, [](const auto& client) { return !client.second.is_live_operator(); });
   std::set<ClientId> trusted;
   for (const auto& [id, client] : operators) {
-    const auto now = harbor.config.clients.find(id);
-    if (now == harbor.config.clients.end() || !now->second.is_revoked) trusted.insert(id);
+    const auto now = cluster.config.clients.find(id);
+    if (now == cluster.config.clients.end() || !now->second.is_revoked) trusted.insert(id);
   }
   const std::uint32_t then = audit::operators_needed_at(file, chain);
   const std::uint32_t latest = chain.latest().configuration.protocol.operators_needed;
@@ -98,40 +98,41 @@ RestoreAuthority authority_over(const CheckpointFile& file, const Harbor& harbor
   return {std::move(operators), std::move(trusted), signers, std::min(latest, signers)};
 }
 
-// The latest name stands for all borders, but not for the first configuration. The signatures of borders may differ.
+// The latest name stands for all reconfigurations, but not for the first configuration. The signatures of
+// reconfigurations may differ.
 std::string fingerprint(const ClusterConfig& config) {
   const Chain chain = config.chain();
   ClusterConfig shared = config;
   shared.history.reset();
   shared.log = {};
   Writer out;
-  encode(out, chain.eras().front().configuration);
+  encode(out, chain.entries().front().configuration);
   out.text(to_hex(chain.latest().name.view())).text(to_toml(shared));
   return to_hex(hash("fingerprint of cluster.toml", out.take()).view().first(20));
 }
 
-std::string who_restores(const CheckpointFile& file, const Harbor& harbor) {
-  const RestoreAuthority authority = authority_over(file, harbor);
+std::string who_restores(const CheckpointFile& file, const ClusterDir& cluster) {
+  const RestoreAuthority authority = authority_over(file, cluster);
   std::string names;
   for (const auto& [id, client] : authority.operators)
     names += (names.empty() ? "" : ", ") + client.name + " (fingerprint " + fingerprint(client.keys()) + ")";
   return std::to_string(authority.signers) + " of these operators: " + names;
 }
 
-void warn_of_later_operators(const CheckpointFile& file, const Harbor& harbor, std::ostream& advice) {
-  Clients operators = harbor.config.clients, then = clients_in(file, harbor);
+void warn_of_later_operators(const CheckpointFile& file, const ClusterDir& cluster, std::ostream& advice) {
+  Clients operators = cluster.config.clients, then = clients_in(file, cluster);
   std::erase_if(operators, [](const auto& client) { return client.second.role != ClientRole::operator_role; });
   if (!merge(then, operators)) return;
   advice << "breakwater: WARNING: the operators changed after checkpoint " << file.sequence.value
-         << ". A restore from this file undoes that, and needs " << who_restores(file, harbor)
+         << ". A restore from this file undoes that, and needs " << who_restores(file, cluster)
          << ". To get a later checkpoint now, run 'breakwater group change --rotate ID' and export again\n";
 }
 
-void fill_store(const Harbor& harbor, ReplicaId id, const CheckpointFile& file) {
-  const Chain chain = harbor.config.chain();
-  const Border* const end = chain.end_of(chain.of_slot(file.sequence));
+void fill_store(const ClusterDir& cluster, ReplicaId id, const CheckpointFile& file) {
+  const Chain chain = cluster.config.chain();
+  const Reconfiguration* const end = chain.end_of(chain.of_slot(file.sequence));
   const bool restores = end != nullptr && end->is_break && end->slot == file.sequence;
-  const std::filesystem::path home = harbor.replica_dir(id), directory = home / "store";
+  const std::filesystem::path home = cluster.replica_dir(id), directory = home / "store";
   const std::filesystem::path aside =
       restores ? place_for_given_up_store(home, file.sequence) : place_for_former_store(home);
   const std::string put_aside = "; put it aside: mv " + directory.string() + " " + aside.string();
@@ -139,21 +140,21 @@ void fill_store(const Harbor& harbor, ReplicaId id, const CheckpointFile& file) 
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) end_doubt(directory);
   const auto opened = open_checked(directory, put_aside, [] { return false; });
   if (!opened) throw UserError(opened.error().message);
-  auto store = Store::open(*opened->disk, store_identity(harbor.config, id));
+  auto store = Store::open(*opened->disk, store_identity(cluster.config, id));
   if (!store) throw UserError(store.error().message);
   if (!store->was_empty()) throw UserError(directory.string() + " holds a store already" + put_aside);
   forget_store(directory);
   if (auto filled = audit::fill(*store, file, chain); !filled) throw UserError(filled.error().message);
 }
 
-CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, const std::string& path,
+CheckpointFile export_checkpoint(const ClusterDir& cluster, std::uint32_t replica, const std::string& path,
                                  std::chrono::milliseconds timeout, std::ostream& advice) {
-  expect_secure(harbor.config);
-  const ReplicaId id = known_replica(harbor, replica);
+  expect_secure(cluster.config);
+  const ReplicaId id = known_replica(cluster, replica);
   if (auto possible = can_write_new_file(path); !possible) throw UserError(possible.error());
-  const bool runs = static_cast<bool>(running_replica(harbor.dir, replica));
-  const auto store = open_for_export(harbor, id, runs);
-  const Chain chain = harbor.config.chain();
+  const bool runs = static_cast<bool>(running_replica(cluster.dir, replica));
+  const auto store = open_for_export(cluster, id, runs);
+  const Chain chain = cluster.config.chain();
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   auto file = audit::read_checkpoint(store->store(), chain);
   while (!file && runs && std::chrono::steady_clock::now() < deadline) {
@@ -166,13 +167,14 @@ CheckpointFile export_checkpoint(const Harbor& harbor, std::uint32_t replica, co
     throw UserError(store->store().where() + ": its checkpoint is not valid: " + *refusal +
                     "; export another replica's");
   }
-  if (auto written = write_new_file(path, audit::encode(*file), harbor.dir); !written) throw UserError(written.error());
+  if (auto written = write_new_file(path, audit::encode(*file), cluster.dir); !written)
+    throw UserError(written.error());
   const auto end = audit::end_of(store->store());
   if (!end || end->known > file->sequence) {
     advice << "breakwater: the file may lack slots that this store holds after checkpoint " << file->sequence.value
            << "; a restore from the file loses them\n";
   }
-  warn_of_later_operators(*file, harbor, advice);
+  warn_of_later_operators(*file, cluster, advice);
   return *file;
 }
 
@@ -186,25 +188,25 @@ CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t
   }
   if (was_root && ::geteuid() != 0)
     advice << "breakwater: acting as the owner of " << dir.string() << ", not as root\n";
-  FileLock lock(open_harbor(dir).dir / kKeysLock);
+  FileLock lock(open_cluster(dir).dir / kKeysLock);
   if (!lock.take()) {
-    throw UserError("another command is changing the keys of this harbor; run this again when it has ended");
+    throw UserError("another command is changing the keys of this cluster; run this again when it has ended");
   }
-  const Harbor harbor = open_harbor(dir);
+  const ClusterDir cluster = open_cluster(dir);
   // A newcomer may have no directory yet.
-  const ReplicaId id = replica < kMostReplicas ? ReplicaId(replica) : known_replica(harbor, replica);
-  expect_stopped(harbor, id);
-  CheckpointFile file = verified_checkpoint(path, std::exchange(bytes, {}), harbor);
-  const Chain chain = audit::chain_with(file, harbor.config.chain());
-  expect_no_member_key(harbor, id, chain.latest().configuration);
-  if (const auto refusal = audit::refusal_of_break(file, chain, harbor.config.clients))
+  const ReplicaId id = replica < kMaxReplicas ? ReplicaId(replica) : known_replica(cluster, replica);
+  expect_stopped(cluster, id);
+  CheckpointFile file = verified_checkpoint(path, std::exchange(bytes, {}), cluster);
+  const Chain chain = audit::chain_with(file, cluster.config.chain());
+  expect_no_member_key(cluster, id, chain.latest().configuration);
+  if (const auto refusal = audit::refusal_of_break(file, chain, cluster.config.clients))
     throw UserError(path + ": " + *refusal);
-  if (const std::vector<Border>& borders = chain.borders();
-      !borders.empty() && borders.back().is_break && borders.back().slot > file.sequence) {
-    advice << "breakwater: the group was restored from the later checkpoint " << borders.back().slot.value
+  if (const std::vector<Reconfiguration>& reconfigurations = chain.reconfigurations();
+      !reconfigurations.empty() && reconfigurations.back().is_break && reconfigurations.back().slot > file.sequence) {
+    advice << "breakwater: the group was restored from the later checkpoint " << reconfigurations.back().slot.value
            << "; this replica can begin only if others have imported that one\n";
   }
-  fill_store(harbor, id, file);
+  fill_store(cluster, id, file);
   return file;
 }
 

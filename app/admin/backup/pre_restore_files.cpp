@@ -6,26 +6,26 @@ namespace breakwater {
 
 namespace {
 
-std::string first_given_up_file(const Harbor& harbor, SequenceNumber checkpoint) {
-  return harbor.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
+std::string first_given_up_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
+  return cluster.cluster_file().string() + ".given-up-at-" + std::to_string(checkpoint.value);
 }
 
 }  // namespace
 
-std::vector<ClusterConfig> given_up_files(const Harbor& harbor, SequenceNumber checkpoint) {
-  const std::string first = first_given_up_file(harbor, checkpoint);
+std::vector<ClusterConfig> given_up_files(const ClusterDir& cluster, SequenceNumber checkpoint) {
+  const std::string first = first_given_up_file(cluster, checkpoint);
   std::vector<ClusterConfig> files;
-  for (std::size_t i = 0; i < FormerStores::kMost; ++i) {
+  for (std::size_t i = 0; i < FormerStores::kLimit; ++i) {
     auto file = load_cluster_config(i == 0 ? first : first + "-" + std::to_string(i));
-    if (file && file->cluster == harbor.config.cluster) files.push_back(std::move(*file));
+    if (file && file->cluster == cluster.config.cluster) files.push_back(std::move(*file));
   }
   return files;
 }
 
-void keep_given_up_file(const Harbor& harbor, SequenceNumber checkpoint) {
-  const std::vector<ClusterConfig> kept = given_up_files(harbor, checkpoint);
-  if (!kept.empty() && to_toml(kept.back()) == to_toml(harbor.config)) return;
-  const auto saved = save_cluster_config(unused(first_given_up_file(harbor, checkpoint)), harbor.config);
+void keep_given_up_file(const ClusterDir& cluster, SequenceNumber checkpoint) {
+  const std::vector<ClusterConfig> kept = given_up_files(cluster, checkpoint);
+  if (!kept.empty() && to_toml(kept.back()) == to_toml(cluster.config)) return;
+  const auto saved = save_cluster_config(unused(first_given_up_file(cluster, checkpoint)), cluster.config);
   if (!saved) throw UserError(saved.error().message);
 }
 

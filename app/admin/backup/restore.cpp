@@ -3,16 +3,16 @@
 #include <utility>
 
 #include "app/admin/backup/backup.hpp"
-#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/backup/pre_restore_files.hpp"
 #include "app/admin/health/group_status.hpp"
-#include "app/admin/reconfig/discovery.hpp"
-#include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/reconfig/discovery.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/reconfig/resume_file.hpp"
+#include "app/node/os/process_table.hpp"
 #include "app/node/startup/former_stores.hpp"
 #include "sdk/config/key_files.hpp"
-#include "app/node/os/process_table.hpp"
 
 namespace breakwater {
 
@@ -23,17 +23,17 @@ constexpr const char* kToBeginAnew =
 constexpr std::uint64_t kRequestsPerSecond = 1'000'000;  // more than a client can make
 
 // A replica keeps its directory until a restore is signed. The keys of its successor wait here.
-std::filesystem::path successor_keys_dir(const Harbor& harbor, ReplicaId id) {
-  return harbor.replica_dir(id) / "successor";
+std::filesystem::path successor_keys_dir(const ClusterDir& cluster, ReplicaId id) {
+  return cluster.replica_dir(id) / "successor";
 }
 
-bool has_successor_keys(const Harbor& harbor, const Member& member) {
-  return KeyFiles(successor_keys_dir(harbor, member.id)).has_spare(member.keys());
+bool has_successor_keys(const ClusterDir& cluster, const Member& member) {
+  return KeyFiles(successor_keys_dir(cluster, member.id)).has_spare(member.keys());
 }
 
 // The caller has cleared the directory.
-void move_successor_keys_in(const Harbor& harbor, ReplicaId id) {
-  const std::filesystem::path home = harbor.replica_dir(id), waiting = successor_keys_dir(harbor, id);
+void move_successor_keys_in(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path home = cluster.replica_dir(id), waiting = successor_keys_dir(cluster, id);
   for (const auto& entry : std::filesystem::directory_iterator(waiting))
     std::filesystem::rename(entry.path(), home / entry.path().filename());
   std::filesystem::remove(waiting);
@@ -41,22 +41,23 @@ void move_successor_keys_in(const Harbor& harbor, ReplicaId id) {
 }
 
 // Strangers may crowd a guest out.
-bool answers_a_client(const Harbor& harbor, std::chrono::milliseconds patience) {
-  const std::optional<std::string> name = client_here(harbor.dir, harbor.config.clients);
+bool answers_a_client(const ClusterDir& cluster, std::chrono::milliseconds patience) {
+  const std::optional<std::string> name = client_here(cluster.dir, cluster.config.clients);
   if (!name) return false;
-  const std::optional<SecretKeys> keys = KeyFiles(harbor.client_dir(*name)).current();
-  if (!keys || keys->public_keys() != harbor.config.client_named(*name)->second.keys()) return false;
-  return ask_group(harbor, patience, false).voting().size() >= harbor.quorums().quorum;
+  const std::optional<SecretKeys> keys = KeyFiles(cluster.client_dir(*name)).current();
+  if (!keys || keys->public_keys() != cluster.config.client_named(*name)->second.keys()) return false;
+  return ask_group(cluster, patience, false).voting().size() >= cluster.quorums().quorum;
 }
 
-void expect_standstill(const Harbor& harbor, bool only_here) {
-  for (const ReplicaId id : harbor.homes()) {
-    if (!running_replica(harbor.dir, id.value)) continue;
+void expect_standstill(const ClusterDir& cluster, bool only_here) {
+  for (const ReplicaId id : cluster.homes()) {
+    if (!running_replica(cluster.dir, id.value)) continue;
     throw UserError("replica " + std::to_string(id.value) +
-                    " runs; stop all replicas first: " + command_for(harbor.dir, "stop"));
+                    " runs; stop all replicas first: " + command_for(cluster.dir, "stop"));
   }
   constexpr std::chrono::seconds kPatience{2};
-  if (only_here || is_stopped(harbor) || (!answers_a_guest(harbor, kPatience) && !answers_a_client(harbor, kPatience)))
+  if (only_here || is_stopped(cluster) ||
+      (!answers_a_guest(cluster, kPatience) && !answers_a_client(cluster, kPatience)))
     return;
   throw refused("replicas of the group still answer, and two groups would sell the same suites; stop them all first");
 }
@@ -69,37 +70,39 @@ std::uint64_t next_lowest_request(std::uint64_t before) {
 }
 
 // A replica that began anew under keys that have voted would not remember its promises.
-void expect_unused_keys(const Harbor& harbor, const Configuration& next) {
-  const Chain chain = harbor.config.chain();
+void expect_unused_keys(const ClusterDir& cluster, const Configuration& next) {
+  const Chain chain = cluster.config.chain();
   for (const auto& [id, member] : next.replicas) {
-    const Era* const era = member.is_vacant() ? nullptr : chain.era_with(member.curve_key);
-    if (era == nullptr) continue;
-    const bool is_done = era == &chain.latest() && !chain.borders().empty() && chain.borders().back().is_break;
+    const ChainEntry* const chain_entry = member.is_vacant() ? nullptr : chain.chain_entry_with(member.curve_key);
+    if (chain_entry == nullptr) continue;
+    const bool is_done =
+        chain_entry == &chain.latest() && !chain.reconfigurations().empty() && chain.reconfigurations().back().is_break;
     throw refused("the keys for replica " + std::to_string(id.value) + " are those of configuration " +
-                  std::to_string(era->configuration.number) +
+                  std::to_string(chain_entry->configuration.number) +
                   (is_done ? ", so cluster.toml says that this restore is done already" : "") +
                   "; a new restore needs new requests, from 'breakwater group request --lost'");
   }
 }
 
 // Returns the break that these wishes lead to. It has keys only for the members that sent a request.
-Border sketch_break(const Harbor& harbor, const audit::CheckpointFile& file, const Wishes& wishes) {
-  Configuration next = sketch_of(harbor, wishes).next;
-  if (next.protocol.operators_needed != harbor.config.protocol.operators_needed)
+Reconfiguration sketch_break(const ClusterDir& cluster, const audit::CheckpointFile& file,
+                             const ChangeOptions& wishes) {
+  Configuration next = sketch_of(cluster, wishes).next;
+  if (next.protocol.operators_needed != cluster.config.protocol.operators_needed)
     throw UserError("--set: a restore cannot choose operators_needed; change it afterwards");
-  expect_unused_keys(harbor, next);
+  expect_unused_keys(cluster, next);
   next.protocol.lowest_request = next_lowest_request(next.protocol.lowest_request);
-  next.protocol.operators_needed = authority_over(file, harbor).afterwards;
-  return {harbor.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
+  next.protocol.operators_needed = authority_over(file, cluster).afterwards;
+  return {cluster.config.chain().of_slot(file.sequence).name, file.sequence, file.root, std::move(next), true};
 }
 
 // Keys that were in a directory during the disaster may be known to others, so all are new.
-void make_missing_keys(const Harbor& harbor, Configuration& next) {
+void make_missing_keys(const ClusterDir& cluster, Configuration& next) {
   for (auto& [id, member] : next.replicas) {
     if (!member.is_vacant()) continue;
-    const std::filesystem::path waiting = successor_keys_dir(harbor, id);
+    const std::filesystem::path waiting = successor_keys_dir(cluster, id);
     std::filesystem::remove_all(waiting);
-    const PublicKeys keys = next_keys_in(harbor, waiting);
+    const PublicKeys keys = next_keys_in(cluster, waiting);
     member.key = keys.key;
     member.curve_key = keys.curve_key;
   }
@@ -130,59 +133,63 @@ std::optional<std::string> difference(const Configuration& drafted, Configuratio
   return std::nullopt;
 }
 
-void expect_as_wished(const Harbor& harbor, const Note& note, const Border& draft, const Border& own) {
-  if (const auto what = difference(draft.next, own.next, harbor.config.protocol.lowest_request)) {
+void expect_as_wished(const ClusterDir& cluster, const ResumeFile& note, const Reconfiguration& draft,
+                      const Reconfiguration& own) {
+  if (const auto what = difference(draft.next, own.next, cluster.config.protocol.lowest_request)) {
     throw refused(note.file().string() + " differs from what your options and your cluster.toml lead to, in " + *what +
                   ". Nothing was signed. " + kToBeginAnew);
   }
-  expect_unused_keys(harbor, draft.next);
+  expect_unused_keys(cluster, draft.next);
 }
 
 struct OperatorKey {
   std::uint32_t id;
   SecretKeys keys;
 
-  Signature on(const Border& border) const {
-    return SigningKey::from_seed(keys.seed).sign(border.statement(id).encode());
+  Signature on(const Reconfiguration& reconfiguration) const {
+    return SigningKey::from_seed(keys.seed).sign(reconfiguration.statement(id).encode());
   }
 };
 
 // Returns the keys that the checkpoint names, because only those can direct the restored group.
-OperatorKey key_at(const Harbor& harbor, const audit::CheckpointFile& file, const std::string& as) {
-  const RestoreAuthority authority = authority_over(file, harbor);
+OperatorKey key_at(const ClusterDir& cluster, const audit::CheckpointFile& file, const std::string& as) {
+  const RestoreAuthority authority = authority_over(file, cluster);
   const auto refusal = [&](const std::string& why) {
     return refused(why + "; a restore from checkpoint " + std::to_string(file.sequence.value) + " needs " +
-                   who_restores(file, harbor) + "; name one with --as");
+                   who_restores(file, cluster) + "; name one with --as");
   };
   const auto signer = client_named(authority.operators, as);
   if (signer == authority.operators.end()) throw refusal(as + " was no operator at this checkpoint");
   if (!authority.trusted.contains(signer->first) && authority.trusted.size() >= authority.signers)
     throw refusal(as + " was revoked since, and enough others can sign");
-  const std::optional<SecretKeys> keys = KeyFiles(harbor.client_dir(as)).find(signer->second.keys());
-  if (!keys) throw refusal(harbor.client_dir(as).string() + " lacks the keys that " + as + " had at this checkpoint");
+  const std::optional<SecretKeys> keys = KeyFiles(cluster.client_dir(as)).find(signer->second.keys());
+  if (!keys) throw refusal(cluster.client_dir(as).string() + " lacks the keys that " + as + " had at this checkpoint");
   return {signer->first.value, *keys};
 }
 
 // An earlier signer may have used a cluster.toml from before its own revocation.
-void keep_only_votes_that_count(Border& border, const RestoreAuthority& authority, std::ostream& advice) {
+void keep_only_votes_that_count(Reconfiguration& reconfiguration, const RestoreAuthority& authority,
+                                std::ostream& advice) {
   Signatures counting;
   for (const auto& [id, client] : authority.operators) {
-    const auto vote = border.votes.find(id.value);
-    if (vote == border.votes.end() || !ed25519_holds(client.key, border.statement(id.value).encode(), vote->second))
+    const auto vote = reconfiguration.votes.find(id.value);
+    if (vote == reconfiguration.votes.end() ||
+        !ed25519_holds(client.key, reconfiguration.statement(id.value).encode(), vote->second))
       continue;
     const bool counts = authority.trusted.contains(id) || authority.trusted.size() < authority.signers;
     if (counts) counting.insert(*vote);
     advice << "breakwater: " << client.name << " has signed this restore"
            << (counts ? "\n" : ", but was revoked; that does not count\n");
   }
-  border.votes = std::move(counting);
+  reconfiguration.votes = std::move(counting);
 }
 
 // Whoever made the members' keys can run the group twice, and no signature shows who that was.
-void expect_no_foreign_keys(const Harbor& harbor, const Note& note, const Border& draft, const Border& wished) {
+void expect_no_foreign_keys(const ClusterDir& cluster, const ResumeFile& note, const Reconfiguration& draft,
+                            const Reconfiguration& wished) {
   const auto is_sound = [&](const auto& entry) {
     const Member* const drafted = draft.next.member(entry.first);
-    return !entry.second.is_vacant() || (drafted != nullptr && has_successor_keys(harbor, *drafted));
+    return !entry.second.is_vacant() || (drafted != nullptr && has_successor_keys(cluster, *drafted));
   };
   if (std::ranges::all_of(wished.next.replicas, is_sound)) return;
   throw refused(note.file().string() +
@@ -192,19 +199,19 @@ void expect_no_foreign_keys(const Harbor& harbor, const Note& note, const Border
 }
 
 // A restore undoes the later changes of clients, so the files from before it count too.
-Clients latest_clients(const Harbor& harbor, const audit::CheckpointFile& file) {
-  Clients latest = harbor.config.clients;
-  for (const ClusterConfig& kept : given_up_files(harbor, file.sequence)) merge(latest, kept.clients);
+Clients latest_clients(const ClusterDir& cluster, const audit::CheckpointFile& file) {
+  Clients latest = cluster.config.clients;
+  for (const ClusterConfig& kept : given_up_files(cluster, file.sequence)) merge(latest, kept.clients);
   return latest;
 }
 
 // Operators sign with the keys that they had at the checkpoint. Keys that were replaced or revoked since may be a
 // thief's, even where the restore needs them.
-void warn_of_doubtful_votes(const Border& border, const RestoreAuthority& authority, const Clients& latest,
-                            std::ostream& advice) {
+void warn_of_doubtful_votes(const Reconfiguration& reconfiguration, const RestoreAuthority& authority,
+                            const Clients& latest, std::ostream& advice) {
   for (const auto& [id, then] : authority.operators) {
     const auto now = latest.find(id);
-    if (!border.votes.contains(id.value) || now == latest.end()) continue;
+    if (!reconfiguration.votes.contains(id.value) || now == latest.end()) continue;
     if (now->second.is_revoked || now->second.version > then.version)
       advice << "breakwater: WARNING: " << then.name << " has signed with keys that were replaced or revoked since\n";
   }
@@ -212,60 +219,62 @@ void warn_of_doubtful_votes(const Border& border, const RestoreAuthority& author
 
 // The files of a restore that is under way. Only `pending` and `complete` travel between operators.
 struct Papers {
-  Papers(const Harbor& harbor, const Digest& wishes)
-      : pending(harbor.dir / "restore.pending", wishes),
-        complete(harbor.dir / "restore.signed", wishes),
-        own(harbor.dir / "restore.own", wishes),
-        finishing(harbor.dir / "restore.finishing", wishes) {}
+  Papers(const ClusterDir& cluster, const Digest& wishes)
+      : pending(cluster.dir / "restore.pending", wishes),
+        complete(cluster.dir / "restore.signed", wishes),
+        own(cluster.dir / "restore.own", wishes),
+        finishing(cluster.dir / "restore.finishing", wishes) {}
 
-  Note pending, complete;
-  Note own;        // the break that was signed on this machine. Until that is finished, no other is signed here.
-  Note finishing;  // the fingerprint of the cluster.toml that was made here
+  ResumeFile pending, complete;
+  ResumeFile own;        // the break that was signed on this machine. Until that is finished, no other is signed here.
+  ResumeFile finishing;  // the fingerprint of the cluster.toml that was made here
 };
 
 // Returns nothing only if there is no such file. To begin anew would erase the keys of a break that others have signed.
-std::optional<Border> break_in(const Note& note, const audit::CheckpointFile& checkpoint) {
+std::optional<Reconfiguration> break_in(const ResumeFile& note, const audit::CheckpointFile& checkpoint) {
   if (!std::filesystem::exists(note.file())) return std::nullopt;
   const Bytes bytes = note.read();
   Reader in(bytes);
-  Border border = decode_border(in);
-  if (in.finished() && border.is_break && border.slot == checkpoint.sequence && border.root == checkpoint.root)
-    return border;
+  Reconfiguration reconfiguration = decode_reconfiguration(in);
+  if (in.finished() && reconfiguration.is_break && reconfiguration.slot == checkpoint.sequence &&
+      reconfiguration.root == checkpoint.root)
+    return reconfiguration;
   throw refused(note.file().string() +
                 " is about another restore; give the same snapshot and options, in the same order. " + kToBeginAnew);
 }
 
 // The signer has taken the last signer's cluster.toml, which may hold anything. This returns only its break, and goes
 // back to the signer's own file. It refuses once the group or its clients have changed, because that would be lost.
-Border take_only_the_break(Harbor& harbor, const audit::CheckpointFile& file, const Papers& papers,
-                           const Border& signed_here) {
-  const Chain chain = harbor.config.chain();
-  const std::vector<ClusterConfig> kept = given_up_files(harbor, signed_here.slot);
+Reconfiguration take_only_the_break(ClusterDir& cluster, const audit::CheckpointFile& file, const Papers& papers,
+                                    const Reconfiguration& signed_here) {
+  const Chain chain = cluster.config.chain();
+  const std::vector<ClusterConfig> kept = given_up_files(cluster, signed_here.slot);
   const bool is_at_the_break =
       chain.latest().name == signed_here.name() && !kept.empty() && kept.back().number < signed_here.next.number;
-  Clients restored = is_at_the_break ? clients_in(file, {harbor.dir, kept.back()}) : Clients();
-  if (!is_at_the_break || merge(restored, harbor.config.clients)) {
+  Clients restored = is_at_the_break ? clients_in(file, {cluster.dir, kept.back()}) : Clients();
+  if (!is_at_the_break || merge(restored, cluster.config.clients)) {
     throw refused(
         "cluster.toml has changes from after the restore that was signed here, so that cannot be finished any more. If "
         "the group works, leave it so, and remove " +
         papers.own.file().string() + " and restore.pending");
   }
-  harbor.config = kept.back();
-  return chain.borders().back();
+  cluster.config = kept.back();
+  return chain.reconfigurations().back();
 }
 
 std::set<ReplicaId> ever_members(const Chain& chain) {
   std::set<ReplicaId> ids;
-  for (const Era& era : chain.eras()) {
-    for (const auto& [id, member] : era.configuration.replicas) ids.insert(id);
+  for (const ChainEntry& chain_entry : chain.entries()) {
+    for (const auto& [id, member] : chain_entry.configuration.replicas) ids.insert(id);
   }
   return ids;
 }
 
-RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border, const Border& own) {
-  RestorePlan plan{{}, harbor.config.present(), {}, authority_over(file, harbor).signers};
-  plan.change.ends = border.previous;
-  plan.change.next = border.next;
+RestorePlan plan_of(const ClusterDir& cluster, const audit::CheckpointFile& file,
+                    const Reconfiguration& reconfiguration, const Reconfiguration& own) {
+  RestorePlan plan{{}, cluster.config.present(), {}, authority_over(file, cluster).signers};
+  plan.change.ends = reconfiguration.previous;
+  plan.change.next = reconfiguration.next;
   for (const auto& [id, member] : own.next.replicas) {
     if (member.is_vacant()) plan.without_request.insert(id);
   }
@@ -273,11 +282,11 @@ RestorePlan plan_of(const Harbor& harbor, const audit::CheckpointFile& file, con
 }
 
 // Whoever makes an unsigned snapshot can put any bookings and any operators into it.
-void warn_if_unsigned(const Harbor& harbor, const audit::CheckpointFile& file, std::ostream& advice) {
-  if (file.certificate || file.border() != nullptr) return;
+void warn_if_unsigned(const ClusterDir& cluster, const audit::CheckpointFile& file, std::ostream& advice) {
+  if (file.certificate || file.reconfiguration() != nullptr) return;
   advice << "breakwater: nobody has signed this snapshot, so take it only from a host that you trust\n";
-  for (const auto& [id, client] : clients_in(file, harbor)) {
-    if (!client.is_revoked && !harbor.config.clients.contains(id))
+  for (const auto& [id, client] : clients_in(file, cluster)) {
+    if (!client.is_revoked && !cluster.config.clients.contains(id))
       advice << "breakwater: it has a client " << client.name << " that cluster.toml does not know\n";
   }
 }
@@ -296,114 +305,116 @@ void tell_of_clients(const Clients& latest, const Clients& restored, std::ostrea
 }
 
 // The new keys move into the directory last, so a directory that has them is complete.
-void restore_home(const Harbor& harbor, const Member& member, const audit::CheckpointFile& file, std::ostream& advice) {
-  const std::filesystem::path home = harbor.replica_dir(member.id);
+void restore_home(const ClusterDir& cluster, const Member& member, const audit::CheckpointFile& file,
+                  std::ostream& advice) {
+  const std::filesystem::path home = cluster.replica_dir(member.id);
   const std::string id = std::to_string(member.id.value);
-  if (!has_successor_keys(harbor, member)) {
+  if (!has_successor_keys(cluster, member)) {
     advice << "on " << member.host << ": take the new cluster.toml; unless replica " << id
            << " has a store from this restore, run 'breakwater store import --replica " << id << " FILE'\n";
     return;
   }
-  clear_home(harbor, member.id, place_for_given_up_store(home, file.sequence));
-  fill_store(harbor, member.id, file);
-  move_successor_keys_in(harbor, member.id);
+  clear_home(cluster, member.id, place_for_given_up_store(home, file.sequence));
+  fill_store(cluster, member.id, file);
+  move_successor_keys_in(cluster, member.id);
   if (!is_local(member.host))
     advice << "move " << home.string() << " to " << member.host << ", and copy cluster.toml beside it\n";
 }
 
 // Saves the signatures so far. With enough of them, it saves and returns the new cluster.toml. Otherwise it throws.
-ClusterConfig record(const Harbor& harbor, const audit::CheckpointFile& file, const Border& border,
-                     const Papers& papers) {
-  const Chain given_up = harbor.config.chain();
+ClusterConfig record(const ClusterDir& cluster, const audit::CheckpointFile& file,
+                     const Reconfiguration& reconfiguration, const Papers& papers) {
+  const Chain given_up = cluster.config.chain();
   Chain chain = given_up.up_to(given_up.of_slot(file.sequence));
-  if (const auto added = chain.add(border, Chain::Breaks::trusted); !added) throw refused(added.error());
+  if (const auto added = chain.add(reconfiguration, Chain::Breaks::trusted); !added) throw refused(added.error());
   if (const auto refusal = audit::refusal_of(file, chain))
     throw refused("the hosts could not import this snapshot: " + *refusal + ". Nothing was changed");
-  keep_given_up_file(harbor, file.sequence);
+  keep_given_up_file(cluster, file.sequence);
   Writer signed_so_far;
-  encode(signed_so_far, border);
-  for (const Note* note : {&papers.own, &papers.pending}) note->write(signed_so_far.bytes());
-  if (audit::refusal_of_break(file, chain, harbor.config.clients)) {
+  encode(signed_so_far, reconfiguration);
+  for (const ResumeFile* note : {&papers.own, &papers.pending}) note->write(signed_so_far.bytes());
+  if (audit::refusal_of_break(file, chain, cluster.config.clients)) {
     throw NotDone(NotDone::Because::waits_for_operators,
                   "more operators must sign this restore; the next one runs the same command with their own --as. On "
                   "another machine, that needs a copy of " +
                       papers.pending.file().string() + ", and a request for each member");
   }
-  ClusterConfig restored = harbor.config;
-  restored.clients = clients_in(file, harbor);
+  ClusterConfig restored = cluster.config;
+  restored.clients = clients_in(file, cluster);
   restored.move_to(chain);
-  if (border.votes.size() > 1) papers.complete.write(signed_so_far.bytes());
+  if (reconfiguration.votes.size() > 1) papers.complete.write(signed_so_far.bytes());
   papers.finishing.write(to_bytes(fingerprint(restored)));
-  if (const auto saved = save_cluster_config(harbor.cluster_file(), restored); !saved)
+  if (const auto saved = save_cluster_config(cluster.cluster_file(), restored); !saved)
     throw UserError(saved.error().message);
   return restored;
 }
 
 }  // namespace
 
-std::optional<Border> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
-                                    const Wishes& wishes, const std::string& as, bool is_dry_run,
-                                    const std::function<void(const RestorePlan&)>& shown, std::ostream& advice) {
+std::optional<Reconfiguration> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
+                                             const ChangeOptions& wishes, const std::string& as, bool is_dry_run,
+                                             const std::function<void(const RestorePlan&)>& shown,
+                                             std::ostream& advice) {
   Bytes bytes = read_checkpoint_bytes(checkpoint_file);  // perhaps only root may read it
-  const HarborLock lock(dir);
-  Harbor harbor = open_harbor(dir);
-  const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), harbor);
-  harbor.config.move_to(audit::chain_with(file, harbor.config.chain()));
-  const Papers papers(harbor, wishes.digest());
-  const bool is_recorded = papers.finishing.read() == to_bytes(fingerprint(harbor.config)) &&
-                           harbor.config.chain().latest().base == file.sequence;
+  const ClusterLock lock(dir);
+  ClusterDir cluster = open_cluster(dir);
+  const audit::CheckpointFile file = verified_checkpoint(checkpoint_file, std::exchange(bytes, {}), cluster);
+  cluster.config.move_to(audit::chain_with(file, cluster.config.chain()));
+  const Papers papers(cluster, wishes.digest());
+  const bool is_recorded = papers.finishing.read() == to_bytes(fingerprint(cluster.config)) &&
+                           cluster.config.chain().latest().base == file.sequence;
   if (is_recorded && is_dry_run) throw refused("this restore is signed already; finish it without --dry-run");
-  std::set<ReplicaId> homes = harbor.homes();
+  std::set<ReplicaId> homes = cluster.homes();
   if (!is_recorded) {
-    const std::optional<Border> signed_here = break_in(papers.own, file);
-    const bool has_foreign_file = signed_here && signed_here->next.number <= harbor.config.number;
-    const std::optional<Border> given =
-        has_foreign_file ? take_only_the_break(harbor, file, papers, *signed_here) : break_in(papers.pending, file);
-    const Border wished = sketch_break(harbor, file, wishes);
-    const RestoreAuthority authority = authority_over(file, harbor);
-    const OperatorKey signer = key_at(harbor, file, as);
-    Border border = given.value_or(signed_here.value_or(wished));
-    const bool is_known = signed_here && signed_here->name() == border.name();
+    const std::optional<Reconfiguration> signed_here = break_in(papers.own, file);
+    const bool has_foreign_file = signed_here && signed_here->next.number <= cluster.config.number;
+    const std::optional<Reconfiguration> given =
+        has_foreign_file ? take_only_the_break(cluster, file, papers, *signed_here) : break_in(papers.pending, file);
+    const Reconfiguration wished = sketch_break(cluster, file, wishes);
+    const RestoreAuthority authority = authority_over(file, cluster);
+    const OperatorKey signer = key_at(cluster, file, as);
+    Reconfiguration reconfiguration = given.value_or(signed_here.value_or(wished));
+    const bool is_known = signed_here && signed_here->name() == reconfiguration.name();
     // The last signer has found the group stopped, and the restored group may run already.
-    const bool only_finishes = is_known && border.votes.size() >= std::max(2u, authority.signers);
-    if (!is_dry_run) expect_standstill(harbor, only_finishes);
-    open_again(harbor);  // that took seconds, and all that follows writes to the harbor's path
+    const bool only_finishes = is_known && reconfiguration.votes.size() >= std::max(2u, authority.signers);
+    if (!is_dry_run) expect_standstill(cluster, only_finishes);
+    open_again(cluster);  // that took seconds, and all that follows writes to the cluster's path
     // With that file, other directories may already belong to learners or newcomers of the restored group.
     if (has_foreign_file)
-      std::erase_if(homes, [old = ever_members(harbor.config.chain())](ReplicaId id) { return !old.contains(id); });
-    const bool has_signed =
-        is_known && signed_here->votes.contains(signer.id) && signed_here->votes.at(signer.id) == signer.on(border);
-    if ((given || signed_here) && !has_signed) expect_as_wished(harbor, papers.pending, border, wished);
+      std::erase_if(homes, [old = ever_members(cluster.config.chain())](ReplicaId id) { return !old.contains(id); });
+    const bool has_signed = is_known && signed_here->votes.contains(signer.id) &&
+                            signed_here->votes.at(signer.id) == signer.on(reconfiguration);
+    if ((given || signed_here) && !has_signed) expect_as_wished(cluster, papers.pending, reconfiguration, wished);
     if (signed_here && !is_known)
       throw refused(papers.pending.file().string() +
                     " is not the restore that was signed on this machine; get that one back. " + kToBeginAnew);
-    if (given || signed_here) expect_no_foreign_keys(harbor, papers.pending, border, wished);
-    if (!given && !signed_here && !is_dry_run) make_missing_keys(harbor, border.next);
-    keep_only_votes_that_count(border, authority, advice);
-    const Clients latest = latest_clients(harbor, file);
-    warn_of_doubtful_votes(border, authority, latest, advice);
-    warn_if_unsigned(harbor, file, advice);
-    tell_of_clients(latest, clients_in(file, harbor), advice);
-    shown(plan_of(harbor, file, border, wished));
+    if (given || signed_here) expect_no_foreign_keys(cluster, papers.pending, reconfiguration, wished);
+    if (!given && !signed_here && !is_dry_run) make_missing_keys(cluster, reconfiguration.next);
+    keep_only_votes_that_count(reconfiguration, authority, advice);
+    const Clients latest = latest_clients(cluster, file);
+    warn_of_doubtful_votes(reconfiguration, authority, latest, advice);
+    warn_if_unsigned(cluster, file, advice);
+    tell_of_clients(latest, clients_in(file, cluster), advice);
+    shown(plan_of(cluster, file, reconfiguration, wished));
     if (is_dry_run) return std::nullopt;
-    border.votes[signer.id] = signer.on(border);
-    harbor.config = record(harbor, file, border, papers);
-    if (border.votes.size() > 1 && !only_finishes) {
+    reconfiguration.votes[signer.id] = signer.on(reconfiguration);
+    cluster.config = record(cluster, file, reconfiguration, papers);
+    if (reconfiguration.votes.size() > 1 && !only_finishes) {
       advice << "breakwater: each signer on another machine copies " << papers.complete.file().string()
              << " over their restore.pending, and runs the command again\n";
     }
   }
-  Border border = harbor.config.chain().borders().back();
-  for (const auto& [id, member] : border.next.replicas) homes.insert(id);
+  Reconfiguration reconfiguration = cluster.config.chain().reconfigurations().back();
+  for (const auto& [id, member] : reconfiguration.next.replicas) homes.insert(id);
   for (const ReplicaId id : homes) {
-    if (const Member* const member = border.next.member(id)) restore_home(harbor, *member, file, advice);
-    else clear_home(harbor, id, place_for_given_up_store(harbor.replica_dir(id), file.sequence));
-    give_up_former_stores(harbor.replica_dir(id), file.sequence);
-    std::filesystem::remove_all(successor_keys_dir(harbor, id));  // of a restore that was given up
+    if (const Member* const member = reconfiguration.next.member(id)) restore_home(cluster, *member, file, advice);
+    else clear_home(cluster, id, place_for_given_up_store(cluster.replica_dir(id), file.sequence));
+    give_up_former_stores(cluster.replica_dir(id), file.sequence);
+    std::filesystem::remove_all(successor_keys_dir(cluster, id));  // of a restore that was given up
   }
-  for (const Note* note : {&papers.pending, &papers.own, &papers.finishing}) note->remove();
-  advice << "breakwater: the new cluster.toml has the fingerprint " << fingerprint(harbor.config) << "\n";
-  return border;
+  for (const ResumeFile* note : {&papers.pending, &papers.own, &papers.finishing}) note->remove();
+  advice << "breakwater: the new cluster.toml has the fingerprint " << fingerprint(cluster.config) << "\n";
+  return reconfiguration;
 }
 
 }  // namespace breakwater

@@ -4,8 +4,8 @@
 #include <functional>
 #include <ostream>
 
-#include "replica/reconfig/commands.hpp"
 #include "app/admin/reconfig/change_options.hpp"
+#include "replica/reconfig/commands.hpp"
 
 namespace breakwater {
 
@@ -19,9 +19,10 @@ struct RestorePlan {
 // Adds the signature of the operator `as`, but only to what these wishes lead to. With enough signatures, it gives up
 // the present configuration: it changes cluster.toml, and fills the stores of the members that sent no request. `shown`
 // gets the plan before it is signed. A dry run ends there, changes nothing and returns nothing. Throws NotDone or
-// UserError; after that, the same command goes on. It takes the HarborLock.
-std::optional<Border> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
-                                    const Wishes& wishes, const std::string& as, bool is_dry_run,
-                                    const std::function<void(const RestorePlan&)>& shown, std::ostream& advice);
+// UserError; after that, the same command goes on. It takes the ClusterLock.
+std::optional<Reconfiguration> restore_group(const std::filesystem::path& dir, const std::string& checkpoint_file,
+                                             const ChangeOptions& wishes, const std::string& as, bool is_dry_run,
+                                             const std::function<void(const RestorePlan&)>& shown,
+                                             std::ostream& advice);
 
 }  // namespace breakwater

@@ -18,12 +18,15 @@ std::string as_its_words(std::string text) {
 
 class Doctor {
  public:
-  explicit Doctor(const Checkup& checkup)
-      : checkup_(checkup), harbor_(checkup.harbor), group_(checkup.group), quorums_(harbor_.quorums()) {}
+  explicit Doctor(const HealthCheck& health_check)
+      : health_check_(health_check),
+        cluster_(health_check.cluster),
+        group_(health_check.group),
+        quorums_(cluster_.quorums()) {}
 
   Diagnosis run() {
     look_at_this_machine();
-    for (const auto& [id, member] : harbor_.config.replicas) {
+    for (const auto& [id, member] : cluster_.config.replicas) {
       const auto report = group_.reports.find(id);
       if (report == group_.reports.end()) look_at_silent(member);
       else look_at_report(member, report->second);
@@ -33,7 +36,7 @@ class Doctor {
     look_at_injected(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
     look_at_injected(&StatusReport::cut_off, "link", "has cut");
     const std::uint32_t slow = look_at_laggards();
-    if (checkup_.trial == Trial::answered) {
+    if (health_check_.trial == Trial::answered) {
       const std::optional<std::uint32_t> spare = group_.spare(quorums_);
       const bool is_whole = findings_.empty() && spare == quorums_.n - quorums_.quorum;
       if (!is_whole && findings_.empty()) {
@@ -48,8 +51,8 @@ class Doctor {
       look_at_the_rest();
       return {Verdict::stuck, {}, open_slot(), findings_};
     }
-    if (checkup_.has_moved_on) {
-      find("busy", {}, "the group decides, but did not answer " + checkup_.client + " in time",
+    if (health_check_.has_moved_on) {
+      find("busy", {}, "the group decides, but did not answer " + health_check_.client + " in time",
            "run this with a longer --timeout");
     }
     return {Verdict::cannot_tell, {}, {}, findings_};
@@ -58,56 +61,57 @@ class Doctor {
  private:
   using Verdict = Diagnosis::Verdict;
 
-  void find(std::string cause, std::optional<ReplicaId> id, std::string what, std::string mend) {
-    findings_.push_back({std::move(cause), id, std::move(what), std::move(mend)});
+  void find(std::string cause, std::optional<ReplicaId> id, std::string what, std::string fix) {
+    findings_.push_back({std::move(cause), id, std::move(what), std::move(fix)});
   }
   std::size_t count(const auto& says) const {
     return std::ranges::count_if(group_.reports, [&](const auto& report) { return says(report.second); });
   }
   bool misses(const StatusReport& report, ReplicaId id) const {
-    return breakwater::misses(harbor_.config.kind(), report, id);
+    return breakwater::misses(cluster_.config.kind(), report, id);
   }
   bool is_missed(ReplicaId id) const {
     return count([&](const StatusReport& report) { return misses(report, id); }) >= quorums_.weak;
   }
   bool is_here(const Member& member) const {
-    return std::filesystem::exists(harbor_.replica_dir(member.id)) && is_known_to_be_local(member.host);
+    return std::filesystem::exists(cluster_.replica_dir(member.id)) && is_known_to_be_local(member.host);
   }
   std::string log_of(const Member& member) const {
-    if (is_here(member)) return "read " + (harbor_.replica_dir(member.id) / "log").string();
+    if (is_here(member)) return "read " + (cluster_.replica_dir(member.id) / "log").string();
     return "on " + member.host + ": journalctl -u breakwater-replica@" + std::to_string(member.id.value);
   }
   std::string replacement_of(const Member& member) const {
-    if (is_here(member)) return command_for(harbor_.dir, "group change --replace " + std::to_string(member.id.value));
+    if (is_here(member)) return command_for(cluster_.dir, "group change --replace " + std::to_string(member.id.value));
     return "on " + member.host + ": breakwater " + lost_store_request(member.id);
   }
 
   void look_at_this_machine() {
-    const std::string mend = "copy cluster.toml from a replica's host to " + harbor_.dir.string();
-    const bool has_open_ports = group_.reports.empty() && std::ranges::any_of(checkup_.listening, [&](ReplicaId id) {
-                                  const ReplicaProcess process = checkup_.processes.at(id);
-                                  return process == ReplicaProcess::elsewhere || process == ReplicaProcess::hidden;
-                                });
-    if (checkup_.trial == Trial::key_refused) {
-      find("key", {}, "the group no longer takes the key of " + checkup_.client,
-           mend + "; see 'breakwater client list'");
+    const std::string fix = "copy cluster.toml from a replica's host to " + cluster_.dir.string();
+    const bool has_open_ports =
+        group_.reports.empty() && std::ranges::any_of(health_check_.listening, [&](ReplicaId id) {
+          const ReplicaProcess process = health_check_.processes.at(id);
+          return process == ReplicaProcess::elsewhere || process == ReplicaProcess::hidden;
+        });
+    if (health_check_.trial == Trial::key_refused) {
+      find("key", {}, "the group no longer takes the key of " + health_check_.client,
+           fix + "; see 'breakwater client list'");
     } else if (has_open_ports) {
       find("old_cluster_file", {},
-           "replicas listen, but none answers: this cluster.toml or the key of " + checkup_.client + " may be old",
-           mend);
+           "replicas listen, but none answers: this cluster.toml or the key of " + health_check_.client + " may be old",
+           fix);
     }
   }
 
   void look_at_silent(const Member& member) {
     const ReplicaId id = member.id;
-    const ReplicaProcess process = checkup_.processes.at(id);
+    const ReplicaProcess process = health_check_.processes.at(id);
     if (member.is_vacant()) {
       find("no_keys", id, named(id) + " has no keys of this configuration", replacement_of(member));
     } else if (process == ReplicaProcess::gone) {
-      find("down", id, named(id) + " does not run", start_command(harbor_));
+      find("down", id, named(id) + " does not run", start_command(cluster_));
     } else if (process == ReplicaProcess::suspended) {
       find("suspended", id, named(id) + " is suspended",
-           "kill -CONT $(cat " + shell_word((harbor_.replica_dir(id) / "pid").string()) + ")");
+           "kill -CONT $(cat " + shell_word((cluster_.replica_dir(id) / "pid").string()) + ")");
     } else if (process == ReplicaProcess::runs) {
       find("no_answer", id, named(id) + " runs, but does not answer", log_of(member));
     } else if (is_missed(id)) {
@@ -134,14 +138,14 @@ class Doctor {
            "if that lasts, " + replacement_of(member));
     } else if (counter(report, "fetches_state") != 0) {
       find("fetches_state", id, named(id) + " fetches the others' state" + waits,
-           command_for(harbor_.dir, "status --wait"));
+           command_for(cluster_.dir, "status --wait"));
     } else if (report.role == "joining" || report.role == "silent" || report.role == "learner" ||
                report.role == "left") {
       find("not_voting", id, named(id) + " does not vote (" + report.role + ")" + waits,
            "if that lasts, " + log_of(member));
     } else if (group_.behind(quorums_).contains(id)) {
       find("behind", id, named(id) + " is far behind, at slot " + std::to_string(report.executed.value),
-           command_for(harbor_.dir, "status --wait"));
+           command_for(cluster_.dir, "status --wait"));
     }
     if (const std::uint64_t ms = counter(report, "store_sync_lately_us") / 1000; ms >= kSlowSyncMs) {
       find("slow_disk", id, "the disk of " + named(id) + " needs " + std::to_string(ms) + " ms for a write",
@@ -159,7 +163,7 @@ class Doctor {
   void look_at_accusations(const Member& member) {
     const ReplicaId id = member.id;
     const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
-    const std::string audit = command_for(harbor_.dir, "audit");
+    const std::string audit = command_for(cluster_.dir, "audit");
     if (accusers >= quorums_.weak) {
       find("liar", id, named(id) + " was proved to lie",
            audit + " writes the proof; then move the replica to a host that you trust");
@@ -178,10 +182,10 @@ class Doctor {
 
   void look_at_links() {
     for (const auto& [id, report] : group_.reports) {
-      const Member& member = harbor_.config.replicas.at(id);
+      const Member& member = cluster_.config.replicas.at(id);
       if (has_other_rules(id) || report.role == "paused" || report.role == "learner") continue;  // found above
       if (is_missed(id)) {
-        const bool leads = report.role == harbor_.config.kind().leading_role;
+        const bool leads = report.role == cluster_.config.kind().leading_role;
         find("silent", id,
              named(id) + (leads ? ", which thinks that it leads," : "") +
                  " answers here, but the others hear nothing from it",
@@ -191,7 +195,7 @@ class Doctor {
       for (const auto& [other, theirs] : group_.reports) {
         const bool is_mutual = misses(report, other);
         if (!misses(theirs, id) || is_missed(other) || has_other_rules(other) || (is_mutual && other < id)) continue;
-        const Member& to = harbor_.config.replicas.at(other);
+        const Member& to = cluster_.config.replicas.at(other);
         find(is_mutual ? "link" : "one_way_link", is_mutual ? std::nullopt : std::optional(other),
              is_mutual ? named(id) + " and " + named(other) + " hear nothing from each other"
                        : named(other) + " says that it hears nothing from " + named(id) + ", which hears it",
@@ -213,17 +217,17 @@ class Doctor {
         if (group_.reports.contains(peer) && (group_.reports.at(peer).*peers).contains(id)) ends.insert(id);
       }
     }
-    if (ends.size() < 2 || !harbor_.config.fault_injection) return;
+    if (ends.size() < 2 || !cluster_.config.fault_injection) return;
     find(cause, {}, "fault injection " + deed + " links among replicas " + listed(ends),
-         command_for(harbor_.dir, "links"));
+         command_for(cluster_.dir, "links"));
   }
 
   // Returns how many there are. The group would be as slow as they are, if it needed them.
   std::uint32_t look_at_laggards() {
     std::uint32_t count = 0;
-    for (const ReplicaId id : checkup_.laggards) {
+    for (const ReplicaId id : health_check_.laggards) {
       if (has_finding(id)) continue;
-      const Member& member = harbor_.config.replicas.at(id);
+      const Member& member = cluster_.config.replicas.at(id);
       find("slow_link", id, named(id) + " learns of decisions more than a second after the others",
            "check delay and loss between " + member.host + " and the others (ping), and the load on that host");
       ++count;
@@ -236,25 +240,25 @@ class Doctor {
     const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
     if (sound < quorums_.quorum) return;
     const bool is_cut =
-        harbor_.config.fault_injection && count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
+        cluster_.config.fault_injection && count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
     find("no_agreement", {}, "enough replicas run, but their votes do not reach each other in time",
-         is_cut ? "some links were cut on purpose: " + command_for(harbor_.dir, "links")
+         is_cut ? "some links were cut on purpose: " + command_for(cluster_.dir, "links")
                 : "check the links between the replicas' hosts; over slow links, run this with a longer --timeout");
   }
 
   // Silence alone proves nothing: this machine may be the one that is cut off.
   bool is_stuck() const {
-    if (checkup_.trial == Trial::key_refused || checkup_.has_moved_on) return false;
+    if (health_check_.trial == Trial::key_refused || health_check_.has_moved_on) return false;
     std::uint32_t lost = 0;
-    for (const auto& [id, process] : checkup_.processes) {
+    for (const auto& [id, process] : health_check_.processes) {
       lost += process == ReplicaProcess::gone || process == ReplicaProcess::suspended || is_missed(id) ||
-              harbor_.config.replicas.at(id).is_vacant();
+              cluster_.config.replicas.at(id).is_vacant();
     }
-    const bool are_all_known = lost == checkup_.processes.size();
+    const bool are_all_known = lost == health_check_.processes.size();
     lost += static_cast<std::uint32_t>(group_.reports.size() - group_.voting().size());
     if (lost > quorums_.n - quorums_.quorum) return true;
     // A command that was never sent may wait for another process of this client.
-    return are_all_known && (checkup_.trial == Trial::unanswered || !group_.quorum_healthy);
+    return are_all_known && (health_check_.trial == Trial::unanswered || !group_.quorum_healthy);
   }
 
   // A member is missing if a weak quorum of those that wait in this phase say so.
@@ -277,8 +281,8 @@ class Doctor {
     return oldest;
   }
 
-  const Checkup& checkup_;
-  const Harbor& harbor_;
+  const HealthCheck& health_check_;
+  const ClusterDir& cluster_;
   const GroupStatus& group_;
   const Quorums quorums_;
   std::vector<Finding> findings_;
@@ -286,6 +290,6 @@ class Doctor {
 
 }  // namespace
 
-Diagnosis diagnose(const Checkup& checkup) { return Doctor(checkup).run(); }
+Diagnosis diagnose(const HealthCheck& health_check) { return Doctor(health_check).run(); }
 
 }  // namespace breakwater

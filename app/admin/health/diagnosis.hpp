@@ -1,4 +1,4 @@
-// Turns a checkup into one verdict, and into findings that each say how to mend them.
+// Turns a health check into one verdict, and into findings that each say how to fix them.
 #pragma once
 
 #include "app/admin/health/health_check.hpp"
@@ -8,7 +8,7 @@ namespace breakwater {
 struct Finding {
   std::string cause;  // one word for scripts; docs/operations.md, "When something is wrong", lists them
   std::optional<ReplicaId> replica;
-  std::string what, mend;
+  std::string what, fix;
 };
 
 struct Diagnosis {
@@ -20,7 +20,7 @@ struct Diagnosis {
 
 // It believes what a replica says about itself, and what a weak quorum says about another. Any other claim is shown as
 // one replica's word. So a liar can make a working group look degraded, but never stuck, and never a stuck one well.
-Diagnosis diagnose(const Checkup& checkup);
+Diagnosis diagnose(const HealthCheck& health_check);
 
 // A disk is slow if most of its last writes took this long.
 inline constexpr std::uint64_t kSlowSyncMs = 100;

@@ -7,17 +7,17 @@
 #include <algorithm>
 #include <memory>
 
-#include "app/admin/process/hosts.hpp"
 #include "app/admin/interrupts.hpp"
-#include "sdk/config/key_files.hpp"
+#include "app/admin/process/hosts.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
 namespace {
 
-bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
-  const EngineKind& kind = harbor.config.kind();
+bool is_healthy(const ClusterDir& cluster, const GroupStatus& group) {
+  const EngineKind& kind = cluster.config.kind();
   std::map<ViewNumber, std::set<ReplicaId>> leading, working;
   for (const ReplicaId id : group.voting()) {
     const StatusReport& report = group.reports.at(id);
@@ -26,7 +26,7 @@ bool is_healthy(const Harbor& harbor, const GroupStatus& group) {
   }
   return std::ranges::any_of(working, [&](const auto& view) {
     const auto& [number, ids] = view;
-    return group.in_touch(ids, harbor.quorums()).size() >= harbor.quorums().quorum &&
+    return group.in_touch(ids, cluster.quorums()).size() >= cluster.quorums().quorum &&
            (leading.contains(number) || !kind.needs_a_leader);
   });
 }
@@ -65,9 +65,9 @@ std::chrono::milliseconds now_ms() {
 
 }  // namespace
 
-std::string asking_client(const Harbor& harbor) {
-  if (const auto name = client_here(harbor.dir, harbor.config.clients)) return *name;
-  throw UserError("no client key under " + (harbor.dir / "clients").string() + "; copy one there to ask the group");
+std::string asking_client(const ClusterDir& cluster) {
+  if (const auto name = client_here(cluster.dir, cluster.config.clients)) return *name;
+  throw UserError("no client key under " + (cluster.dir / "clients").string() + "; copy one there to ask the group");
 }
 
 std::uint64_t counter(const StatusReport& report, std::string_view name) {
@@ -93,28 +93,28 @@ bool is_listening(const Member& replica) {
 }
 
 // We cannot tell whether a replica runs if it lives in another directory.
-ReplicaProcess process_of(const Harbor& harbor, const Member& replica) {
-  if (!std::filesystem::exists(harbor.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
-  const std::optional<pid_t> pid = running_replica(harbor.dir, replica.id.value);
+ReplicaProcess process_of(const ClusterDir& cluster, const Member& replica) {
+  if (!std::filesystem::exists(cluster.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
+  const std::optional<pid_t> pid = running_replica(cluster.dir, replica.id.value);
   if (pid) return is_suspended(*pid) ? ReplicaProcess::suspended : ReplicaProcess::runs;
   if (!is_known_to_be_local(replica.host)) return ReplicaProcess::elsewhere;
   return is_listening(replica) ? ReplicaProcess::hidden : ReplicaProcess::gone;
 }
 
-bool is_stopped(const Harbor& harbor) {
-  return std::ranges::all_of(harbor.config.replicas, [&](const auto& replica) {
-    return process_of(harbor, replica.second) == ReplicaProcess::gone;
+bool is_stopped(const ClusterDir& cluster) {
+  return std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
+    return process_of(cluster, replica.second) == ReplicaProcess::gone;
   });
 }
 
 // A clock is astray if it is far from more than f other clocks, because at least one of those is correct.
-void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds most) {
+void GroupStatus::find_astray(const Quorums& quorums, std::chrono::milliseconds limit) {
   std::vector<std::chrono::milliseconds> clocks;
   clocks.reserve(clocks_ahead.size());
   for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
   std::ranges::sort(clocks);
   for (const auto& [id, ahead] : clocks_ahead) {
-    const auto far = std::ranges::count_if(clocks, [&](auto other) { return std::chrono::abs(other - ahead) > most; });
+    const auto far = std::ranges::count_if(clocks, [&](auto other) { return std::chrono::abs(other - ahead) > limit; });
     if (far > quorums.f) astray.emplace(id, ahead - clocks[clocks.size() / 2]);
   }
 }
@@ -213,19 +213,19 @@ std::set<ReplicaId> GroupStatus::joined() const {
   return ids;
 }
 
-GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest) {
-  HarborClient client(harbor, asking_client(harbor));
+GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest) {
+  ClusterClient client(cluster, asking_client(cluster));
   // Asks for silence: the desk's other processes need the answers to their requests.
   const Bytes question = encode_frame(StatusQuery{with_state_digest, true});
   GroupStatus group;
-  for (const auto& [id, replica] : harbor.config.replicas) {
+  for (const auto& [id, replica] : cluster.config.replicas) {
     client.transport().send(id, question);
-    const ReplicaProcess process = process_of(harbor, replica);
+    const ReplicaProcess process = process_of(cluster, replica);
     if (process != ReplicaProcess::gone && process != ReplicaProcess::suspended && !replica.is_vacant())
       group.late.insert(id);
   }
-  const auto deadline = Client::Clock::now() + timeout;
-  while (!group.late.empty() && Client::Clock::now() < deadline && !was_interrupted()) {
+  const auto deadline = ClientProxy::Clock::now() + timeout;
+  while (!group.late.empty() && ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
       if (is_chain_frame(frame)) return client.client().take_about_chain(from, frame);
       auto answer = decode_answer_frame(frame);
@@ -243,25 +243,25 @@ GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, b
       group.late.erase(from);
       group.reports[from] = std::move(*report);
     });
-    client.drive(Client::Clock::now());
-    if (client.chain().latest().configuration.number == harbor.config.number) continue;
-    Harbor moved = harbor;
+    client.drive(ClientProxy::Clock::now());
+    if (client.chain().latest().configuration.number == cluster.config.number) continue;
+    ClusterDir moved = cluster;
     moved.config.move_to(client.chain());
     group = ask_group(moved, timeout, with_state_digest);
     if (!group.later) group.later = client.chain();
     return group;
   }
-  group.find_astray(harbor.quorums(), std::chrono::milliseconds(harbor.config.protocol.max_clock_skew_ms));
-  group.follows_any_clock = harbor.config.kind().needs_a_leader;
-  if (harbor.config.kind().needs_a_leader) group.unheard = unheard_by_leader(harbor.config.kind(), group);
-  else group.find_apart(harbor.quorums());
-  group.quorum_healthy = is_healthy(harbor, group);
+  group.find_astray(cluster.quorums(), std::chrono::milliseconds(cluster.config.protocol.max_clock_skew_ms));
+  group.follows_any_clock = cluster.config.kind().needs_a_leader;
+  if (cluster.config.kind().needs_a_leader) group.unheard = unheard_by_leader(cluster.config.kind(), group);
+  else group.find_apart(cluster.quorums());
+  group.quorum_healthy = is_healthy(cluster, group);
   return group;
 }
 
 GroupStatus GroupWatch::look() {
-  GroupStatus group = ask_group(harbor_, patience_, false);
-  if (group.voting().size() < harbor_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
+  GroupStatus group = ask_group(cluster_, patience_, false);
+  if (group.voting().size() < cluster_.quorums().quorum) patience_ = std::min(2 * patience_, kLongest);
   return group;
 }
 

@@ -1,4 +1,4 @@
-// Collects the status reports of a harbor's replicas, and what this machine knows about the silent ones.
+// Collects the status reports of a cluster's replicas, and what this machine knows about the silent ones.
 #pragma once
 
 #include <chrono>
@@ -13,14 +13,14 @@ namespace breakwater {
 // The state of a replica's process, as seen from this machine. `hidden` means that the replica lives here and its port
 // is open, but its process is not visible.
 enum class ReplicaProcess { runs, suspended, hidden, gone, elsewhere };
-ReplicaProcess process_of(const Harbor& harbor, const Member& replica);
+ReplicaProcess process_of(const ClusterDir& cluster, const Member& replica);
 
 // Whether any process listens on the replica's client port. We may not be able to find that process: it may run in
-// another container, or have started before the harbor was moved.
+// another container, or have started before the cluster was moved.
 bool is_listening(const Member& replica);
 
 // True if every replica lives on this machine and none of them runs.
-bool is_stopped(const Harbor& harbor);
+bool is_stopped(const ClusterDir& cluster);
 
 // Returns 0 if the report does not have this counter.
 std::uint64_t counter(const StatusReport& report, std::string_view name);
@@ -48,7 +48,7 @@ struct GroupStatus {
   bool follows_any_clock = false;                         // a replica that is astray votes, but does not lead
 
   // Fills `astray` from `clocks_ahead`. Two clocks may differ by up to `most`.
-  void find_astray(const Quorums& quorums, std::chrono::milliseconds most);
+  void find_astray(const Quorums& quorums, std::chrono::milliseconds limit);
 
   // Fills `unheard`, `deaf` and `out_of_touch`.
   void find_apart(const Quorums& quorums);
@@ -75,22 +75,22 @@ struct GroupStatus {
 };
 
 // Returns the name of a client whose key is on this machine. Throws UserError.
-std::string asking_client(const Harbor& harbor);
+std::string asking_client(const ClusterDir& cluster);
 
 // Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose
 // process is known to be gone (local, no pid) or suspended.
-GroupStatus ask_group(const Harbor& harbor, std::chrono::milliseconds timeout, bool with_state_digest);
+GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest);
 
 // Polls the group. Each poll connects again, which takes four round trips, so the wait grows after a poll that no
-// quorum answered. `harbor` must outlive this object.
+// quorum answered. `cluster` must outlive this object.
 class GroupWatch {
  public:
-  explicit GroupWatch(const Harbor& harbor) : harbor_(harbor) {}
+  explicit GroupWatch(const ClusterDir& cluster) : cluster_(cluster) {}
   GroupStatus look();
 
  private:
   static constexpr std::chrono::milliseconds kLongest{2000};
-  const Harbor& harbor_;
+  const ClusterDir& cluster_;
   std::chrono::milliseconds patience_{250};
 };
 

@@ -2,15 +2,15 @@
 
 #include <thread>
 
-#include "booking/commands.hpp"
-#include "app/admin/process/hosts.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/admin/process/hosts.hpp"
+#include "booking/commands.hpp"
 
 namespace breakwater {
 
-Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience) {
-  if (is_stopped(harbor)) return Trial::not_sent;
-  HarborClient client(harbor, asking_client(harbor), nullptr, HarborClient::kOne);
+Trial try_a_command(const ClusterDir& cluster, std::chrono::milliseconds patience) {
+  if (is_stopped(cluster)) return Trial::not_sent;
+  ClusterClient client(cluster, asking_client(cluster), nullptr, ClusterClient::kOne);
   std::optional<Outcome> outcome;
   client.submit({booking::encode(booking::Release{"breakwater-trial", UINT64_MAX})}, patience,
                 [&](const Outcome& o) { outcome = o; });
@@ -24,7 +24,7 @@ Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience) {
 static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slot,
                                           const std::function<GroupStatus()>& look) {
   constexpr std::chrono::milliseconds kPatience{1500}, kBetweenLooks{100};
-  const auto end = Client::Clock::now() + kPatience;
+  const auto end = ClientProxy::Clock::now() + kPatience;
   for (bool is_last = false;; group = look()) {
     std::set<ReplicaId> laggards;
     for (const auto& [id, report] : group.reports) {
@@ -32,32 +32,34 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
     }
     if (laggards.empty() || is_last || was_interrupted()) return laggards;
     std::this_thread::sleep_for(kBetweenLooks);
-    is_last = Client::Clock::now() >= end;
+    is_last = ClientProxy::Clock::now() >= end;
   }
 }
 
-Checkup check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
-  Harbor harbor = open_harbor(dir);
-  const std::uint32_t on_file = harbor.config.number;
+HealthCheck check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience) {
+  ClusterDir cluster = open_cluster(dir);
+  const std::uint32_t on_file = cluster.config.number;
   const auto look = [&] {
-    GroupStatus group = ask_group(harbor, std::min<std::chrono::milliseconds>(patience, std::chrono::seconds(3)), true);
-    if (group.later) harbor.config.move_to(*group.later);
+    GroupStatus group =
+        ask_group(cluster, std::min<std::chrono::milliseconds>(patience, std::chrono::seconds(3)), true);
+    if (group.later) cluster.config.move_to(*group.later);
     return group;
   };
   const GroupStatus before = look();
-  const Trial trial = try_a_command(harbor, patience);
+  const Trial trial = try_a_command(cluster, patience);
   GroupStatus group = look();
-  const auto reached = [&](const GroupStatus& g) { return g.reached(harbor.quorums(), &StatusReport::executed); };
-  const bool has_moved_on = before.reports.size() >= harbor.quorums().weak && reached(group) > reached(before);
+  const auto reached = [&](const GroupStatus& g) { return g.reached(cluster.quorums(), &StatusReport::executed); };
+  const bool has_moved_on = before.reports.size() >= cluster.quorums().weak && reached(group) > reached(before);
   const std::set<ReplicaId> laggards =
       trial == Trial::answered ? laggards_after(group, reached(group), look) : std::set<ReplicaId>();
-  Checkup checkup{harbor, on_file, asking_client(harbor), trial, has_moved_on, std::move(group), {}, {}, laggards};
-  for (const auto& [id, member] : harbor.config.replicas) {
-    if (checkup.group.reports.contains(id)) continue;
-    checkup.processes[id] = process_of(harbor, member);
-    if (is_known_to_be_local(member.host) && is_listening(member)) checkup.listening.insert(id);
+  HealthCheck health_check{cluster, on_file, asking_client(cluster), trial, has_moved_on, std::move(group), {},
+                           {},      laggards};
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (health_check.group.reports.contains(id)) continue;
+    health_check.processes[id] = process_of(cluster, member);
+    if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
   }
-  return checkup;
+  return health_check;
 }
 
 }  // namespace breakwater

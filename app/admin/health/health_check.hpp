@@ -10,10 +10,10 @@ namespace breakwater {
 enum class Trial { answered, unanswered, not_sent, key_refused };
 
 // Throws UserError.
-Trial try_a_command(const Harbor& harbor, std::chrono::milliseconds patience);
+Trial try_a_command(const ClusterDir& cluster, std::chrono::milliseconds patience);
 
-struct Checkup {
-  Harbor harbor;                        // in the latest configuration
+struct HealthCheck {
+  ClusterDir cluster;                   // in the latest configuration
   std::uint32_t configuration_on_file;  // what cluster.toml said before
   std::string client;
   Trial trial;
@@ -25,6 +25,6 @@ struct Checkup {
 };
 
 // Throws UserError.
-Checkup check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience);
+HealthCheck check_up(const std::filesystem::path& dir, std::chrono::milliseconds patience);
 
 }  // namespace breakwater

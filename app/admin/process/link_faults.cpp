@@ -9,23 +9,23 @@ namespace {
 
 constexpr auto kPause = std::chrono::milliseconds(100);  // before a replica that has not answered is told again
 
-std::set<ReplicaId> tell(const Harbor& harbor, const std::map<ReplicaId, LinkOrder>& orders,
+std::set<ReplicaId> tell(const ClusterDir& cluster, const std::map<ReplicaId, LinkOrder>& orders,
                          std::chrono::milliseconds timeout) {
-  if (!harbor.config.fault_injection) {
-    throw UserError("changing links needs fault_injection = true in " + harbor.cluster_file().string() +
-                    "; make such a harbor with 'breakwater init --fault-injection'");
+  if (!cluster.config.fault_injection) {
+    throw UserError("changing links needs fault_injection = true in " + cluster.cluster_file().string() +
+                    "; make such a cluster with 'breakwater init --fault-injection'");
   }
-  HarborClient client(harbor,
-                      client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role).value_or("operator"));
+  ClusterClient client(
+      cluster, client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role).value_or("operator"));
   std::set<ReplicaId> waiting;
   for (const auto& [id, order] : orders) {
-    const Member& member = harbor.config.replicas.at(id);
-    if (!member.is_vacant() && process_of(harbor, member) != ReplicaProcess::gone) waiting.insert(id);
+    const Member& member = cluster.config.replicas.at(id);
+    if (!member.is_vacant() && process_of(cluster, member) != ReplicaProcess::gone) waiting.insert(id);
   }
-  if (waiting.empty()) throw UserError("none of these replicas runs; start them with: " + start_command(harbor));
-  const auto deadline = Client::Clock::now() + timeout;
-  for (auto next = Client::Clock::now(); !waiting.empty() && Client::Clock::now() < deadline;) {
-    if (Client::Clock::now() >= next) {
+  if (waiting.empty()) throw UserError("none of these replicas runs; start them with: " + start_command(cluster));
+  const auto deadline = ClientProxy::Clock::now() + timeout;
+  for (auto next = ClientProxy::Clock::now(); !waiting.empty() && ClientProxy::Clock::now() < deadline;) {
+    if (ClientProxy::Clock::now() >= next) {
       for (const ReplicaId id : waiting) client.transport().send(id, encode_frame(orders.at(id)));
       next += kPause;
     }
@@ -40,8 +40,8 @@ std::set<ReplicaId> tell(const Harbor& harbor, const std::map<ReplicaId, LinkOrd
 
 }  // namespace
 
-std::set<ReplicaId> set_links(const Harbor& harbor, const std::set<ReplicaId>& one, const std::set<ReplicaId>& other,
-                              LinkFault fault, std::chrono::milliseconds timeout) {
+std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaId>& one,
+                              const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout) {
   std::map<ReplicaId, LinkOrder> orders;
   for (const ReplicaId a : one) {
     for (const ReplicaId b : other) {
@@ -50,13 +50,13 @@ std::set<ReplicaId> set_links(const Harbor& harbor, const std::set<ReplicaId>& o
       else orders[a].links[b] = orders[b].links[a] = fault;
     }
   }
-  return tell(harbor, orders, timeout);
+  return tell(cluster, orders, timeout);
 }
 
-std::set<ReplicaId> set_links(const Harbor& harbor, LinkFault fault, std::chrono::milliseconds timeout) {
-  std::vector<ReplicaId> ids = harbor.quorums().ids();
+std::set<ReplicaId> set_links(const ClusterDir& cluster, LinkFault fault, std::chrono::milliseconds timeout) {
+  std::vector<ReplicaId> ids = cluster.quorums().ids();
   ids.push_back(kAllClients);
-  return set_links(harbor, {ids.begin(), ids.end()}, {ids.begin(), ids.end()}, fault, timeout);
+  return set_links(cluster, {ids.begin(), ids.end()}, {ids.begin(), ids.end()}, fault, timeout);
 }
 
 }  // namespace breakwater

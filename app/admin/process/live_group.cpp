@@ -14,18 +14,18 @@ namespace {
 constexpr auto kLook = std::chrono::milliseconds(20);    // between two checks of a condition
 constexpr auto kLongestStep = std::chrono::seconds(30);  // for steps that a healthy group does at once
 
-Harbor make_harbor(const std::filesystem::path& dir, const std::string& engine) {
+ClusterDir make_cluster(const std::filesystem::path& dir, const std::string& engine) {
   InitArguments init;
   init.engine = engine;
   init.fault_injection = true;
-  return make_harbor(dir, init);
+  return make_cluster(dir, init);
 }
 
 }  // namespace
 
-Harbor make_harbor(const std::filesystem::path& dir, const InitArguments& init) {
+ClusterDir make_cluster(const std::filesystem::path& dir, const InitArguments& init) {
   try {
-    return {dir, init_harbor(dir, init)};
+    return {dir, init_cluster(dir, init)};
   } catch (const UserError&) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     throw;
@@ -33,18 +33,19 @@ Harbor make_harbor(const std::filesystem::path& dir, const InitArguments& init) 
 }
 
 void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds timeout, const std::string& what) {
-  const auto deadline = Client::Clock::now() + timeout;
+  const auto deadline = ClientProxy::Clock::now() + timeout;
   while (!condition()) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
-    if (Client::Clock::now() >= deadline) throw ExperimentFailed(what + " did not come in time");
+    if (ClientProxy::Clock::now() >= deadline) throw ExperimentFailed(what + " did not come in time");
     std::this_thread::sleep_for(kLook);
   }
 }
 
 // This constructor delegates, so that the destructor runs and stops the started replicas if the body throws.
-LiveGroup::LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine, std::size_t most_files)
-    : LiveGroup(harbor, most_files, Idle{}) {
-  for (const auto& [id, replica] : harbor_.config.replicas) {
+LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine,
+                     std::size_t max_files)
+    : LiveGroup(cluster, max_files, Idle{}) {
+  for (const auto& [id, replica] : cluster_.config.replicas) {
     const auto liar = byzantine.find(id);
     start(id, liar == byzantine.end() ? "" : liar->second);
   }
@@ -52,17 +53,17 @@ LiveGroup::LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string
     for (const ReplicaId id : running()) {
       if (!has_ended(pids_.at(id))) continue;
       pids_.erase(id);
-      throw ExperimentFailed("replica " + std::to_string(id.value) + " ended: " + last_log_line(harbor_, id));
+      throw ExperimentFailed("replica " + std::to_string(id.value) + " ended: " + last_log_line(cluster_, id));
     }
     const GroupStatus now = status();
     return now.quorum_healthy && now.joined().size() == pids_.size();
   };
-  wait_for(works, kLongestStep, "a working group in " + harbor_.dir.string());
+  wait_for(works, kLongestStep, "a working group in " + cluster_.dir.string());
 }
 
 LiveGroup::LiveGroup(const std::filesystem::path& dir, const std::string& engine,
                      const std::map<ReplicaId, std::string>& byzantine)
-    : LiveGroup(make_harbor(dir, engine), byzantine) {}
+    : LiveGroup(make_cluster(dir, engine), byzantine) {}
 
 LiveGroup::~LiveGroup() { stop_all(); }
 
@@ -72,14 +73,14 @@ std::set<ReplicaId> LiveGroup::running() const {
   return ids;
 }
 
-GroupStatus LiveGroup::status() const { return ask_group(harbor_, std::chrono::milliseconds(300), false); }
+GroupStatus LiveGroup::status() const { return ask_group(cluster_, std::chrono::milliseconds(300), false); }
 
 ReplicaId LiveGroup::leader() const {
   std::optional<ReplicaId> leader;
   const auto leads = [&] {
     std::optional<ViewNumber> latest;
     for (const auto& [id, report] : status().reports) {
-      if (report.role != harbor_.config.kind().leading_role || (latest && report.view <= *latest)) continue;
+      if (report.role != cluster_.config.kind().leading_role || (latest && report.view <= *latest)) continue;
       latest = report.view;
       leader = id;
     }
@@ -113,7 +114,7 @@ void LiveGroup::kill(ReplicaId id) {
 }
 
 void LiveGroup::start(ReplicaId id, const std::string& byzantine) {
-  pids_[id] = spawn_replica(harbor_, id, byzantine, most_files_);
+  pids_[id] = spawn_replica(cluster_, id, byzantine, max_files_);
 }
 
 void LiveGroup::stop_all() {

@@ -1,4 +1,4 @@
-// A harbor of real processes that a command creates, breaks and inspects.
+// A cluster of real processes that a command creates, breaks and inspects.
 #pragma once
 
 #include "app/admin/health/group_status.hpp"
@@ -11,24 +11,24 @@ struct ExperimentFailed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// The harbor of an experiment. Throws UserError, ExperimentFailed.
-Harbor make_harbor(const std::filesystem::path& dir, const InitArguments& init);
+// The cluster of an experiment. Throws UserError, ExperimentFailed.
+ClusterDir make_cluster(const std::filesystem::path& dir, const InitArguments& init);
 
 // Owns the processes: none outlives it. One thread.
 class LiveGroup {
  public:
-  // Starts all replicas of a fresh harbor, and waits until each has joined and a quorum works. `most_files` is each
+  // Starts all replicas of a fresh cluster, and waits until each has joined and a quorum works. `max_files` is each
   // replica's open-file limit; 0 keeps this process's limit. Throws UserError, ExperimentFailed.
-  explicit LiveGroup(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine = {},
-                     std::size_t most_files = 0);
-  // The same, but first creates the harbor, with fault injection.
+  explicit LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine = {},
+                     std::size_t max_files = 0);
+  // The same, but first creates the cluster, with fault injection.
   LiveGroup(const std::filesystem::path& dir, const std::string& engine,
             const std::map<ReplicaId, std::string>& byzantine);
   ~LiveGroup();
   LiveGroup(const LiveGroup&) = delete;
   LiveGroup& operator=(const LiveGroup&) = delete;
 
-  const Harbor& harbor() const { return harbor_; }
+  const ClusterDir& cluster() const { return cluster_; }
   std::set<ReplicaId> running() const;
   const std::map<ReplicaId, pid_t>& processes() const { return pids_; }
 
@@ -45,10 +45,10 @@ class LiveGroup {
 
  private:
   struct Idle {};
-  LiveGroup(Harbor harbor, std::size_t most_files, Idle) : harbor_(std::move(harbor)), most_files_(most_files) {}
+  LiveGroup(ClusterDir cluster, std::size_t max_files, Idle) : cluster_(std::move(cluster)), max_files_(max_files) {}
 
-  Harbor harbor_;
-  const std::size_t most_files_;
+  ClusterDir cluster_;
+  const std::size_t max_files_;
   std::map<ReplicaId, pid_t> pids_;
 };
 

@@ -19,10 +19,10 @@ namespace breakwater {
 namespace {
 
 [[noreturn]] void become(const std::vector<std::string>& words, const std::string& log, int input,
-                         std::size_t most_files) noexcept {
+                         std::size_t max_files) noexcept {
   ::setsid();
-  const rlimit files{most_files, most_files};
-  if (most_files != 0 && ::setrlimit(RLIMIT_NOFILE, &files) != 0) ::_exit(127);
+  const rlimit files{max_files, max_files};
+  if (max_files != 0 && ::setrlimit(RLIMIT_NOFILE, &files) != 0) ::_exit(127);
   const int in = input >= 0 ? input : ::open("/dev/null", O_RDONLY);
   const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   if (in < 0 || out < 0) ::_exit(127);
@@ -64,7 +64,7 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds patience) {
 }  // namespace
 
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input,
-                    std::size_t most_files) {
+                    std::size_t max_files) {
   constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
   std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
   if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
@@ -76,15 +76,15 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
   const pid_t pid = ::fork();
   if (pid != 0) ::sigprocmask(SIG_SETMASK, &before, nullptr);
   if (pid < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
-  if (pid == 0) become(words, log.string(), input, most_files);
+  if (pid == 0) become(words, log.string(), input, max_files);
   return pid;
 }
 
-pid_t spawn_replica(const Harbor& harbor, ReplicaId id, const std::string& byzantine, std::size_t most_files) {
-  std::vector<std::string> words = {"replica", "--dir", harbor.dir.string(), "--id", std::to_string(id.value)};
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, std::size_t max_files) {
+  std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
   if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
-  std::filesystem::create_directories(harbor.replica_dir(id));
-  return spawn_program(std::move(words), harbor.replica_dir(id) / "log", -1, most_files);
+  std::filesystem::create_directories(cluster.replica_dir(id));
+  return spawn_program(std::move(words), cluster.replica_dir(id) / "log", -1, max_files);
 }
 
 bool has_ended(pid_t pid) {
@@ -114,8 +114,8 @@ std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::millisec
   return pids;
 }
 
-std::string last_log_line(const Harbor& harbor, ReplicaId id) {
-  std::ifstream in(harbor.replica_dir(id) / "log");
+std::string last_log_line(const ClusterDir& cluster, ReplicaId id) {
+  std::ifstream in(cluster.replica_dir(id) / "log");
   std::string last;
   for (std::string line; std::getline(in, line);) {
     if (!line.empty()) last = line;

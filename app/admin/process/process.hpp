@@ -1,4 +1,4 @@
-// Replica processes of a harbor: starting, watching and stopping them.
+// Replica processes of a cluster: starting, watching and stopping them.
 #pragma once
 
 #include <sys/types.h>
@@ -10,13 +10,13 @@
 namespace breakwater {
 
 // Runs this program in a new session with the arguments `words`. Appends its output to `log` and uses `input` as its
-// stdin (-1 for none). The child inherits no other descriptor. `most_files` is its hard open-file limit; 0 keeps this
+// stdin (-1 for none). The child inherits no other descriptor. `max_files` is its hard open-file limit; 0 keeps this
 // process's limit. Throws UserError.
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, int input = -1,
-                    std::size_t most_files = 0);
+                    std::size_t max_files = 0);
 
 // Runs `replica --dir D --id N ...`, logging to replica-N/log. Throws UserError.
-pid_t spawn_replica(const Harbor& harbor, ReplicaId id, const std::string& byzantine, std::size_t most_files = 0);
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, std::size_t max_files = 0);
 
 // True when the process has ended (a child is reaped).
 bool has_ended(pid_t pid);
@@ -25,6 +25,6 @@ bool has_ended(pid_t pid);
 std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds patience);
 
 // The last line of a replica's log; empty without one.
-std::string last_log_line(const Harbor& harbor, ReplicaId id);
+std::string last_log_line(const ClusterDir& cluster, ReplicaId id);
 
 }  // namespace breakwater

@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <thread>
 
-#include "app/admin/process/hosts.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
-#include "sdk/config/key_files.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
@@ -19,20 +19,20 @@ namespace {
 constexpr auto kWaitForTheRest = std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
 
 // A leaver erases its keys once the next configuration has begun. One that died before still has them.
-std::set<ReplicaId> stopped_leavers(const Harbor& harbor) {
-  const Chain chain = harbor.config.chain();
+std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
+  const Chain chain = cluster.config.chain();
   std::set<ReplicaId> ids;
-  if (chain.borders().empty() || chain.borders().back().is_break) return ids;
-  for (const auto& [id, leaver] : chain.named(chain.borders().back().previous)->configuration.replicas) {
-    const bool is_succeeded = std::ranges::any_of(harbor.config.replicas, [&](const auto& entry) {
+  if (chain.reconfigurations().empty() || chain.reconfigurations().back().is_break) return ids;
+  for (const auto& [id, leaver] : chain.named(chain.reconfigurations().back().previous)->configuration.replicas) {
+    const bool is_succeeded = std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
       const Member& member = entry.second;
       const bool has_its_port = member.host == leaver.host && member.client_port == leaver.client_port;
       return !member.is_vacant() && (member.id == id || has_its_port);
     });
-    const std::optional<SecretKeys> keys = KeyFiles(harbor.replica_dir(id)).current();
+    const std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
     if (is_succeeded || !keys || keys->public_keys().curve_key != leaver.curve_key) continue;
-    const bool has_store = harbor.has_store(id);
-    if (has_store && is_local(leaver.host) && process_of(harbor, leaver) == ReplicaProcess::gone) ids.insert(id);
+    const bool has_store = cluster.has_store(id);
+    if (has_store && is_local(leaver.host) && process_of(cluster, leaver) == ReplicaProcess::gone) ids.insert(id);
   }
   return ids;
 }
@@ -46,24 +46,24 @@ std::optional<int> end_of(pid_t pid) {
 
 }  // namespace
 
-StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine)
-    : harbor_(harbor) {
+StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine)
+    : cluster_(cluster) {
   std::set<std::string> elsewhere;
-  for (const auto& [id, replica] : harbor.config.replicas) {
+  for (const auto& [id, replica] : cluster.config.replicas) {
     if (replica.is_vacant()) continue;
     if (!is_local(replica.host)) elsewhere.insert(replica.host);
     else local_.insert(id);
   }
-  const std::set<ReplicaId> leavers = stopped_leavers(harbor);
+  const std::set<ReplicaId> leavers = stopped_leavers(cluster);
   if (local_.empty() && leavers.empty()) {
     std::string hosts;
     for (const std::string& host : elsewhere) hosts += (hosts.empty() ? "" : ", ") + host;
-    throw UserError("no replica of " + harbor.dir.string() + " lives on this machine; they are on " + hosts +
+    throw UserError("no replica of " + cluster.dir.string() + " lives on this machine; they are on " + hosts +
                     "; run 'breakwater replica --id N' there, or fix the hosts in cluster.toml");
   }
   std::set<ReplicaId> to_start;
   for (const ReplicaId id : local_) {
-    const ReplicaProcess process = process_of(harbor, harbor.config.replicas.at(id));
+    const ReplicaProcess process = process_of(cluster, cluster.config.replicas.at(id));
     if (process == ReplicaProcess::hidden) hidden_ = id;
     if (is_absent(process)) {
       to_start.insert(id);
@@ -76,9 +76,9 @@ StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId,
   try {
     for (const ReplicaId id : to_start) {
       const auto liar = byzantine.find(id);
-      pids_[id] = spawn_replica(harbor, id, liar == byzantine.end() ? "" : liar->second);
+      pids_[id] = spawn_replica(cluster, id, liar == byzantine.end() ? "" : liar->second);
     }
-    for (const ReplicaId id : leavers) leavers_[id] = spawn_replica(harbor, id, "");
+    for (const ReplicaId id : leavers) leavers_[id] = spawn_replica(cluster, id, "");
   } catch (...) {
     stop();
     throw;
@@ -87,8 +87,8 @@ StartedReplicas::StartedReplicas(const Harbor& harbor, const std::map<ReplicaId,
 
 void StartedReplicas::restart_exited() {
   std::erase_if(ran_, [&](ReplicaId id) {
-    if (!is_absent(process_of(harbor_, harbor_.config.replicas.at(id)))) return false;
-    pids_[id] = spawn_replica(harbor_, id, "");
+    if (!is_absent(process_of(cluster_, cluster_.config.replicas.at(id)))) return false;
+    pids_[id] = spawn_replica(cluster_, id, "");
     if (hidden_ == id) hidden_.reset();
     return true;
   });
@@ -118,9 +118,9 @@ void StartedReplicas::stop() {
 }
 
 void StartedReplicas::adopt_restarted() {
-  for (const ReplicaId id : harbor_.homes()) {
+  for (const ReplicaId id : cluster_.homes()) {
     if (pids_.contains(id) || ran_.contains(id) || leavers_.contains(id)) continue;
-    const std::optional<pid_t> pid = running_replica(harbor_.dir, id.value);
+    const std::optional<pid_t> pid = running_replica(cluster_.dir, id.value);
     if (!pid) continue;
     pids_[id] = *pid;
     failed_.erase(id);
@@ -128,39 +128,39 @@ void StartedReplicas::adopt_restarted() {
 }
 
 std::string StartedReplicas::describe_fall(ReplicaId id) const {
-  const std::filesystem::path log = harbor_.replica_dir(id) / "log";
-  std::string line = last_log_line(harbor_, id);
+  const std::filesystem::path log = cluster_.replica_dir(id) / "log";
+  std::string line = last_log_line(cluster_, id);
   if (::access(log.c_str(), W_OK) != 0) {
-    line = log.string() + " cannot be written; the whole harbor must belong to the user who starts it";
+    line = log.string() + " cannot be written; the whole cluster must belong to the user who starts it";
   }
   return "replica " + std::to_string(id.value) + " ended" + (line.empty() ? "" : ": " + line);
 }
 
 std::string StartedReplicas::advice() const {
   if (hidden_) {
-    const Member& replica = harbor_.config.replicas.at(*hidden_);
+    const Member& replica = cluster_.config.replicas.at(*hidden_);
     return "port " + std::to_string(replica.client_port) + " of replica " + std::to_string(hidden_->value) +
-           " is taken by a process outside this harbor; stop that process, or change the ports in cluster.toml";
+           " is taken by a process outside this cluster; stop that process, or change the ports in cluster.toml";
   }
   if (pids_.empty() && local_.empty()) return "start the members on their hosts";
   const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
-  return "see " + (harbor_.replica_dir(id) / "log").string();
+  return "see " + (cluster_.replica_dir(id) / "log").string();
 }
 
 bool StartedReplicas::is_absent(ReplicaProcess process) {
   return process == ReplicaProcess::gone || process == ReplicaProcess::elsewhere;
 }
 
-void wait_for_the_rest(const Harbor& harbor, StartedReplicas& started, std::vector<std::string>& falls) {
-  const auto deadline = Client::Clock::now() + kWaitForTheRest;
+void wait_for_the_rest(const ClusterDir& cluster, StartedReplicas& started, std::vector<std::string>& falls) {
+  const auto deadline = ClientProxy::Clock::now() + kWaitForTheRest;
   std::set<ReplicaId> there;
-  GroupWatch watch(harbor);
-  while (Client::Clock::now() < deadline && !was_interrupted()) {
+  GroupWatch watch(cluster);
+  while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     started.restart_exited();
     for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
     const GroupStatus group = watch.look();
     there = group.joined();
-    const bool all = std::ranges::all_of(harbor.config.replicas, [&](const auto& replica) {
+    const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
       return !started.runs(replica.first) || there.contains(replica.first);
     });
     if (all && group.quorum_healthy) return;
@@ -169,12 +169,12 @@ void wait_for_the_rest(const Harbor& harbor, StartedReplicas& started, std::vect
   if (started.hidden() && !there.contains(*started.hidden())) falls.push_back(started.advice());
 }
 
-bool wait_for_quorum(const Harbor& harbor, StartedReplicas& started, std::chrono::milliseconds timeout,
+bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
                      std::vector<std::string>& falls) {
-  const Quorums quorums = harbor.quorums();
-  const auto deadline = Client::Clock::now() + timeout;
-  GroupWatch watch(harbor);
-  while (Client::Clock::now() < deadline && !was_interrupted()) {
+  const Quorums quorums = cluster.quorums();
+  const auto deadline = ClientProxy::Clock::now() + timeout;
+  GroupWatch watch(cluster);
+  while (ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     started.restart_exited();
     for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
     if (falls.size() > quorums.n - quorums.quorum) {
@@ -187,12 +187,12 @@ bool wait_for_quorum(const Harbor& harbor, StartedReplicas& started, std::chrono
   return false;
 }
 
-std::uint32_t seconds_to_read_stores(const Harbor& harbor) {
+std::uint32_t seconds_to_read_stores(const ClusterDir& cluster) {
   constexpr std::uintmax_t kPerSecond = std::uintmax_t{32} << 20;
   std::uintmax_t bytes = 0;
-  for (const auto& [id, replica] : harbor.config.replicas) {
+  for (const auto& [id, replica] : cluster.config.replicas) {
     std::error_code none;
-    const std::uintmax_t size = std::filesystem::file_size(harbor.replica_dir(id) / "store" / "data.mdb", none);
+    const std::uintmax_t size = std::filesystem::file_size(cluster.replica_dir(id) / "store" / "data.mdb", none);
     if (!none) bytes += size;
   }
   return static_cast<std::uint32_t>(bytes / kPerSecond);

@@ -1,4 +1,4 @@
-// Starts a harbor's local replicas, and waits until they work.
+// Starts a cluster's local replicas, and waits until they work.
 #pragma once
 
 #include <set>
@@ -9,9 +9,9 @@ namespace breakwater {
 
 class StartedReplicas {
  public:
-  // Also starts the members that left at the last border and still have their keys: they may be the only ones that hold
-  // its slot. Throws UserError when no replica lives on this machine.
-  StartedReplicas(const Harbor& harbor, const std::map<ReplicaId, std::string>& byzantine);
+  // Also starts the members that left at the last reconfiguration and still have their keys: they may be the only ones
+  // that hold its slot. Throws UserError when no replica lives on this machine.
+  StartedReplicas(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine);
   // A replica that was already running may have been about to exit. Once it has exited, start it, but only once.
   void restart_exited();
   // The replicas that ended since the last call.
@@ -31,7 +31,7 @@ class StartedReplicas {
  private:
   static bool is_absent(ReplicaProcess process);
 
-  const Harbor& harbor_;
+  const ClusterDir& cluster_;
   std::set<ReplicaId> local_, ran_, failed_;
   std::map<ReplicaId, pid_t> pids_;
   std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is no fall
@@ -41,14 +41,14 @@ class StartedReplicas {
 // Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A
 // replica needs a moment to learn that it must refuse to start. A new Raft group needs all its members until its first
 // election.
-void wait_for_the_rest(const Harbor& harbor, StartedReplicas& started, std::vector<std::string>& falls);
+void wait_for_the_rest(const ClusterDir& cluster, StartedReplicas& started, std::vector<std::string>& falls);
 
 // Waits until a quorum answers; returns false on timeout. Lists the replicas that cannot start in `falls`. If there are
 // too many, it stops everything that it started and throws UserError.
-bool wait_for_quorum(const Harbor& harbor, StartedReplicas& started, std::chrono::milliseconds timeout,
+bool wait_for_quorum(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
                      std::vector<std::string>& falls);
 
 // A replica reads its whole store before it works. All do so at once, perhaps from one slow disk.
-std::uint32_t seconds_to_read_stores(const Harbor& harbor);
+std::uint32_t seconds_to_read_stores(const ClusterDir& cluster);
 
 }  // namespace breakwater

@@ -6,38 +6,38 @@
 #include "app/admin/file_lock.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/process/process.hpp"
-#include "sdk/config/user_error.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 
-StoppedReplicas stop_replicas(const Harbor& harbor, std::chrono::milliseconds timeout) {
+StoppedReplicas stop_replicas(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
   StoppedReplicas result;
   std::set<pid_t> stopped;
   const auto stop_all = [&] {
     std::vector<pid_t> pids;
-    for (const ReplicaId id : harbor.homes()) {
-      if (const auto pid = running_replica(harbor.dir, id.value)) pids.push_back(*pid);
+    for (const ReplicaId id : cluster.homes()) {
+      if (const auto pid = running_replica(cluster.dir, id.value)) pids.push_back(*pid);
     }
     stopped.insert(pids.begin(), pids.end());
     result.killed += stop_processes(pids, std::chrono::seconds(10)).size();
   };
   stop_all();
   // A running `start` may start more replicas, until it gives up because the stopped ones are missing.
-  FileLock start(harbor.dir / "start.lock");
+  FileLock start(cluster.dir / "start.lock");
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (!start.take()) {
     if (std::chrono::steady_clock::now() >= deadline)
-      throw UserError("a 'breakwater start' of this harbor is still running; end it first");
+      throw UserError("a 'breakwater start' of this cluster is still running; end it first");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     stop_all();
   }
   stop_all();
   result.stopped = stopped.size();
-  for (const auto& [id, replica] : harbor.config.replicas) {
-    const ReplicaProcess process = process_of(harbor, replica);
+  for (const auto& [id, replica] : cluster.config.replicas) {
+    const ReplicaProcess process = process_of(cluster, replica);
     std::error_code ignored;  // a clean stop has removed the pid file already
-    if (process == ReplicaProcess::gone) std::filesystem::remove(harbor.replica_dir(id) / "pid", ignored);
+    if (process == ReplicaProcess::gone) std::filesystem::remove(cluster.replica_dir(id) / "pid", ignored);
     if (process == ReplicaProcess::hidden) result.hidden.push_back(id);
   }
   return result;

@@ -1,4 +1,4 @@
-// Stops a harbor's local replicas, however they were started.
+// Stops a cluster's local replicas, however they were started.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ struct StoppedReplicas {
   std::vector<ReplicaId> hidden;  // they still listen, but have no visible process
 };
 
-// Throws UserError if a `start` of this harbor still runs after `timeout`.
-StoppedReplicas stop_replicas(const Harbor& harbor, std::chrono::milliseconds timeout);
+// Throws UserError if a `start` of this cluster still runs after `timeout`.
+StoppedReplicas stop_replicas(const ClusterDir& cluster, std::chrono::milliseconds timeout);
 
 }  // namespace breakwater

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <charconv>
 
-#include "crypto/digest.hpp"
-#include "app/admin/reconfig/operator_session.hpp"
-#include "app/admin/process/hosts.hpp"
 #include "app/admin/init.hpp"
+#include "app/admin/process/hosts.hpp"
 #include "app/admin/reconfig/key_request.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/stores/proof_file.hpp"
-#include "sdk/config/key_files.hpp"
 #include "app/node/os/process_table.hpp"
+#include "crypto/digest.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
@@ -24,14 +24,14 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
 
 class Sketcher {
  public:
-  explicit Sketcher(const Harbor& harbor)
-      : harbor_(harbor), sketch_{harbor.config.chain().latest().name, harbor.config.present(), {}} {
+  explicit Sketcher(const ClusterDir& cluster)
+      : cluster_(cluster), sketch_{cluster.config.chain().latest().name, cluster.config.present(), {}} {
     ++next_.number;
     for (auto& [id, member] : next_.replicas)
       member = {id, member.host, member.replica_port, member.client_port, {}, {}};
   }
 
-  Sketch draw(const Wishes& wishes) {
+  Sketch draw(const ChangeOptions& wishes) {
     for (const std::uint32_t id : wishes.remove) next_.replicas.erase(once("--remove", id));
     for (const std::uint32_t id : wishes.rotate) once("--rotate", id);  // every change gives all members new keys
     for (const std::string& file : wishes.requests) take_request(file);
@@ -51,15 +51,15 @@ class Sketcher {
       throw refused("max_clock_skew_ms must be at least four times tick_ms; nothing was changed");
     }
     if (const auto fault = fault_in(next_)) throw refused(*fault + "; nothing was changed");
-    if (const std::string why = misfit(next_, harbor_.config.limits); !why.empty()) throw refused(why);
+    if (const std::string why = misfit(next_, cluster_.config.limits); !why.empty()) throw refused(why);
     return sketch_;
   }
 
  private:
   ReplicaId member(const std::string& option, std::uint64_t id) const {
-    const ReplicaId named(static_cast<std::uint32_t>(std::min<std::uint64_t>(id, kMostReplicas)));
-    if (harbor_.config.member(named) != nullptr) return named;
-    throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(harbor_.config) +
+    const ReplicaId named(static_cast<std::uint32_t>(std::min<std::uint64_t>(id, kMaxReplicas)));
+    if (cluster_.config.member(named) != nullptr) return named;
+    throw UserError(option + " " + std::to_string(id) + ": this group has replicas " + ids_of(cluster_.config) +
                     "; name one of them");
   }
   ReplicaId once(const std::string& option, std::uint64_t id) {
@@ -70,7 +70,7 @@ class Sketcher {
   }
 
   void take_request(const std::string& file) {
-    const Member asking = read_member_request(file, harbor_);
+    const Member asking = read_member_request(file, cluster_);
     if (!named_.insert(asking.id).second)
       throw UserError(file + ": this command names replica " + std::to_string(asking.id.value) + " twice");
     next_.replicas[asking.id] = asking;
@@ -101,24 +101,26 @@ class Sketcher {
   }
 
   Member address(ReplicaId id, const std::string& text, const std::string& option) const {
-    Harbor with_next = harbor_;
+    ClusterDir with_next = cluster_;
     for (const auto& [other, entry] : next_.replicas) with_next.config.replicas[other] = entry;
     return address_of(with_next, id, text, option);
   }
 
   // It prefers an id that no replica has had, so that an id in an old log means one machine.
   ReplicaId unused_id() const {
-    const Chain chain = harbor_.config.chain();
+    const Chain chain = cluster_.config.chain();
     std::optional<ReplicaId> used_before;
-    for (ReplicaId id; id.value < kMostReplicas; id = id.next()) {
+    for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) {
       const bool is_a_reader =
-          running_replica(harbor_.dir, id.value) && KeyFiles(harbor_.replica_dir(id)).spares().empty();
-      if (next_.replicas.contains(id) || harbor_.config.member(id) != nullptr || is_a_reader) continue;
-      if (std::ranges::none_of(chain.eras(), [&](const Era& era) { return era.configuration.member(id) != nullptr; }))
+          running_replica(cluster_.dir, id.value) && KeyFiles(cluster_.replica_dir(id)).spares().empty();
+      if (next_.replicas.contains(id) || cluster_.config.member(id) != nullptr || is_a_reader) continue;
+      if (std::ranges::none_of(chain.entries(), [&](const ChainEntry& chain_entry) {
+            return chain_entry.configuration.member(id) != nullptr;
+          }))
         return id;
       if (!used_before) used_before = id;
     }
-    if (!used_before) throw refused("a group has at most " + std::to_string(kMostReplicas) + " replicas");
+    if (!used_before) throw refused("a group has at most " + std::to_string(kMaxReplicas) + " replicas");
     return *used_before;
   }
 
@@ -146,7 +148,7 @@ class Sketcher {
     setting->set(next_.protocol, *value);
   }
 
-  const Harbor& harbor_;
+  const ClusterDir& cluster_;
   Sketch sketch_;
   Configuration& next_ = sketch_.next;
   std::set<ReplicaId> named_;
@@ -154,7 +156,7 @@ class Sketcher {
 
 }  // namespace
 
-Digest Wishes::digest() const {
+Digest ChangeOptions::digest() const {
   Writer out;
   for (const auto* texts : {&add, &move, &set}) {
     out.u64(texts->size());
@@ -169,12 +171,12 @@ Digest Wishes::digest() const {
     out.u64(ids->size());
     for (const std::uint32_t id : *ids) out.u32(id);
   }
-  return hash("wishes", out.text(engine).text(rules).u32(lead.value_or(kMostReplicas)).take());
+  return hash("wishes", out.text(engine).text(rules).u32(lead.value_or(kMaxReplicas)).take());
 }
 
-Sketch sketch_of(const Harbor& harbor, const Wishes& wishes) { return Sketcher(harbor).draw(wishes); }
+Sketch sketch_of(const ClusterDir& cluster, const ChangeOptions& wishes) { return Sketcher(cluster).draw(wishes); }
 
-Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, const std::string& option) {
+Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option) {
   const std::size_t colon = is_host(text) ? std::string::npos : text.rfind(':');
   std::string host = text.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
@@ -187,16 +189,16 @@ Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, c
   };
   if (port) return at(*port, *port + 1);
   const auto is_taken = [&](const Member& m) {
-    return std::ranges::any_of(harbor.config.replicas, [&](const auto& entry) {
+    return std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
       const Member& other = entry.second;
       const std::set ports{other.replica_port, other.client_port};
       return other.host == host && (ports.contains(m.replica_port) || ports.contains(m.client_port));
     });
   };
   const Member& like =
-      harbor.config.member(id) != nullptr ? *harbor.config.member(id) : harbor.config.replicas.begin()->second;
+      cluster.config.member(id) != nullptr ? *cluster.config.member(id) : cluster.config.replicas.begin()->second;
   Member member = at(like.replica_port, like.client_port);
-  const bool shares_machine = is_local(host) && std::ranges::any_of(harbor.config.replicas, [](const auto& entry) {
+  const bool shares_machine = is_local(host) && std::ranges::any_of(cluster.config.replicas, [](const auto& entry) {
                                 return is_local(entry.second.host);
                               });
   const std::string taken = option + " " + text + ": that host has a replica already; write HOST:PORT";
@@ -208,8 +210,8 @@ Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, c
   return member;
 }
 
-bool lives_here(const Harbor& harbor, const Member& member) {
-  return is_local(member.host) && std::filesystem::exists(harbor.replica_dir(member.id));
+bool lives_here(const ClusterDir& cluster, const Member& member) {
+  return is_local(member.host) && std::filesystem::exists(cluster.replica_dir(member.id));
 }
 
 }  // namespace breakwater

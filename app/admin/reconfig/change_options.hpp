@@ -6,13 +6,13 @@
 namespace breakwater {
 
 // The options of `group change`.
-struct Wishes {
+struct ChangeOptions {
   std::vector<std::string> add, move, set, requests;
   std::vector<std::uint32_t> remove, replace, rotate, absent;
   std::string engine, rules;
   std::optional<std::uint32_t> lead;
 
-  bool operator==(const Wishes&) const = default;
+  bool operator==(const ChangeOptions&) const = default;
   // Equal for the same command. It leaves out `absent`, which an operator may add to go on.
   Digest digest() const;
 };
@@ -24,13 +24,13 @@ struct Sketch {
 };
 
 // Throws UserError for a wrong option, and NotDone for a configuration that cannot run.
-Sketch sketch_of(const Harbor& harbor, const Wishes& wishes);
+Sketch sketch_of(const ClusterDir& cluster, const ChangeOptions& wishes);
 
 // Parses HOST[:PORT]. The clients' port follows the replicas' port. Without a port, it takes free ones on this machine,
 // and those of a present member on another. `option` is for the error.
-Member address_of(const Harbor& harbor, ReplicaId id, const std::string& text, const std::string& option);
+Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option);
 
 // Whether this machine holds the directory that the member runs from.
-bool lives_here(const Harbor& harbor, const Member& member);
+bool lives_here(const ClusterDir& cluster, const Member& member);
 
 }  // namespace breakwater

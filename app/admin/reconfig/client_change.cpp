@@ -12,21 +12,21 @@ namespace breakwater {
 
 namespace {
 
-void catch_up(Console& console) {
+void catch_up(OperatorSession& console) {
   if (console.believed(console.timeout())) return console.save();
   throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
 
-const Clients::value_type& known_client(const Harbor& harbor, const std::string& name) {
-  const auto* const client = harbor.config.client_named(name);
+const Clients::value_type& known_client(const ClusterDir& cluster, const std::string& name) {
+  const auto* const client = cluster.config.client_named(name);
   if (client == nullptr) throw refused("the group has no client '" + name + "'; see 'breakwater client list'");
   return *client;
 }
 
 // A spare stays a spare until its client next runs on this machine, though the group may have taken it long ago.
-std::optional<SecretKeys> unused_spare(const Harbor& harbor, const std::string& name) {
-  const auto* const known = harbor.config.client_named(name);
-  for (const SecretKeys& spare : KeyFiles(harbor.client_dir(name)).spares()) {
+std::optional<SecretKeys> unused_spare(const ClusterDir& cluster, const std::string& name) {
+  const auto* const known = cluster.config.client_named(name);
+  for (const SecretKeys& spare : KeyFiles(cluster.client_dir(name)).spares()) {
     const PublicKeys keys = spare.public_keys();
     if (known == nullptr || (known->second.keys() != keys && std::ranges::count(known->second.earlier, keys) == 0))
       return spare;
@@ -34,16 +34,16 @@ std::optional<SecretKeys> unused_spare(const Harbor& harbor, const std::string& 
   return std::nullopt;
 }
 
-PublicKeys requested_keys(Console& console, const std::string& name, const std::string& request) {
-  const PublicKeys keys = read_client_request(request, console.harbor(), name);
+PublicKeys requested_keys(OperatorSession& console, const std::string& name, const std::string& request) {
+  const PublicKeys keys = read_client_request(request, console.cluster(), name);
   console.progress() << request << " has keys with the fingerprint " << fingerprint(keys) << std::endl;
   return keys;
 }
 
 // Makes the spare keys current, if they are on this machine and the group takes them.
-void use_new_keys(const Harbor& harbor, const ClientEntry& client) {
-  const bool is_here = KeyFiles(harbor.client_dir(client.name)).has_spare(client.keys());
-  if (is_here && !client.is_revoked) keys_of_client(harbor, client.name);
+void use_new_keys(const ClusterDir& cluster, const ClientEntry& client) {
+  const bool is_here = KeyFiles(cluster.client_dir(client.name)).has_spare(client.keys());
+  if (is_here && !client.is_revoked) keys_of_client(cluster, client.name);
 }
 
 ClientEntry rotated(ClientEntry client, const PublicKeys& keys) {
@@ -64,59 +64,60 @@ void expect_client_name(const std::string& name) {
   }
 }
 
-PublicKeys unused_client_keys(const Harbor& harbor, const std::string& name) {
-  if (const auto* const known = harbor.config.client_named(name)) use_new_keys(harbor, known->second);
-  const std::optional<SecretKeys> spare = unused_spare(harbor, name);
-  return spare ? spare->public_keys() : new_keys_in(harbor, harbor.client_dir(name));
+PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name) {
+  if (const auto* const known = cluster.config.client_named(name)) use_new_keys(cluster, known->second);
+  const std::optional<SecretKeys> spare = unused_spare(cluster, name);
+  return spare ? spare->public_keys() : new_keys_in(cluster, cluster.client_dir(name));
 }
 
 // An operator that changed itself can ask nothing afterwards. So only the id of a new client is asked for.
-Clients::value_type approve_for_client(Console& console, const Proposal& proposal) {
-  const Harbor& harbor = console.harbor();
+Clients::value_type approve_for_client(OperatorSession& console, const Proposal& proposal) {
+  const ClusterDir& cluster = console.cluster();
   console.approve(proposal);
   std::string name;
   if (const auto* add = std::get_if<AddClient>(&proposal)) {
     name = add->name;
-    const auto deadline = Console::Clock::now() + console.timeout();
-    while (harbor.config.client_named(name) == nullptr && Console::Clock::now() < deadline)
+    const auto deadline = OperatorSession::Clock::now() + console.timeout();
+    while (cluster.config.client_named(name) == nullptr && OperatorSession::Clock::now() < deadline)
       console.believed(console.timeout());
-    if (harbor.config.client_named(name) == nullptr) {
+    if (cluster.config.client_named(name) == nullptr) {
       throw NotDone(NotDone::Because::no_quorum,
                     name + " was added, but too few replicas tell its id; run 'breakwater client list'");
     }
     console.save();
   } else if (const auto* rotate = std::get_if<RotateClient>(&proposal)) {
-    const auto& [id, client] = known_client(harbor, name = rotate->name);
+    const auto& [id, client] = known_client(cluster, name = rotate->name);
     console.save({{id, rotated(client, rotate->keys)}});
   } else {
-    auto [id, client] = known_client(harbor, name = std::get<RevokeClient>(proposal).name);
+    auto [id, client] = known_client(cluster, name = std::get<RevokeClient>(proposal).name);
     client.is_revoked = true;
     console.save({{id, client}});
   }
-  use_new_keys(harbor, known_client(harbor, name).second);
-  return known_client(harbor, name);
+  use_new_keys(cluster, known_client(cluster, name).second);
+  return known_client(cluster, name);
 }
 
-Clients::value_type add_client(Console& console, const std::string& name, ClientRole role, const std::string& request) {
+Clients::value_type add_client(OperatorSession& console, const std::string& name, ClientRole role,
+                               const std::string& request) {
   expect_client_name(name);
   catch_up(console);
-  const auto* const known = console.harbor().config.client_named(name);
-  const KeyFiles files(console.harbor().client_dir(name));
+  const auto* const known = console.cluster().config.client_named(name);
+  const KeyFiles files(console.cluster().client_dir(name));
   if (known != nullptr && request.empty() && (files.current() || files.spares().empty())) {
     throw refused("a client has or had the name " + name + "; choose another");
   }
   // If the client is known already, its spare is from an interrupted attempt, which this one finishes.
-  const PublicKeys keys = request.empty() ? next_keys_in(console.harbor(), console.harbor().client_dir(name))
+  const PublicKeys keys = request.empty() ? next_keys_in(console.cluster(), console.cluster().client_dir(name))
                                           : requested_keys(console, name, request);
   return approve_for_client(console, AddClient{name, role, keys});
 }
 
-Clients::value_type rotate_client(Console& console, const std::string& name, const std::string& request) {
+Clients::value_type rotate_client(OperatorSession& console, const std::string& name, const std::string& request) {
   catch_up(console);
-  const ClientEntry client = known_client(console.harbor(), name).second;
+  const ClientEntry client = known_client(console.cluster(), name).second;
   if (client.is_revoked) throw refused("the client " + name + " was revoked; add one with another name");
   const PublicKeys keys =
-      request.empty() ? unused_client_keys(console.harbor(), name) : requested_keys(console, name, request);
+      request.empty() ? unused_client_keys(console.cluster(), name) : requested_keys(console, name, request);
   if (keys == client.keys()) {
     throw refused(name +
                   " has these keys already; for newer ones, give it this cluster.toml, and let it make a new request");
@@ -124,28 +125,28 @@ Clients::value_type rotate_client(Console& console, const std::string& name, con
   return approve_for_client(console, RotateClient{name, client.version, keys});
 }
 
-Clients::value_type revoke_client(Console& console, const std::string& name) {
+Clients::value_type revoke_client(OperatorSession& console, const std::string& name) {
   catch_up(console);
-  known_client(console.harbor(), name);
+  known_client(console.cluster(), name);
   return approve_for_client(console, RevokeClient{name});
 }
 
-bool finish_own_rotation(const Harbor& harbor, const std::string& name, std::ostream& progress) {
-  const auto* const known = harbor.config.client_named(name);
-  const std::optional<SecretKeys> spare = unused_spare(harbor, name);
+bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std::ostream& progress) {
+  const auto* const known = cluster.config.client_named(name);
+  const std::optional<SecretKeys> spare = unused_spare(cluster, name);
   if (known == nullptr || !spare) return false;
   // A client's constructor makes a spare current. So the trial runs on a copy of the keys.
-  const TemporaryDirectory trial(harbor.dir / ("trial-" + to_hex(random_bytes(4))));
-  Harbor assumed{trial.path(), harbor.config};
+  const TemporaryDirectory trial(cluster.dir / ("trial-" + to_hex(random_bytes(4))));
+  ClusterDir assumed{trial.path(), cluster.config};
   std::filesystem::create_directories(assumed.client_dir(name));
   if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", *spare); !written)
     throw UserError(written.error().message);
   const ClientEntry client = assumed.config.clients[known->first] = rotated(known->second, spare->public_keys());
   constexpr std::chrono::seconds kPatience{2};
-  if (!Console(assumed, name, kPatience, progress).believed(kPatience)) return false;
-  const auto saved = update_cluster_config(harbor.cluster_file(), harbor.config.chain(), {{known->first, client}});
+  if (!OperatorSession(assumed, name, kPatience, progress).believed(kPatience)) return false;
+  const auto saved = update_cluster_config(cluster.cluster_file(), cluster.config.chain(), {{known->first, client}});
   if (!saved) throw UserError(saved.error().message);
-  use_new_keys({harbor.dir, *saved}, client);
+  use_new_keys({cluster.dir, *saved}, client);
   progress << "breakwater: this only finished an earlier rotation; for still newer keys, run the command again\n";
   return true;
 }

@@ -2,43 +2,44 @@
 
 #include <cstring>
 
-#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/change_options.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
+#include "app/node/os/process_table.hpp"
 #include "app/node/startup/former_stores.hpp"
 #include "sdk/config/key_files.hpp"
-#include "app/node/os/process_table.hpp"
 #include "store/lmdb/salvage.hpp"
 
 namespace breakwater {
 
 namespace {
-// A command may have waited long for its group. Meanwhile the harbor may have been moved, and another put in its place.
-KeyFiles keys_to_change(const Harbor& harbor, const std::filesystem::path& directory) {
-  open_again(harbor);
+// A command may have waited long for its group. Meanwhile the cluster may have been moved, and another put in its
+// place.
+KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& directory) {
+  open_again(cluster);
   return KeyFiles(directory);
 }
 }  // namespace
 
-PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& directory) {
-  const auto keys = keys_to_change(harbor, directory).next_or_new(harbor.config.chain());
+PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
+  const auto keys = keys_to_change(cluster, directory).next_or_new(cluster.config.chain());
   if (!keys) throw UserError(keys.error());
   return keys->public_keys();
 }
 
-PublicKeys new_keys_in(const Harbor& harbor, const std::filesystem::path& directory) {
-  const auto keys = keys_to_change(harbor, directory).make_spare();
+PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
+  const auto keys = keys_to_change(cluster, directory).make_spare();
   if (!keys) throw UserError(keys.error());
   return keys->public_keys();
 }
 
 // The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
-std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place) {
-  const std::filesystem::path home = harbor.replica_dir(id);
-  KeyFiles keys = keys_to_change(harbor, home);
-  if (const auto pid = running_replica(harbor.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
-  wait_for_predecessor(harbor.dir, id.value);
+std::optional<std::filesystem::path> clear_home(const ClusterDir& cluster, ReplicaId id, std::filesystem::path place) {
+  const std::filesystem::path home = cluster.replica_dir(id);
+  KeyFiles keys = keys_to_change(cluster, home);
+  if (const auto pid = running_replica(cluster.dir, id.value)) stop_processes({*pid}, std::chrono::seconds(10));
+  wait_for_predecessor(cluster.dir, id.value);
   if (!std::filesystem::exists(home)) return std::nullopt;
   for (const SecretKeys& spare : keys.spares()) {
     if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
@@ -59,20 +60,20 @@ std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId 
   return place;
 }
 
-Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost) {
+Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost) {
   const std::string name = "replica " + std::to_string(id.value);
-  const Member* const present = harbor.config.member(id);
+  const Member* const present = cluster.config.member(id);
   if (address.empty() && present == nullptr)
     throw UserError(name + " is no member yet; say where it will listen, with --host");
-  Member member = address.empty() ? *present : address_of(harbor, id, address, "--host");
-  if (is_lost) clear_home(harbor, id);
-  KeyFiles files(harbor.replica_dir(id));
+  Member member = address.empty() ? *present : address_of(cluster, id, address, "--host");
+  if (is_lost) clear_home(cluster, id);
+  KeyFiles files(cluster.replica_dir(id));
   if (const std::optional<SecretKeys> current = files.current()) {
-    if (running_replica(harbor.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
+    if (running_replica(cluster.dir, id.value) || (present != nullptr && present->keys() == current->public_keys())) {
       throw UserError(name +
                       " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
     }
-    if (harbor.config.chain().era_with(current->public_keys().curve_key) == nullptr) {
+    if (cluster.config.chain().chain_entry_with(current->public_keys().curve_key) == nullptr) {
       throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
     }
     for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
@@ -82,20 +83,20 @@ Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& ad
     if (const auto erased = files.erase_current(); !erased)
       throw UserError(erased.error());  // of an ended configuration
   }
-  const PublicKeys keys = next_keys_in(harbor, harbor.replica_dir(id));
+  const PublicKeys keys = next_keys_in(cluster, cluster.replica_dir(id));
   member.key = keys.key;
   member.curve_key = keys.curve_key;
   return member;
 }
 
-HarborLock::HarborLock(const std::filesystem::path& dir) {
-  open_harbor(dir);
+ClusterLock::ClusterLock(const std::filesystem::path& dir) {
+  open_cluster(dir);
   if (const int error = become_owner_of(dir); error != 0) {
     throw UserError("cannot act as the owner of " + dir.string() + ": " + std::strerror(error) +
                     "; run this as that user, as with 'runuser -u'");
   }
   if (!lock_.emplace(dir / kKeysLock).take()) {
-    throw refused("another command is changing this harbor; see 'breakwater group show' when it has ended");
+    throw refused("another command is changing this cluster; see 'breakwater group show' when it has ended");
   }
 }
 

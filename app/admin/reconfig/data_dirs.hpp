@@ -7,21 +7,22 @@
 namespace breakwater {
 
 // Returns keys that no configuration has used. Makes them as spares in the directory, unless it has some.
-PublicKeys next_keys_in(const Harbor& harbor, const std::filesystem::path& directory);
+PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 // Makes them in any case.
-PublicKeys new_keys_in(const Harbor& harbor, const std::filesystem::path& directory);
+PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 
 // Stops the replica, erases its keys and puts its store aside, at `place` if that is given. Returns where the store is.
-std::optional<std::filesystem::path> clear_home(const Harbor& harbor, ReplicaId id, std::filesystem::path place = {});
+std::optional<std::filesystem::path> clear_home(const ClusterDir& cluster, ReplicaId id,
+                                                std::filesystem::path place = {});
 
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
-Member prepare_request(const Harbor& harbor, ReplicaId id, const std::string& address, bool is_lost);
+Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);
 
-// Keeps other commands from changing this harbor's keys meanwhile. A process of root belongs to the harbor's owner
+// Keeps other commands from changing this cluster's keys meanwhile. A process of root belongs to the cluster's owner
 // afterwards. Throws NotDone if another command has the lock.
-class HarborLock {
+class ClusterLock {
  public:
-  explicit HarborLock(const std::filesystem::path& dir);
+  explicit ClusterLock(const std::filesystem::path& dir);
 
  private:
   std::optional<FileLock> lock_;

@@ -1,25 +1,26 @@
 // Changes a group's configuration: the steps of `group change` (docs/protocol.md, "Configurations").
 #pragma once
 
-#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/reconfig/change_options.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
 
 namespace breakwater {
 
 struct Changed {
-  Era era;                         // that has begun
-  std::set<ReplicaId> voting;      // its members that said so
-  std::vector<Member> left;        // their hosts may be switched off
-  std::chrono::milliseconds took;  // from the order to the first decision of `era`; 0 if an earlier run gave the order
+  ChainEntry chain_entry;      // that has begun
+  std::set<ReplicaId> voting;  // its members that said so
+  std::vector<Member> left;    // their hosts may be switched off
+  std::chrono::milliseconds
+      took;  // from the order to the first decision of `configuration`; 0 if an earlier run gave the order
 };
 
 // `shown` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
-// caller holds the HarborLock. Throws NotDone or UserError; after that, the same wishes go on with the same change.
-std::optional<Changed> change_group(Console& console, const Wishes& wishes,
+// caller holds the ClusterLock. Throws NotDone or UserError; after that, the same wishes go on with the same change.
+std::optional<Changed> change_group(OperatorSession& console, const ChangeOptions& wishes,
                                     const std::function<bool(const PlannedChange&)>& shown);
 
 // After this, the same wishes mean a new change.
-void forget_change(const Harbor& harbor);
+void forget_change(const ClusterDir& cluster);
 
 // What only the maker of a plan knows about it.
 struct Intent {
@@ -28,12 +29,13 @@ struct Intent {
   bool names_leader = false;  // so the plan's first member must not be left out
 };
 
-// The second half of a change: it approves a plan, and takes it across the border.
-Changed carry_out(Console& console, PlannedChange plan, const Intent& intent = {});
+// The second half of a change: it approves a plan, and takes it across the reconfiguration.
+Changed carry_out(OperatorSession& console, PlannedChange plan, const Intent& intent = {});
 // Waits until the configuration after the one named `ended` works.
-Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Console::Clock::time_point> ordered);
+Changed wait_until_begun(OperatorSession& console, const Digest& ended,
+                         std::optional<OperatorSession::Clock::time_point> ordered);
 
 // Stops the processes on this machine that only wait to become members by this plan.
-void stop_newcomers(const Harbor& harbor, const PlannedChange& plan);
+void stop_newcomers(const ClusterDir& cluster, const PlannedChange& plan);
 
 }  // namespace breakwater

@@ -3,16 +3,16 @@
 #include <charconv>
 #include <sstream>
 
-#include "crypto/digest.hpp"
 #include "app/admin/stores/proof_file.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater {
 
 namespace {
 
-void write_lines(const std::filesystem::path& file, const Harbor& harbor, const std::string& who,
+void write_lines(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& who,
                  const PublicKeys& keys) {
-  const std::string text = "breakwater-request 1\ncluster " + to_hex(harbor.config.cluster.view()) + "\n" + who +
+  const std::string text = "breakwater-request 1\ncluster " + to_hex(cluster.config.cluster.view()) + "\n" + who +
                            "\nkey " + to_hex(keys.key.view()) + "\ncurve_key " + to_hex(keys.curve_key.view()) + "\n";
   if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
 }
@@ -20,14 +20,14 @@ void write_lines(const std::filesystem::path& file, const Harbor& harbor, const 
 // The file comes from a host that may lie. So it must be exactly what write_lines() makes.
 class RequestLines {
  public:
-  RequestLines(const std::filesystem::path& file, const Harbor& harbor, std::string maker)
+  RequestLines(const std::filesystem::path& file, const ClusterDir& cluster, std::string maker)
       : file_(file.string()), maker_(std::move(maker)) {
     constexpr std::size_t kLongest = 1024;
     const auto bytes = read_proof_file(file, kLongest);
     if (!bytes) throw UserError(file_ + ": " + bytes.error());
     in_.str(std::string(bytes->begin(), bytes->end()));
     if (text("breakwater-request") != "1") fail();
-    if (text("cluster") != to_hex(harbor.config.cluster.view())) {
+    if (text("cluster") != to_hex(cluster.config.cluster.view())) {
       throw UserError(file_ + " is a request to another group; give its host this group's cluster.toml");
     }
   }
@@ -66,20 +66,20 @@ class RequestLines {
 
 }  // namespace
 
-void write_request(const std::filesystem::path& file, const Harbor& harbor, const Member& m) {
-  write_lines(file, harbor,
+void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& m) {
+  write_lines(file, cluster,
               "replica " + std::to_string(m.id.value) + "\nhost " + m.host + "\nreplica_port " +
                   std::to_string(m.replica_port) + "\nclient_port " + std::to_string(m.client_port),
               m.keys());
 }
 
-void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client,
+void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
                    const PublicKeys& keys) {
-  write_lines(file, harbor, "client " + client, keys);
+  write_lines(file, cluster, "client " + client, keys);
 }
 
-Member read_member_request(const std::filesystem::path& file, const Harbor& harbor) {
-  RequestLines in(file, harbor, "group");
+Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster) {
+  RequestLines in(file, cluster, "group");
   Member member{
       ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
   const PublicKeys keys = in.last_lines();
@@ -88,8 +88,9 @@ Member read_member_request(const std::filesystem::path& file, const Harbor& harb
   return member;
 }
 
-PublicKeys read_client_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client) {
-  RequestLines in(file, harbor, "client");
+PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster,
+                               const std::string& client) {
+  RequestLines in(file, cluster, "client");
   const std::string name = in.text("client");
   if (name != client) throw UserError(file.string() + " is a request for the client " + name + ", not for " + client);
   return in.last_lines();

@@ -6,11 +6,11 @@
 namespace breakwater {
 
 // Lines of the form "NAME VALUE", for people to read. All functions throw UserError.
-void write_request(const std::filesystem::path& file, const Harbor& harbor, const Member& member);
-void write_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client,
+void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& member);
+void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
                    const PublicKeys& keys);
-Member read_member_request(const std::filesystem::path& file, const Harbor& harbor);
-PublicKeys read_client_request(const std::filesystem::path& file, const Harbor& harbor, const std::string& client);
+Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster);
+PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client);
 
 // A few digits that the host's owner and the operator can compare over the telephone.
 std::string fingerprint(const PublicKeys& keys);

@@ -38,9 +38,10 @@ std::string describe_with_keys(const Proposal& proposal) {
   return describe(proposal) + (keys ? " (fingerprint " + fingerprint(*keys) + ")" : "");
 }
 
-Console::Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress)
-    : harbor_(std::move(harbor)),
-      client_(harbor_, client, nullptr, HarborClient::kOne),
+OperatorSession::OperatorSession(ClusterDir cluster, const std::string& client, std::chrono::milliseconds timeout,
+                                 std::ostream& progress)
+    : cluster_(std::move(cluster)),
+      client_(cluster_, client, nullptr, ClusterClient::kOne),
       timeout_(timeout),
       progress_(progress) {
   client_.client().on_report = [this](ReplicaId from, const GroupReport& report) {
@@ -48,12 +49,12 @@ Console::Console(Harbor harbor, const std::string& client, std::chrono::millisec
   };
 }
 
-void Console::wait(std::chrono::milliseconds time) {
+void OperatorSession::wait(std::chrono::milliseconds time) {
   pump({&client_}, time);
-  if (chain().latest().configuration.number != harbor_.config.number) harbor_.config.move_to(chain());
+  if (chain().latest().configuration.number != cluster_.config.number) cluster_.config.move_to(chain());
 }
 
-Console::Ordered Console::order(const GroupCommand& command) {
+OperatorSession::Ordered OperatorSession::order(const GroupCommand& command) {
   std::optional<Outcome> outcome;
   client_.submit({encode(command)}, timeout_, [&](const Outcome& answer) { outcome = answer; });
   while (!outcome) wait(std::chrono::milliseconds(2));
@@ -66,11 +67,11 @@ Console::Ordered Console::order(const GroupCommand& command) {
                 "and run the same command again");
 }
 
-void Console::approve(const Proposal& proposal) {
+void OperatorSession::approve(const Proposal& proposal) {
   if (!approve_unless_ended(proposal)) throw refused(describe(proposal) + ": " + kAnotherCameFirst);
 }
 
-bool Console::approve_unless_ended(const Proposal& proposal) {
+bool OperatorSession::approve_unless_ended(const Proposal& proposal) {
   const GroupResult result = order(Approve{proposal}).result;
   if (result.reason == GroupReason::none) return true;
   if (result.reason == GroupReason::configuration_ended) return false;
@@ -78,16 +79,16 @@ bool Console::approve_unless_ended(const Proposal& proposal) {
     throw refused(describe(proposal) + ": " + in_words(result.reason));
   throw NotDone(NotDone::Because::waits_for_operators,
                 describe_with_keys(proposal) + ": " + std::to_string(result.approvals) + " of " +
-                    std::to_string(harbor_.config.protocol.operators_needed) +
+                    std::to_string(cluster_.config.protocol.operators_needed) +
                     " operators have approved; the next one runs: " +
-                    command_for(harbor_.dir, "group approve " + short_name(proposal) + " --as NAME"));
+                    command_for(cluster_.dir, "group approve " + short_name(proposal) + " --as NAME"));
 }
 
-void Console::send(ReplicaId to, const GroupQuestion& question) {
+void OperatorSession::send(ReplicaId to, const GroupQuestion& question) {
   client_.transport().send(to, encode_chain_frame(question));
 }
 
-GroupReports Console::ask(const GroupQuestion& question, std::chrono::milliseconds patience) {
+GroupReports OperatorSession::ask(const GroupQuestion& question, std::chrono::milliseconds patience) {
   constexpr std::chrono::milliseconds kForTheRest{1500}, kBetweenQuestions{500};
   GroupReports reports;
   on_report = [&](ReplicaId from, const GroupReport& report) { reports[from] = report; };
@@ -95,13 +96,13 @@ GroupReports Console::ask(const GroupQuestion& question, std::chrono::millisecon
   std::uint32_t asked_in = 0;
   Clock::time_point deadline = Clock::now() + patience, next_question;
   for (Clock::time_point now = Clock::now(); now < deadline; now = Clock::now()) {
-    const Quorums quorums = harbor_.quorums();
-    if (std::exchange(asked_in, harbor_.config.number) != harbor_.config.number) {
+    const Quorums quorums = cluster_.quorums();
+    if (std::exchange(asked_in, cluster_.config.number) != cluster_.config.number) {
       reports.clear();
       awaited.clear();
       next_question = now;
-      for (const auto& [id, member] : harbor_.config.replicas) {
-        if (!member.is_vacant() && process_of(harbor_, member) != ReplicaProcess::gone) awaited.insert(id);
+      for (const auto& [id, member] : cluster_.config.replicas) {
+        if (!member.is_vacant() && process_of(cluster_, member) != ReplicaProcess::gone) awaited.insert(id);
       }
     }
     std::erase_if(awaited, [&](ReplicaId id) { return reports.contains(id); });
@@ -118,29 +119,29 @@ GroupReports Console::ask(const GroupQuestion& question, std::chrono::millisecon
 }
 
 // Correct members may differ for a moment, so it asks again. The report that is furthest wins.
-std::optional<GroupReport> Console::believed(std::chrono::milliseconds patience, GroupReports* all) {
+std::optional<GroupReport> OperatorSession::believed(std::chrono::milliseconds patience, GroupReports* all) {
   for (const auto deadline = Clock::now() + patience; Clock::now() < deadline; wait(std::chrono::milliseconds(50))) {
     const GroupReports reports = ask({.with_clients = true}, patience);
     if (all != nullptr) *all = reports;
-    if (reports.size() < harbor_.quorums().weak) break;
+    if (reports.size() < cluster_.quorums().weak) break;
     const GroupReport* best = nullptr;
     for (const auto& [id, report] : reports) {
       const auto witnesses = std::ranges::count_if(reports, [&](const auto& other) {
         const GroupReport& r = other.second;
         return r.votes && r.executed >= report.executed && r.affairs == report.affairs && r.clients == report.clients;
       });
-      if (witnesses >= harbor_.quorums().weak && (best == nullptr || report.executed > best->executed)) best = &report;
+      if (witnesses >= cluster_.quorums().weak && (best == nullptr || report.executed > best->executed)) best = &report;
     }
     if (best == nullptr) continue;
-    merge(harbor_.config.clients, best->clients);
+    merge(cluster_.config.clients, best->clients);
     return *best;
   }
   return std::nullopt;
 }
 
-void Console::save(const Clients& clients) {
-  merge(harbor_.config.clients, clients);
-  const auto saved = update_cluster_config(harbor_.cluster_file(), chain(), harbor_.config.clients);
+void OperatorSession::save(const Clients& clients) {
+  merge(cluster_.config.clients, clients);
+  const auto saved = update_cluster_config(cluster_.cluster_file(), chain(), cluster_.config.clients);
   if (!saved) progress_ << "breakwater: " << saved.error().message << "\n";
 }
 

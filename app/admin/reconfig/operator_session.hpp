@@ -20,14 +20,15 @@ inline constexpr const char* kAnotherCameFirst =
 using GroupReports = std::map<ReplicaId, GroupReport>;
 
 // Functions throw NotDone or UserError. `progress` must outlive it.
-class Console {
+class OperatorSession {
  public:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
   // `timeout` limits each step that waits for the group.
-  Console(Harbor harbor, const std::string& client, std::chrono::milliseconds timeout, std::ostream& progress);
+  OperatorSession(ClusterDir cluster, const std::string& client, std::chrono::milliseconds timeout,
+                  std::ostream& progress);
 
   // Its configuration is the latest one that the console has heard of.
-  const Harbor& harbor() const { return harbor_; }
+  const ClusterDir& cluster() const { return cluster_; }
   const Chain& chain() const { return client_.chain(); }
   const std::string& name() const { return client_.name(); }
   std::chrono::milliseconds timeout() const { return timeout_; }
@@ -57,8 +58,8 @@ class Console {
   void save(const Clients& clients = {});
 
  private:
-  Harbor harbor_;
-  HarborClient client_;
+  ClusterDir cluster_;
+  ClusterClient client_;
   std::chrono::milliseconds timeout_;
   std::ostream& progress_;
 };

@@ -2,29 +2,29 @@
 #include <algorithm>
 #include <thread>
 
-#include "app/admin/reconfig/group_change.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
-#include "sdk/config/key_files.hpp"
+#include "app/admin/reconfig/group_change.hpp"
 #include "app/node/os/process_table.hpp"
 #include "core/printable.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
 namespace {
 
 using std::chrono::milliseconds;
-using Clock = Console::Clock;
+using Clock = OperatorSession::Clock;
 
-bool waits_here(const Harbor& harbor, const Member& member) {
-  const KeyFiles files(harbor.replica_dir(member.id));
+bool waits_here(const ClusterDir& cluster, const Member& member) {
+  const KeyFiles files(cluster.replica_dir(member.id));
   return is_local(member.host) && !files.current() && files.has_spare(member.keys());
 }
 
 // A process of the present configuration that answers at its next address is no newcomer, whatever keys it names.
-std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
+std::set<ReplicaId> newcomers_of(OperatorSession& console, const PlannedChange& plan) {
   const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
-  const std::set<ReplicaId> moved = moved_members(console.harbor().config.present(), plan.next);
+  const std::set<ReplicaId> moved = moved_members(console.cluster().config.present(), plan.next);
   std::set<ReplicaId> newcomers;
   for (const auto& [id, member] : plan.next.replicas) {
     const auto report = reports.find(id);
@@ -34,20 +34,20 @@ std::set<ReplicaId> newcomers_of(Console& console, const PlannedChange& plan) {
   return newcomers;
 }
 
-class Crossing {
+class ReconfigurationDriver {
  public:
-  Crossing(Console& console, PlannedChange plan, std::set<ReplicaId> newcomers, bool names_leader)
+  ReconfigurationDriver(OperatorSession& console, PlannedChange plan, std::set<ReplicaId> newcomers, bool names_leader)
       : console_(console), plan_(std::move(plan)), newcomers_(std::move(newcomers)), names_leader_(names_leader) {
     std::erase_if(newcomers_, [&](ReplicaId id) { return plan_.absent.contains(id); });
     auto servers = servers_of(plan_.next);
     std::erase_if(servers, [&](const auto& server) { return !newcomers_.contains(server.first); });
-    const Harbor& harbor = console.harbor();
+    const ClusterDir& cluster = console.cluster();
     for (const ReplicaId id : newcomers_) {
-      if (waits_here(harbor, *plan_.next.member(id)) && !running_replica(harbor.dir, id.value))
-        started_[id] = spawn_replica(harbor, id, "");
+      if (waits_here(cluster, *plan_.next.member(id)) && !running_replica(cluster.dir, id.value))
+        started_[id] = spawn_replica(cluster, id, "");
     }
-    const CurveKeyPair keys = keys_of_client(harbor, console.name()).channel();
-    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), harbor.config.limits, 0});
+    const CurveKeyPair keys = keys_of_client(cluster, console.name()).channel();
+    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), cluster.config.limits, 0});
     if (!transport) throw UserError(transport.error().message);
     to_newcomers_ = std::move(*transport);
   }
@@ -56,7 +56,8 @@ class Crossing {
   std::optional<Clock::time_point> cross() {
     deadline_ = Clock::now() + console_.timeout();
     for (milliseconds patience{200}; !has_ended(); patience = std::min(2 * patience, milliseconds(2000))) {
-      // A member that answers a roll call quickly is near the end of the log, so the pause at the border is short.
+      // A member that answers a roll call quickly is near the end of the log, so the pause at the reconfiguration is
+      // short.
       listen_until(Clock::now() + patience, [&] {
         return std::ranges::all_of(newcomers_, [&](ReplicaId id) { return reports_.contains(id); });
       });
@@ -92,7 +93,7 @@ class Crossing {
       const Member* const other = has_plan ? group->affairs.plan->next.member(entry.first) : nullptr;
       return other != nullptr && other->keys() == entry.second.keys();
     });
-    if (group && !has_ended()) stop_newcomers(console_.harbor(), unused);
+    if (group && !has_ended()) stop_newcomers(console_.cluster(), unused);
     throw refused(kAnotherCameFirst);
   }
 
@@ -113,7 +114,7 @@ class Crossing {
     };
     for (Clock::time_point next; !is_done() && !has_ended() && Clock::now() < end;) {
       if (Clock::now() >= next) {
-        for (const auto& [id, member] : console_.harbor().config.replicas) console_.send(id, kQuestion);
+        for (const auto& [id, member] : console_.cluster().config.replicas) console_.send(id, kQuestion);
         for (const ReplicaId id : newcomers_) to_newcomers_->send(id, encode_chain_frame(kQuestion));
         next = Clock::now() + kBetweenQuestions;
       }
@@ -179,8 +180,8 @@ class Crossing {
       who += (who.empty() ? "replica " : ", replica ") + std::to_string(id.value) + " (" + why + ")";
     for (const auto& [id, pid] : started_) {
       if (!breakwater::has_ended(pid)) continue;
-      stop_newcomers(console_.harbor(), plan_);
-      throw refused("replica " + std::to_string(id.value) + " cannot start: " + last_log_line(console_.harbor(), id));
+      stop_newcomers(console_.cluster(), plan_);
+      throw refused("replica " + std::to_string(id.value) + " cannot start: " + last_log_line(console_.cluster(), id));
     }
     if (Clock::now() >= next_word_) {
       console_.progress() << "waiting for " << who << std::endl;
@@ -188,7 +189,7 @@ class Crossing {
     }
     if (excuse(missing) || Clock::now() < deadline_) return;
     throw refused("not ready: " + who +
-                  ". The present configuration goes on; mend that and run the same command again, or run 'breakwater "
+                  ". The present configuration goes on; fix that and run the same command again, or run 'breakwater "
                   "group change' with --absent ID, "
                   "or 'breakwater group cancel'");
   }
@@ -198,7 +199,7 @@ class Crossing {
   bool excuse(const std::map<ReplicaId, std::string>& missing) {
     PlannedChange without = plan_;
     for (const auto& [id, why] : missing) {
-      const Member *const present = console_.harbor().config.member(id), &next = *plan_.next.member(id);
+      const Member *const present = console_.cluster().config.member(id), &next = *plan_.next.member(id);
       const bool keeps_address =
           present != nullptr && present->host == next.host && present->replica_port == next.replica_port;
       if (newcomers_.contains(id) || !keeps_address || (names_leader_ && id == plan_.next.first)) return false;
@@ -215,7 +216,7 @@ class Crossing {
     return true;
   }
 
-  Console& console_;
+  OperatorSession& console_;
   PlannedChange plan_;
   std::set<ReplicaId> newcomers_;  // they have no connection of the present configuration
   const bool names_leader_;
@@ -228,22 +229,22 @@ class Crossing {
 
 }  // namespace
 
-Changed carry_out(Console& console, PlannedChange plan, const Intent& intent) {
+Changed carry_out(OperatorSession& console, PlannedChange plan, const Intent& intent) {
   const auto has_ended = [&] { return console.chain().latest().name != plan.ends; };
   std::optional<Clock::time_point> ordered;
   // If the configuration has ended, only the next one can tell whether it was by this plan.
   if (!has_ended() && console.approve_unless_ended(plan) && !has_ended()) {
-    Crossing crossing(console, plan, intent.newcomers ? *intent.newcomers : newcomers_of(console, plan),
-                      intent.names_leader);
+    ReconfigurationDriver crossing(console, plan, intent.newcomers ? *intent.newcomers : newcomers_of(console, plan),
+                                   intent.names_leader);
     ordered = crossing.cross();
     plan = crossing.plan();
   }
   const Changed changed = wait_until_begun(console, plan.ends, ordered);
-  if (changed.era.configuration != plan.next) throw refused(kAnotherCameFirst);
+  if (changed.chain_entry.configuration != plan.next) throw refused(kAnotherCameFirst);
   return changed;
 }
 
-Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Clock::time_point> ordered) {
+Changed wait_until_begun(OperatorSession& console, const Digest& ended, std::optional<Clock::time_point> ordered) {
   const Clock::time_point deadline = Clock::now() + console.timeout();
   const auto expect_time = [&] {
     if (Clock::now() < deadline) return;
@@ -263,28 +264,28 @@ Changed wait_until_begun(Console& console, const Digest& ended, std::optional<Cl
     for (const auto& [id, report] : reports) {
       if (report.votes) changed.voting.insert(id);
     }
-    const Quorums quorums = console.harbor().quorums();
+    const Quorums quorums = console.cluster().quorums();
     const bool may_wait = changed.voting.size() < reports.size() && Clock::now() < for_all;
     if (changed.voting.size() >= quorums.n - quorums.f && !may_wait) break;
     expect_time();
   }
-  std::erase_if(changed.voting, [&](ReplicaId id) { return changed.era.configuration.member(id) == nullptr; });
+  std::erase_if(changed.voting, [&](ReplicaId id) { return changed.chain_entry.configuration.member(id) == nullptr; });
   for (const auto& [id, member] : console.chain().named(ended)->configuration.replicas) {
     const Member* const next = console.chain().latest().configuration.member(id);
     if (next != nullptr && (next->host == member.host || (is_local(next->host) && is_local(member.host)))) continue;
     changed.left.push_back(member);
     // It ends by itself. A script may want its ports or its store next.
     const Clock::time_point end = Clock::now() + std::chrono::seconds(3);
-    while (next == nullptr && running_replica(console.harbor().dir, id.value) && Clock::now() < end)
+    while (next == nullptr && running_replica(console.cluster().dir, id.value) && Clock::now() < end)
       std::this_thread::sleep_for(milliseconds(20));
   }
   return changed;
 }
 
-void stop_newcomers(const Harbor& harbor, const PlannedChange& plan) {
+void stop_newcomers(const ClusterDir& cluster, const PlannedChange& plan) {
   std::vector<pid_t> pids;
   for (const auto& [id, member] : plan.next.replicas) {
-    const auto pid = waits_here(harbor, member) ? running_replica(harbor.dir, id.value) : std::nullopt;
+    const auto pid = waits_here(cluster, member) ? running_replica(cluster.dir, id.value) : std::nullopt;
     if (pid) pids.push_back(*pid);
   }
   stop_processes(pids, std::chrono::seconds(10));

@@ -1,18 +1,18 @@
 #include "app/admin/reconfig/resume_file.hpp"
 
-#include "sdk/config/cluster_dir.hpp"
 #include "app/admin/stores/proof_file.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
-Bytes Note::read() const {
+Bytes ResumeFile::read() const {
   constexpr std::size_t kLongest = 65536;
   const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
   if (Reader(bytes).fixed<Digest>() != wishes_) return {};
   return {bytes.begin() + Digest::kSize, bytes.end()};
 }
 
-void Note::write(ByteView content) const {
+void ResumeFile::write(ByteView content) const {
   Bytes bytes(wishes_.bytes.begin(), wishes_.bytes.end());
   bytes.insert(bytes.end(), content.begin(), content.end());
   const std::filesystem::path next = file_.string() + ".new";
@@ -22,7 +22,7 @@ void Note::write(ByteView content) const {
   sync_directory(file_.parent_path());
 }
 
-std::filesystem::file_time_type::duration Note::age() const {
+std::filesystem::file_time_type::duration ResumeFile::age() const {
   return std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(file_);
 }
 

@@ -8,10 +8,10 @@
 
 namespace breakwater {
 
-class Note {
+class ResumeFile {
  public:
   // `wishes` is the digest of what the command was asked to do.
-  Note(std::filesystem::path file, const Digest& wishes) : file_(std::move(file)), wishes_(wishes) {}
+  ResumeFile(std::filesystem::path file, const Digest& wishes) : file_(std::move(file)), wishes_(wishes) {}
   const std::filesystem::path& file() const { return file_; }
 
   // Empty if there is no note, or if it is about other wishes.

@@ -41,13 +41,13 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
     const bool is_skew = setting.name == "max_clock_skew_ms";
     if (!is_skew && setting.name != "election_timeout_ms" && setting.name != "view_change_timeout_cap_ms") continue;
     const std::uint64_t value = setting.get(next.protocol),
-                        least = kStepsInATimeout * step_ms + (is_skew ? skew_ms : 0);
+                        minimum = kStepsInATimeout * step_ms + (is_skew ? skew_ms : 0);
     const bool is_known_to_work = setting.is_for(present.engine) && value >= setting.get(present.protocol);
-    if (!setting.is_for(next.engine) || is_known_to_work || value >= least) continue;
+    if (!setting.is_for(next.engine) || is_known_to_work || value >= minimum) continue;
     throw refused(std::string(setting.name) + " = " + std::to_string(value) +
                   " could stop the group: a write and a round trip take " + std::to_string(step_ms) + " ms here" +
                   (is_skew ? ", and clocks differ by " + std::to_string(skew_ms) + " ms" : "") + "; give at least " +
-                  std::to_string(least) + ". Nothing was changed");
+                  std::to_string(minimum) + ". Nothing was changed");
   }
 }
 

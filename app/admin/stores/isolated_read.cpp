@@ -11,8 +11,8 @@
 #include <array>
 #include <cerrno>
 
-#include "sdk/config/user_error.hpp"
 #include "core/assert.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 
@@ -43,7 +43,7 @@ void go_on_apart() {
     ::raise(deadly);
   }
   throw UserError("a store changed while it was read, or its disk fails (signal " + std::to_string(deadly) +
-                  "); copy the harbor, and run this again with --dir COPY");
+                  "); copy the cluster, and run this again with --dir COPY");
 }
 
 }  // namespace breakwater

@@ -8,14 +8,14 @@
 
 namespace breakwater {
 
-// Throws UserError for a replica that is not one of Harbor::homes().
-ReplicaId known_replica(const Harbor& harbor, std::uint32_t id);
+// Throws UserError for a replica that is not one of ClusterDir::homes().
+ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id);
 // Throws UserError if the replica runs.
-void expect_stopped(const Harbor& harbor, ReplicaId id);
-// Throws UserError for a replica that the harbor does not have, or that runs.
-ReplicaId stopped_replica(const Harbor& harbor, std::uint32_t id);
+void expect_stopped(const ClusterDir& cluster, ReplicaId id);
+// Throws UserError for a replica that the cluster does not have, or that runs.
+ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id);
 
 // Checks the store's pages and values (store/lmdb/store_guard.hpp). Throws UserError if there is no store.
-FileCheck check_offline(const Harbor& harbor, ReplicaId id);
+FileCheck check_offline(const ClusterDir& cluster, ReplicaId id);
 
 }  // namespace breakwater

@@ -35,10 +35,10 @@ bool write_all(int fd, ByteView bytes) {
 
 // Returns 0 or an errno.
 int write_synced(const std::filesystem::path& file, ByteView bytes,
-                 const std::optional<std::filesystem::path>& harbor) {
-  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, harbor ? 0600 : 0644);
+                 const std::optional<std::filesystem::path>& cluster) {
+  const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, cluster ? 0600 : 0644);
   if (fd < 0) return errno;
-  int error = harbor ? give_to_owner_of(*harbor, file) : 0;
+  int error = cluster ? give_to_owner_of(*cluster, file) : 0;
   if (error == 0) error = write_all(fd, bytes) && ::fsync(fd) == 0 ? 0 : errno;
   return ::close(fd) == 0 || error != 0 ? error : errno;
 }
@@ -78,9 +78,9 @@ std::expected<void, std::string> can_write_new_file(const std::filesystem::path&
 }
 
 std::expected<void, std::string> write_new_file(const std::filesystem::path& file, ByteView bytes,
-                                                const std::optional<std::filesystem::path>& harbor) {
+                                                const std::optional<std::filesystem::path>& cluster) {
   const std::filesystem::path part = directory_of(file) / (".part-" + std::to_string(::getpid()));
-  int error = write_synced(part, bytes, harbor);
+  int error = write_synced(part, bytes, cluster);
   // Link, then unlink: unlike a rename, this never replaces another file.
   if (error == 0 && ::link(part.c_str(), file.c_str()) != 0) error = errno;
   ::unlink(part.c_str());

@@ -6,18 +6,19 @@
 
 namespace breakwater {
 
-std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id) {
-  return open(harbor, id, harbor.replica_dir(id) / "store");
+std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId id) {
+  return open(cluster, id, cluster.replica_dir(id) / "store");
 }
 
-std::unique_ptr<StoreFile> StoreFile::open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory) {
+std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId id,
+                                           const std::filesystem::path& directory) {
   if (!std::filesystem::exists(directory / "data.mdb")) return nullptr;
   const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / "lock.mdb"));
   auto disk = LmdbDisk::open(directory, OpenMode::read_only);
   // LMDB creates a missing lock file, which then belongs to the user of this process.
   if (!had_lock_file) static_cast<void>(give_to_owner_of(directory, directory / "lock.mdb"));
   if (!disk) throw UnreadableStore(disk.error().message);
-  StoreIdentity identity = store_identity(harbor.config, id);
+  StoreIdentity identity = store_identity(cluster.config, id);
   auto store = Store::open(**disk, identity);
   if (!store) {
     if (const auto any = Store::open_any(**disk)) {
@@ -47,7 +48,7 @@ audit::Group audit_group(Chain chain, const Clients& clients, const Program& pro
 
 audit::Group audit_group(const ClusterConfig& config, const Store& store, const Program& program) {
   Chain chain = config.chain();
-  audit::follow_borders_in(store, chain);
+  audit::follow_reconfigurations_in(store, chain);
   return audit_group(std::move(chain), config.clients, program);
 }
 

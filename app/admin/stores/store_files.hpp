@@ -1,9 +1,9 @@
-// Opens the stores of a harbor for reading, whether their replicas run or not.
+// Opens the stores of a cluster for reading, whether their replicas run or not.
 #pragma once
 
+#include "app/node/program.hpp"
 #include "replica/audit/audited_group.hpp"
 #include "sdk/config/cluster_dir.hpp"
-#include "app/node/program.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/store.hpp"
 
@@ -24,9 +24,10 @@ class StoreFile {
  public:
   // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
   // OtherRules, or UserError if the store does not belong to that replica.
-  static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id);
+  static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id);
   // The same for a store in `directory`, such as a former store.
-  static std::unique_ptr<StoreFile> open(const Harbor& harbor, ReplicaId id, const std::filesystem::path& directory);
+  static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id,
+                                         const std::filesystem::path& directory);
   const Store& store() const { return *store_; }
   Store& store() { return *store_; }
 

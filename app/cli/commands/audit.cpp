@@ -1,15 +1,15 @@
-// audit: reads every store of the harbor and checks it all.
+// audit: reads every store of the cluster and checks it all.
 #include <unistd.h>
 
 #include <algorithm>
 #include <iostream>
 #include <span>
 
+#include "app/admin/progress.hpp"
+#include "app/admin/stores/cluster_audit.hpp"
+#include "app/admin/stores/isolated_read.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/stores/cluster_audit.hpp"
-#include "app/admin/progress.hpp"
-#include "app/admin/stores/isolated_read.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::cli {
@@ -89,12 +89,12 @@ Json accountability_json(const audit::Report& report) {
 
 void print_accountability(const audit::Report& report) {
   if (report.accountability == audit::Accountability::no_conflict) return;
-  const Era& era = judged_chain(report).of_slot(report.conflicts.front().sequence);
-  if (era.configuration.kind().signs) {
-    const Quorums quorums = era.configuration.quorums();
+  const ChainEntry& chain_entry = judged_chain(report).of_slot(report.conflicts.front().sequence);
+  if (chain_entry.configuration.kind().signs) {
+    const Quorums quorums = chain_entry.configuration.quorums();
     std::set<ReplicaId> guilty;
     for (const pbft::Evidence& evidence : report.evidence) {
-      if (evidence.first.statement.cluster == era.name) guilty.insert(evidence.accused());
+      if (evidence.first.statement.cluster == chain_entry.name) guilty.insert(evidence.accused());
     }
     std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << guilty.size()
               << " of " << quorums.n << " are proven guilty by their signatures\n";
@@ -186,14 +186,14 @@ void print_grounds(const audit::Report& report) {
                   : is_a_part                                       ? " in these slots\n"
                                                                     : "\n");
   }
-  const auto signs = [](const Era& era) { return era.configuration.kind().signs; };
-  if (std::ranges::any_of(judged_chain(report).eras(), signs)) {
+  const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.kind().signs; };
+  if (std::ranges::any_of(judged_chain(report).entries(), signs)) {
     std::cout << "  " << counts.certificates_checked << " commit certificates checked, " << counts.certificates_invalid
               << " invalid; " << counts.requests_checked << " client signatures checked, " << counts.requests_forged
               << " forged\n";
-    for (const Era& era : judged_chain(report).eras()) {
-      if (!signs(era))
-        std::cout << "  no slot of configuration " << era.configuration.number
+    for (const ChainEntry& chain_entry : judged_chain(report).entries()) {
+      if (!signs(chain_entry))
+        std::cout << "  no slot of configuration " << chain_entry.configuration.number
                   << " is signed, so the audit can only compare those\n";
     }
   } else {
@@ -209,7 +209,7 @@ void print_grounds(const audit::Report& report) {
   }
   if (report.given_up_at) {
     std::cout << "  this verdict is about the history that was given up at checkpoint " << report.given_up_at->value
-              << "; to judge the present one, move the stores store.given-up-at-* out of the harbor\n";
+              << "; to judge the present one, move the stores store.given-up-at-* out of the cluster\n";
   } else if (report.given_up > 0 && !report.violated()) {
     std::cout << "  " << report.given_up
               << " stores are from before the group was restored from a checkpoint: this verdict "
@@ -233,7 +233,7 @@ void print_rest(std::size_t all, const char* what) {
   if (all > kListed) std::cout << "  and " << all - kListed << " more " << what << "; --json lists all\n";
 }
 
-// Says why the verdict begins after a border.
+// Says why the verdict begins after a reconfiguration.
 void print_left_out(const audit::Report& report) {
   for (const audit::Unseen& u : report.unseen) {
     std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
@@ -283,13 +283,14 @@ void print_verdict(const audit::Report& report) {
       std::cout << ": any later decisions of that replica are not known\n";
     }
   }
-  for (const Border& border : judged_chain(report).borders()) {
-    std::cout << "  configuration " << border.next.number << " (" << border.next.engine << ") decides from slot "
-              << border.slot.value + 1 << (border.is_break ? ", after a restore\n" : "\n");
+  for (const Reconfiguration& reconfiguration : judged_chain(report).reconfigurations()) {
+    std::cout << "  configuration " << reconfiguration.next.number << " (" << reconfiguration.next.engine
+              << ") decides from slot " << reconfiguration.slot.value + 1
+              << (reconfiguration.is_break ? ", after a restore\n" : "\n");
   }
 }
 
-void print_accused(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
+void print_accused(const audit::Report& report, const std::vector<EvidenceFile>& files, const ClusterDir& cluster) {
   for (const ReplicaId id : report.accused) std::cout << "  accused: replica " << id.value << "\n";
   for (const auto& [id, number] : accused_before(report)) {
     std::cout << "  accused in configuration " << number << ", which has ended: replica " << id.value << "\n";
@@ -297,10 +298,10 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
   if (files.empty() || files.front().file.empty()) return;
   for (const EvidenceFile& file : files) std::cout << "    " << file.file.string() << "\n";
   std::cout << "  check one with public keys alone: breakwater evidence verify FILE --roster "
-            << shell_word(harbor.cluster_file().string()) << "\n";
+            << shell_word(cluster.cluster_file().string()) << "\n";
 }
 
-void print_report(const audit::Report& report, const std::vector<EvidenceFile>& files, const Harbor& harbor) {
+void print_report(const audit::Report& report, const std::vector<EvidenceFile>& files, const ClusterDir& cluster) {
   print_verdict(report);
   for (const audit::Conflict& c : std::span(report.conflicts).first(std::min(kListed, report.conflicts.size()))) {
     std::cout << "  slot " << c.sequence.value << " was decided in " << c.replicas.size() << " ways\n";
@@ -310,7 +311,7 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
        std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
     std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to";
     for (const booking::BookingNumber b : sale.bookings) std::cout << " " << b;
-    if (!judged_chain(report).borders().empty()) std::cout << ", last in slot " << sale.sequence.value;
+    if (!judged_chain(report).reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
   print_rest(report.double_sold.size(), "suites");
@@ -319,37 +320,37 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
     std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
   for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
   print_accountability(report);
-  print_accused(report, files, harbor);
+  print_accused(report, files, cluster);
 }
 
-int audit_harbor(const GlobalOptions& options) {
-  const Harbor harbor = open_harbor(options.harbor());
+int audit_cluster(const GlobalOptions& options) {
+  const ClusterDir cluster = open_cluster(options.cluster());
   std::optional<ProgressLine> line;
   const auto progress = [&](ReplicaId id, audit::Progress now) {
     if (now.slots_read == 1) line.emplace("slots", 1 + now.slots_left);
     if (now.slots_read % 64 == 0) line->show(now.slots_read, "in the store of replica " + std::to_string(id.value));
   };
-  const audit::Report report = audit_stores(harbor, progress, options.program);
+  const audit::Report report = audit_stores(cluster, progress, options.program);
   line.reset();
   std::vector<EvidenceFile> evidence;
   try {
-    evidence = write_evidence(harbor, report);
+    evidence = write_evidence(cluster, report);
   } catch (const std::runtime_error& error) {  // the verdict is still valid
     std::cerr << "breakwater: the evidence is not written to files: " << error.what() << "\n";
     for (const pbft::Evidence& e : report.evidence) evidence.push_back({e, {}});
   }
   if (options.json) print_json(report_json(report, evidence));
-  else print_report(report, evidence, harbor);
+  else print_report(report, evidence, cluster);
   return exit_code_of(report.verdict);
 }
 
 }  // namespace
 
 void add_audit_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("audit", "read and check every store of the harbor");
+  Subcommand command = app.add_subcommand("audit", "read and check every store of the cluster");
   command.runs([&options] {
     go_on_apart();
-    return audit_harbor(options);
+    return audit_cluster(options);
   });
 }
 

@@ -1,4 +1,4 @@
-// bench: measures what each safeguard costs (the cost ladder), and what attacks cost.
+// bench: measures what each safeguard costs (the cost suite), and what attacks cost.
 #include <chrono>
 #include <ctime>
 #include <fstream>
@@ -6,15 +6,15 @@
 #include <memory>
 #include <set>
 
+#include "app/admin/interrupts.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/bench_attack_output.hpp"
+#include "app/cli/output/bench_output.hpp"
+#include "app/node/version.hpp"
 #include "bench/live/attacks/attacker.hpp"
 #include "bench/live/run_plan.hpp"
 #include "bench/report/report.hpp"
 #include "bench/workload.hpp"
-#include "app/cli/output/bench_attack_output.hpp"
-#include "app/cli/output/bench_output.hpp"
-#include "app/cli/commands/commands.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/node/version.hpp"
 
 namespace breakwater::cli {
 
@@ -28,62 +28,64 @@ struct BenchArguments {
   bool attack = false;
 };
 
-void check(const bench::Rung& rung) {
-  const EngineKind& engine = *engine_kind(name_of(rung.kind.protocol));
-  const std::string name = rung.name();
-  if (rung.kind.replicas < engine.least_replicas || rung.kind.replicas > kMostReplicas) {
-    throw UserError("--replicas " + std::to_string(rung.kind.replicas) + ": a " + std::string(engine.name) +
-                    " group has " + std::to_string(engine.least_replicas) + " to " + std::to_string(kMostReplicas));
+void check(const bench::BenchCase& bench_case) {
+  const EngineKind& engine = *engine_kind(name_of(bench_case.kind.protocol));
+  const std::string name = bench_case.name();
+  if (bench_case.kind.replicas < engine.min_replicas || bench_case.kind.replicas > kMaxReplicas) {
+    throw UserError("--replicas " + std::to_string(bench_case.kind.replicas) + ": a " + std::string(engine.name) +
+                    " group has " + std::to_string(engine.min_replicas) + " to " + std::to_string(kMaxReplicas));
   }
-  if (rung.round_trip_ms % 2 != 0)
-    throw UserError("--round-trip-ms " + std::to_string(rung.round_trip_ms) + ": give an even number");
-  if (rung.loss_ppm == LinkFault::kAllLost) throw UserError("--loss: nothing would arrive; give a share such as 1%");
+  if (bench_case.round_trip_ms % 2 != 0)
+    throw UserError("--round-trip-ms " + std::to_string(bench_case.round_trip_ms) + ": give an even number");
+  if (bench_case.loss_ppm == LinkFault::kAllLost)
+    throw UserError("--loss: nothing would arrive; give a share such as 1%");
   // A request must fit into a batch, and be kept with its results.
-  if (std::size_t{rung.bundle} * (rung.payload_bytes + 4) + 4 > kMaxRequestBodyBytes) {
+  if (std::size_t{bench_case.bundle} * (bench_case.payload_bytes + 4) + 4 > kMaxRequestBodyBytes) {
     throw UserError(name + ": the request would be too large; lower --bundle or --payload");
   }
 }
 
-std::vector<bench::Rung> chosen_rungs(const BenchArguments& a) {
+std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
   bench::Choice choice = a.choice;
   choice.loss_ppm = parse_loss(a.loss);
   if (!a.engine.empty()) choice.protocol = a.engine == "raft" ? bench::Protocol::raft : bench::Protocol::pbft;
   if (choice.full && choice.is_by_hand())
-    throw UserError("--full runs every rung; leave it out to choose some by hand");
-  std::vector<bench::Rung> rungs = choose(choice);
-  // An open loop does not limit the outstanding commands, so merge rungs that differ only in that number.
+    throw UserError("--full runs every case; leave it out to choose some by hand");
+  std::vector<bench::BenchCase> cases = choose(choice);
+  // An open loop does not limit the outstanding commands, so merge cases that differ only in that number.
   std::set<std::string> names;
-  std::erase_if(rungs, [&](const bench::Rung& rung) { return !names.insert(rung.name(a.open_loop)).second; });
-  if (rungs.empty() && !choice.pattern.empty()) {
-    throw UserError("--only " + choice.pattern + ": no rung has that in its name, as in '" + bench::product().name() +
+  std::erase_if(cases,
+                [&](const bench::BenchCase& bench_case) { return !names.insert(bench_case.name(a.open_loop)).second; });
+  if (cases.empty() && !choice.pattern.empty()) {
+    throw UserError("--only " + choice.pattern + ": no case has that in its name, as in '" + bench::product().name() +
                     "'");
   }
-  if (rungs.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
-  for (const bench::Rung& rung : rungs) check(rung);
-  return rungs;
+  if (cases.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
+  for (const bench::BenchCase& bench_case : cases) check(bench_case);
+  return cases;
 }
 
-// Returns the product's rung, changed by the options that the user gave. Each option may have only one value.
-bench::Rung attacked_group(const BenchArguments& a) {
+// Returns the product's case, changed by the options that the user gave. Each option may have only one value.
+bench::BenchCase attacked_group(const BenchArguments& a) {
   const bench::Choice& choice = a.choice;
   if (a.engine == "raft") throw UserError("--attack needs a group that survives a liar; leave out --engine raft");
-  bench::Rung rung = bench::product();
+  bench::BenchCase bench_case = bench::product();
   const auto take = [](const std::vector<std::uint32_t>& given, std::uint32_t& figure, const std::string& option) {
     if (given.size() > 1) throw UserError("--attack measures one group: give " + option + " one value");
     if (!given.empty()) figure = given.front();
   };
-  take(choice.replicas, rung.kind.replicas, "--replicas");
-  take(choice.bundles, rung.bundle, "--bundle");
-  take(choice.outstanding, rung.outstanding, "--outstanding");
-  take(choice.payloads, rung.payload_bytes, "--payload");
-  take(choice.round_trips_ms, rung.round_trip_ms, "--round-trip-ms");
-  rung.loss_ppm = parse_loss(a.loss);
-  rung.durable = !choice.in_memory;
-  if (rung.outstanding < rung.bundle) {
+  take(choice.replicas, bench_case.kind.replicas, "--replicas");
+  take(choice.bundles, bench_case.bundle, "--bundle");
+  take(choice.outstanding, bench_case.outstanding, "--outstanding");
+  take(choice.payloads, bench_case.payload_bytes, "--payload");
+  take(choice.round_trips_ms, bench_case.round_trip_ms, "--round-trip-ms");
+  bench_case.loss_ppm = parse_loss(a.loss);
+  bench_case.durable = !choice.in_memory;
+  if (bench_case.outstanding < bench_case.bundle) {
     throw UserError("--outstanding counts commands: it must not be less than --bundle");
   }
-  check(rung);
-  return rung;
+  check(bench_case);
+  return bench_case;
 }
 
 BenchPlan planned(const BenchArguments& a) {
@@ -97,7 +99,7 @@ BenchPlan planned(const BenchArguments& a) {
     }
     return plan;
   }
-  plan.rungs = chosen_rungs(a);
+  plan.cases = chosen_cases(a);
   if (a.choice.full && a.choice.pattern.empty()) plan.attacks = bench::attacks();
   return plan;
 }
@@ -137,16 +139,16 @@ BenchTiming timing_of(const BenchArguments& a) {
   return timing;
 }
 
-void print_findings(const bench::Calibration& calibration, const std::vector<bench::RungResult>& rungs,
+void print_findings(const bench::Calibration& calibration, const std::vector<bench::CaseResult>& cases,
                     const std::optional<bench::AttackReport>& attacks) {
-  if (!rungs.empty() || !attacks) print_bench(calibration, rungs);
-  if (!rungs.empty() && attacks) std::cout << "\n";
+  if (!cases.empty() || !attacks) print_bench(calibration, cases);
+  if (!cases.empty() && attacks) std::cout << "\n";
   if (attacks) print_attacks(*attacks);
 }
 
-int exit_code_of(const std::vector<bench::RungResult>& rungs, const std::optional<bench::AttackReport>& attacks) {
-  const auto is_measured = [](const bench::RungResult& rung) { return rung.throughput_per_s.median > 0; };
-  if (!std::ranges::all_of(rungs, is_measured)) return kUnknown;
+int exit_code_of(const std::vector<bench::CaseResult>& cases, const std::optional<bench::AttackReport>& attacks) {
+  const auto is_measured = [](const bench::CaseResult& bench_case) { return bench_case.throughput_per_s.median > 0; };
+  if (!std::ranges::all_of(cases, is_measured)) return kUnknown;
   if (!attacks) return kDone;
   const auto has_failed = [](const bench::AttackResult& attack) { return attack.failure.has_value(); };
   const auto holds = [](const bench::AttackResult& attack) { return broken_promises(attack).empty(); };
@@ -156,7 +158,7 @@ int exit_code_of(const std::vector<bench::RungResult>& rungs, const std::optiona
 
 int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   if (!a.attacker.empty()) {
-    play_attacker(open_harbor(options.harbor()), a.attacker);
+    play_attacker(open_cluster(options.cluster()), a.attacker);
     return kDone;
   }
   const BenchPlan plan = planned(a);
@@ -179,8 +181,8 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
     print_findings(calibration, results, attacks);
   }
   if (!ended.empty()) {
-    std::cerr << "breakwater: bench: " << ended << " after " << results.size() << " of " << plan.rungs.size()
-              << " rungs and " << (attacks ? attacks->results.size() : 0) << " of " << plan.attacks.size()
+    std::cerr << "breakwater: bench: " << ended << " after " << results.size() << " of " << plan.cases.size()
+              << " cases and " << (attacks ? attacks->results.size() : 0) << " of " << plan.attacks.size()
               << " attacks; nothing is left running\n";
     return kUnknown;
   }
@@ -214,7 +216,7 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
       .range(1, 4096);
   command.add_option("--payload", choice.payloads, "custom setups: average bytes per command")
       .comma_separated()
-      .range(bench::Workload::kLeastPayload, bench::Workload::kMostPayload);
+      .range(bench::Workload::kMinPayload, bench::Workload::kMaxPayload);
   command.add_option("--round-trip-ms", choice.round_trips_ms, "custom setups: the time there and back on every link")
       .comma_separated()
       .range(0, 1000);

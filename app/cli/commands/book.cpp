@@ -89,7 +89,7 @@ void add_kind(Subcommand parent, const SendCommand& send) {
   if constexpr (kHasGuard) {
     command.add_option("--fence", *fence, "JOB:TOKEN; refuse the command if that lease is no longer held")
         .not_empty("'' is not JOB:TOKEN");
-    command.add_option("--epoch", c->guard.epoch, "refuse the command if the harbor is in another epoch");
+    command.add_option("--epoch", c->guard.epoch, "refuse the command if the cluster is in another epoch");
   }
   command.runs([=] {
     if constexpr (kHasGuard) {
@@ -129,7 +129,7 @@ void add_show(Subcommand parent, const SendCommand& send) {
   add_fields(command, a->show);
   command.add_option("--shard", a->shard, "show the shard's owner and epoch");
   command.add_option("--job", a->job, "show the job's token, and who holds its lease");
-  command.add_flag("--epoch", a->epoch, "show the harbor's epoch");
+  command.add_flag("--epoch", a->epoch, "show the cluster's epoch");
   command.runs([a, send] { return send(show_of(*a)); });
 }
 

@@ -3,13 +3,13 @@
 #include <memory>
 #include <thread>
 
+#include "app/admin/interrupts.hpp"
+#include "app/admin/progress.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/feed/embedded_learner.hpp"
 #include "app/feed/read_model.hpp"
 #include "sdk/config/cluster_dir.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/admin/progress.hpp"
 
 namespace breakwater::cli {
 
@@ -23,7 +23,7 @@ struct ChangesArguments {
 void print_event(std::string_view line) {
   const Json event = Json::parse(line, nullptr, false);
   if (!event.is_object())
-    throw UserError("the follower's journal is damaged; remove the harbor's directory 'followers'");
+    throw UserError("the follower's journal is damaged; remove the cluster's directory 'followers'");
   std::cout << (event["id"].is_null() ? "state" : event["id"].get<std::string>()) << "  "
             << event["type"].get<std::string>();
   for (const auto& [key, value] : event.items()) {
@@ -34,21 +34,21 @@ void print_event(std::string_view line) {
   std::cout << "\n";
 }
 
-std::optional<feed::ReadModel> open_model(const Harbor& harbor, const std::string& target) {
+std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const std::string& target) {
   if (target.empty()) return std::nullopt;
-  return feed::ReadModel(target, to_hex(harbor.config.cluster.view()));
+  return feed::ReadModel(target, to_hex(cluster.config.cluster.view()));
 }
 
 class ChangeReader {
  public:
-  ChangeReader(const GlobalOptions& options, const Harbor& harbor, const ChangesArguments& arguments,
+  ChangeReader(const GlobalOptions& options, const ClusterDir& cluster, const ChangesArguments& arguments,
                feed::EventId after)
       : options_(options),
         a_(arguments),
         at_(after),
-        model_(open_model(harbor, a_.to)),
-        follower_(harbor, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
-    if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::Restores::kIndexes - 1};
+        model_(open_model(cluster, a_.to)),
+        follower_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
+    if (model_) at_ = {model_->slot(), (model_->line() + 1) * feed::RestoreHistory::kIndexes - 1};
   }
 
   // Until now a signal ends the process at once, because opening a locked database may take for ever.
@@ -62,10 +62,10 @@ class ChangeReader {
     const std::uint64_t end = follower_.progress().span.last;
     if (a_.checkpoint) take_checkpoint();
     while (!was_interrupted() && std::cout.good()) {
-      const feed::Follower::Progress now = follower_.progress();
+      const feed::EmbeddedLearner::Progress now = follower_.progress();
       if (now.restores.is_news(at_))
         return fail(kUnknown,
-                    "that place comes from a restore that this harbor lacks; copy the group's cluster.toml here");
+                    "that place comes from a restore that this cluster lacks; copy the group's cluster.toml here");
       // A bare slot would not show that a later restore has undone it.
       if (at_.index == feed::EventId::kEnd && at_.slot <= now.span.last) at_ = now.restores.end_of(at_.slot);
       const std::optional<feed::EventId> place = now.restores.place_of(at_);
@@ -116,7 +116,7 @@ class ChangeReader {
     std::optional<ProgressLine> line;
     std::uint64_t reached = 0;
     for (Clock::time_point moved = Clock::now(); !was_interrupted(); std::this_thread::sleep_for(kPause)) {
-      const feed::Follower::Progress now = follower_.progress();
+      const feed::EmbeddedLearner::Progress now = follower_.progress();
       if (now.has_caught_up) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (!a_.follow && Clock::now() - moved > options_.timeout_or(30)) break;
@@ -132,7 +132,7 @@ class ChangeReader {
 
   void take_checkpoint() {
     if (model_ && model_->slot() > 0) return;
-    const feed::Follower::Checkpoint state = follower_.checkpoint();
+    const feed::EmbeddedLearner::Checkpoint state = follower_.checkpoint();
     std::vector<std::string_view> lines;
     for (std::string_view rest = state.lines; !rest.empty(); rest.remove_prefix(lines.back().size() + 1))
       lines.push_back(rest.substr(0, rest.find('\n')));
@@ -143,7 +143,7 @@ class ChangeReader {
                 << std::endl;
   }
 
-  bool take_page(feed::EventId after, const feed::Restores& restores) {
+  bool take_page(feed::EventId after, const feed::RestoreHistory& restores) {
     const std::optional<feed::Journal::Page> page = journal_.read(after, restores.latest(), kPageBytes, true);
     if (!page && follower_.progress().restores != restores) return true;  // a restore came between, so look again
     if (!page) throw UserError("this follower's journal has lost events; run it again");
@@ -158,7 +158,7 @@ class ChangeReader {
   void take(const std::vector<std::string_view>& lines, feed::EventId end) {
     events_ += lines.size();
     at_ = end;
-    if (model_) return model_->advance(lines, end.slot, end.index / feed::Restores::kIndexes);
+    if (model_) return model_->advance(lines, end.slot, end.index / feed::RestoreHistory::kIndexes);
     for (const std::string_view line : lines) {
       if (options_.json) std::cout << line << "\n";
       else print_event(line);
@@ -169,7 +169,8 @@ class ChangeReader {
   void beat(feed::EventId end, bool is_connected) {
     if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
     next_heartbeat_ = Clock::now() + feed::kBetweenHeartbeats;
-    std::cout << feed::heartbeat_json(end, is_connected, (end.index + 1) % feed::Restores::kIndexes != 0) << std::endl;
+    std::cout << feed::heartbeat_json(end, is_connected, (end.index + 1) % feed::RestoreHistory::kIndexes != 0)
+              << std::endl;
   }
 
   const GlobalOptions& options_;
@@ -178,7 +179,7 @@ class ChangeReader {
   std::uint64_t events_ = 0;
   Clock::time_point next_heartbeat_;
   std::optional<feed::ReadModel> model_;
-  feed::Follower follower_;
+  feed::EmbeddedLearner follower_;
   feed::Journal journal_{follower_.journal_file()};
 };
 
@@ -199,7 +200,7 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
     const auto place = feed::EventId::parse(a->after);
     if (!place) throw UserError("--after " + a->after + ": give a slot such as 12, or an event's id such as 12/0");
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
-    return ChangeReader(options, open_harbor(options.harbor()), *a, *place).run();
+    return ChangeReader(options, open_cluster(options.cluster()), *a, *place).run();
   });
 }
 

@@ -2,10 +2,10 @@
 #include <iostream>
 #include <memory>
 
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/group_output.hpp"
 #include "app/admin/reconfig/client_change.hpp"
 #include "app/admin/reconfig/key_request.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/group_output.hpp"
 
 namespace breakwater::cli {
 
@@ -16,10 +16,10 @@ struct ClientArguments {
 };
 
 int request_keys(const GlobalOptions& options, const ClientArguments& a) {
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   expect_client_name(a.name);
-  const PublicKeys keys = unused_client_keys(harbor, a.name);
-  write_request(a.request, harbor, a.name, keys);
+  const PublicKeys keys = unused_client_keys(cluster, a.name);
+  write_request(a.request, cluster, a.name, keys);
   if (options.json) print_json({{"file", a.request}, {"fingerprint", fingerprint(keys)}});
   else
     std::cout << a.request << " asks for the client " << a.name << ", with the keys of fingerprint "
@@ -34,24 +34,24 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   Subcommand client = app.add_subcommand("client", "list, add or revoke clients, or give them new keys");
   client.needs_subcommand();
   const auto change = [&](const std::string& name, const std::string& help,
-                          Clients::value_type (*work)(Console&, const ClientArguments&)) {
+                          Clients::value_type (*work)(OperatorSession&, const ClientArguments&)) {
     Subcommand command = client.add_subcommand(name, help);
     command.add_option("NAME", a->name, "the client").required();
     command.add_option("--as", a->as, "the operator (default: one whose key is here)");
     command.runs([&options, a, work, rotates = name == "rotate"] {
-      if (rotates && a->request.empty() && a->name == operator_name(open_harbor(options.harbor()), a->as) &&
-          finish_own_rotation(open_harbor(options.harbor()), a->name, std::cerr)) {
-        print_client(options, *open_harbor(options.harbor()).config.client_named(a->name));
+      if (rotates && a->request.empty() && a->name == operator_name(open_cluster(options.cluster()), a->as) &&
+          finish_own_rotation(open_cluster(options.cluster()), a->name, std::cerr)) {
+        print_client(options, *open_cluster(options.cluster()).config.client_named(a->name));
         return int{kDone};
       }
-      return as_operator(options, a->as, [&](Console& console) { print_client(options, work(console, *a)); });
+      return as_operator(options, a->as, [&](OperatorSession& console) { print_client(options, work(console, *a)); });
     });
     return command;
   };
   const std::string with_request = "a file from 'client request'; without it, the keys are made here";
   client.add_subcommand("list", "all clients, with their roles").runs([&options] { return show_group(options, true); });
 
-  Subcommand command = change("add", "admit a new client", [](Console& console, const ClientArguments& given) {
+  Subcommand command = change("add", "admit a new client", [](OperatorSession& console, const ClientArguments& given) {
     return add_client(console, given.name, *role_named(given.role), given.request);
   });
   command.add_option("--role", a->role, "what it may do")
@@ -59,13 +59,14 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
       .one_of({"desk", "operator", "reader", "coordinator"});
   command.add_option("--request", a->request, with_request);
 
-  command = change(
-      "rotate", "give a client new keys; its old ones stop counting",
-      [](Console& console, const ClientArguments& given) { return rotate_client(console, given.name, given.request); });
+  command = change("rotate", "give a client new keys; its old ones stop counting",
+                   [](OperatorSession& console, const ClientArguments& given) {
+                     return rotate_client(console, given.name, given.request);
+                   });
   command.add_option("--request", a->request, with_request);
 
   change("revoke", "shut a client out for good",
-         [](Console& console, const ClientArguments& given) { return revoke_client(console, given.name); });
+         [](OperatorSession& console, const ClientArguments& given) { return revoke_client(console, given.name); });
 
   command = client.add_subcommand("request",
                                   "on a client's machine: make keys, and a file that asks an operator to admit them");

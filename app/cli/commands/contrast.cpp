@@ -5,14 +5,14 @@
 #include <memory>
 #include <sstream>
 
-#include "faults/adversary/strategies.hpp"
-#include "bench/live/contrast.hpp"
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/output.hpp"
-#include "sdk/config/cluster_dir.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/temporary_directory.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "bench/live/contrast.hpp"
+#include "faults/adversary/strategies.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
 
@@ -29,7 +29,7 @@ struct Row : ContrastRow {
   bool as_expected() const { return (!raft || raft->as_expected) && pbft.as_expected; }
 };
 
-// The directory for the harbors. It is removed at the end unless the user wants to keep it.
+// The directory for the clusters. It is removed at the end unless the user wants to keep it.
 class Place {
  public:
   explicit Place(const std::string& keep) {
@@ -74,7 +74,7 @@ Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
           {"accused", std::move(accused)},
           {"proofs", r->proofs},
           {"slots", r->slots ? Json({{"from", r->slots->from.value}, {"to", r->slots->to.value}}) : Json(nullptr)},
-          {"harbor", kept ? Json(r->harbor.string()) : Json(nullptr)},
+          {"cluster", kept ? Json(r->cluster.string()) : Json(nullptr)},
           {"as_expected", r->as_expected},
           {"detail", r->detail}};
 }
@@ -133,8 +133,8 @@ void print_rows(const std::vector<Row>& rows, const Place& place) {
     print_paragraph(heading, text);
   }
   if (place.is_kept()) {
-    std::cout << "\nThe harbors are in " << place.path().string()
-              << "; audit one: " << command_for(rows.front().pbft.harbor, "audit") << "\n";
+    std::cout << "\nThe clusters are in " << place.path().string()
+              << "; audit one: " << command_for(rows.front().pbft.cluster, "audit") << "\n";
   }
 }
 
@@ -200,7 +200,7 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
       app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
-  command.add_option("--keep", a->keep, "keep the harbors in this new directory for an audit");
+  command.add_option("--keep", a->keep, "keep the clusters in this new directory for an audit");
   const Option only = command.add_option(
       "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
   command.add_option("--lie", a->lie, "run one row, in which replica 0 plays this strategy").excludes(only);

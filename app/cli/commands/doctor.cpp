@@ -1,4 +1,4 @@
-// doctor: gives one verdict on the group, and says how to mend what it finds.
+// doctor: gives one verdict on the group, and says how to fix what it finds.
 #include <sys/utsname.h>
 
 #include <algorithm>
@@ -6,10 +6,10 @@
 #include <iostream>
 #include <memory>
 
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/status_output.hpp"
 #include "app/admin/health/diagnosis.hpp"
 #include "app/admin/stores/proof_file.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/status_output.hpp"
 #include "app/node/version.hpp"
 
 namespace breakwater::cli {
@@ -30,11 +30,11 @@ std::string first_line(const Diagnosis& diagnosis) {
          (left == 0 ? "no further fault" : std::to_string(left) + (left == 1 ? " more fault" : " more faults"));
 }
 
-void print_diagnosis(const Checkup& checkup, const Diagnosis& diagnosis) {
+void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   std::cout << first_line(diagnosis) << "\n";
-  if (checkup.configuration_on_file != checkup.harbor.config.number) {
-    std::cout << "  cluster.toml was old: it named configuration " << checkup.configuration_on_file
-              << ", and the group is in " << checkup.harbor.config.number << "\n";
+  if (health_check.configuration_on_file != health_check.cluster.config.number) {
+    std::cout << "  cluster.toml was old: it named configuration " << health_check.configuration_on_file
+              << ", and the group is in " << health_check.cluster.config.number << "\n";
   }
   if (const std::optional<OpenSlot>& open = diagnosis.open) {
     std::cout << "  slot " << open->slot.value << " waits in the phase " << open->phase;
@@ -44,20 +44,20 @@ void print_diagnosis(const Checkup& checkup, const Diagnosis& diagnosis) {
   }
   const std::vector<Finding>& findings = diagnosis.findings;
   for (std::size_t i = 0; i < findings.size(); ++i) {
-    if (i == 0 || findings[i - 1].mend != findings[i].mend) std::cout << "\n";
+    if (i == 0 || findings[i - 1].fix != findings[i].fix) std::cout << "\n";
     std::cout << "  " << findings[i].what << "\n";
-    if (i + 1 == findings.size() || findings[i + 1].mend != findings[i].mend)
-      std::cout << "    mend: " << findings[i].mend << "\n";
+    if (i + 1 == findings.size() || findings[i + 1].fix != findings[i].fix)
+      std::cout << "    fix: " << findings[i].fix << "\n";
   }
 }
 
-Json diagnosis_json(const Checkup& checkup, const Diagnosis& diagnosis) {
+Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   Json findings = Json::array(), open = nullptr;
   for (const Finding& f : diagnosis.findings) {
     findings.push_back({{"cause", f.cause},
                         {"replica", f.replica ? Json(f.replica->value) : Json(nullptr)},
                         {"what", f.what},
-                        {"mend", f.mend}});
+                        {"fix", f.fix}});
   }
   if (diagnosis.open) {
     open = {{"slot", diagnosis.open->slot.value}, {"phase", diagnosis.open->phase}, {"missing", Json::array()}};
@@ -65,35 +65,35 @@ Json diagnosis_json(const Checkup& checkup, const Diagnosis& diagnosis) {
   }
   return {{"verdict", word_for(diagnosis.verdict)},
           {"faults_left", diagnosis.faults_left ? Json(*diagnosis.faults_left) : Json(nullptr)},
-          {"configuration", checkup.harbor.config.number},
-          {"configuration_on_file", checkup.configuration_on_file},
+          {"configuration", health_check.cluster.config.number},
+          {"configuration_on_file", health_check.configuration_on_file},
           {"open_slot", std::move(open)},
           {"findings", std::move(findings)}};
 }
 
 // A replica's user could make its log a link to a secret.
 Json end_of_log(const std::filesystem::path& file) {
-  constexpr std::uintmax_t kMostBytes = 64 * 1024;
+  constexpr std::uintmax_t kMaxBytes = 64 * 1024;
   std::error_code none;
   Json lines = Json::array();
   if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(file, none))) return lines;
   const std::uintmax_t size = std::filesystem::file_size(file, none);
   std::ifstream in(file);
   std::string line;
-  if (size > kMostBytes) std::getline(in.seekg(static_cast<std::streamoff>(size - kMostBytes)), line);
-  for (std::uintmax_t read = 0; read < kMostBytes && std::getline(in, line); read += line.size() + 1)
+  if (size > kMaxBytes) std::getline(in.seekg(static_cast<std::streamoff>(size - kMaxBytes)), line);
+  for (std::uintmax_t read = 0; read < kMaxBytes && std::getline(in, line); read += line.size() + 1)
     lines.push_back(line);
   return lines;
 }
 
 // It reads no key file, and no booking.
-void write_report(const std::filesystem::path& file, const Checkup& checkup, const Diagnosis& diagnosis) {
-  const Harbor& harbor = checkup.harbor;
+void write_report(const std::filesystem::path& file, const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const ClusterDir& cluster = health_check.cluster;
   utsname machine{};
   ::uname(&machine);
   Json homes = Json::object();
-  for (const ReplicaId id : harbor.homes()) {
-    const std::filesystem::path home = harbor.replica_dir(id);
+  for (const ReplicaId id : cluster.homes()) {
+    const std::filesystem::path home = cluster.replica_dir(id);
     std::error_code no_space, no_store;
     const std::filesystem::space_info space = std::filesystem::space(home, no_space);
     const std::uintmax_t bytes = std::filesystem::file_size(home / "store" / "data.mdb", no_store);
@@ -105,12 +105,12 @@ void write_report(const std::filesystem::path& file, const Checkup& checkup, con
   const Json report = {{"version", kVersion},
                        {"time_s", std::time(nullptr)},
                        {"machine", std::string(machine.sysname) + " " + machine.release + " " + machine.machine},
-                       {"diagnosis", diagnosis_json(checkup, diagnosis)},
-                       {"status", status_json(harbor, checkup.group)},
+                       {"diagnosis", diagnosis_json(health_check, diagnosis)},
+                       {"status", status_json(cluster, health_check.group)},
                        {"replicas_here", std::move(homes)},
-                       {"cluster_toml", to_toml(harbor.config)}};
-  if (const auto written =
-          write_new_file(file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), harbor.dir);
+                       {"cluster_toml", to_toml(cluster.config)}};
+  if (const auto written = write_new_file(
+          file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), cluster.dir);
       !written)
     throw UserError(written.error());
 }
@@ -120,21 +120,21 @@ int doctor(const GlobalOptions& options, const std::string& report) {
     if (const auto possible = can_write_new_file(report); !possible) throw UserError("--report: " + possible.error());
   }
   // A group may need one view change to answer.
-  const ProtocolSettings protocol = open_harbor(options.harbor()).config.protocol;
+  const ProtocolSettings protocol = open_cluster(options.cluster()).config.protocol;
   const double patience_s = std::clamp(
       3e-3 * static_cast<double>(std::max(protocol.view_change_timeout_ms, protocol.election_timeout_ms)), 6.0, 60.0);
-  const Checkup checkup = check_up(options.harbor(), options.timeout_or(patience_s));
-  const Diagnosis diagnosis = diagnose(checkup);
-  if (options.json) print_json(diagnosis_json(checkup, diagnosis));
-  else print_diagnosis(checkup, diagnosis);
-  if (!report.empty()) write_report(report, checkup, diagnosis);
+  const HealthCheck health_check = check_up(options.cluster(), options.timeout_or(patience_s));
+  const Diagnosis diagnosis = diagnose(health_check);
+  if (options.json) print_json(diagnosis_json(health_check, diagnosis));
+  else print_diagnosis(health_check, diagnosis);
+  if (!report.empty()) write_report(report, health_check, diagnosis);
   return diagnosis.verdict == Diagnosis::Verdict::healthy ? kDone : diagnosis.faults_left ? kRefused : kUnknown;
 }
 
 }  // namespace
 
 void add_doctor_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("doctor", "say whether the group works, what is wrong, and how to mend it");
+  Subcommand command = app.add_subcommand("doctor", "say whether the group works, what is wrong, and how to fix it");
   const auto report = std::make_shared<std::string>();
   command.add_option("--report", *report,
                      "also write what an expert would ask for to this new file; it holds no secret");

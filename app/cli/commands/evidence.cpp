@@ -2,11 +2,11 @@
 #include <iostream>
 #include <memory>
 
-#include "sdk/verify/proofs.hpp"
+#include "app/admin/stores/proof_file.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/stores/proof_file.hpp"
 #include "sdk/config/cluster_config.hpp"
+#include "sdk/verify/proofs.hpp"
 
 namespace breakwater::cli {
 
@@ -40,10 +40,10 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   Json public_key = nullptr;
   const auto opened = read_evidence(arguments.file, chain);
   const pbft::Evidence* const evidence = opened ? &opened->proof : nullptr;
-  const bool has_ended = opened && chain.end_of(opened->era) != nullptr;
+  const bool has_ended = opened && chain.end_of(opened->chain_entry) != nullptr;
   if (opened) {
     judged = audit::judge(*opened, chain, config->clients);
-    const Roster roster = opened->era.roster(config->roster());
+    const Roster roster = opened->chain_entry.roster(config->roster());
     statements.push_back(statement_json(evidence->first));
     if (evidence->second) statements.push_back(statement_json(*evidence->second));
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
@@ -56,7 +56,7 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     json["kind"] = judged->kind;
   }
   json["why"] = judged ? judged->why : judged.error();
-  json["configuration"] = opened ? Json(opened->era.configuration.number) : Json(nullptr);
+  json["configuration"] = opened ? Json(opened->chain_entry.configuration.number) : Json(nullptr);
   json["configuration_has_ended"] = opened ? Json(has_ended) : Json(nullptr);
   json["statements"] = std::move(statements);
   json["public_key"] = std::move(public_key);
@@ -64,8 +64,8 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
     print_json(json);
   } else if (judged) {
     std::cout << "convicts replica " << judged->accused.value << ": " << judged->why << "\n";
-    if (!chain.borders().empty()) {
-      std::cout << "  in configuration " << opened->era.configuration.number
+    if (!chain.reconfigurations().empty()) {
+      std::cout << "  in configuration " << opened->chain_entry.configuration.number
                 << (has_ended ? ", which has ended: whoever got its old keys since could have made this\n" : "\n");
     }
     if (!evidence->second) {

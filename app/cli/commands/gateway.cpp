@@ -1,19 +1,19 @@
-// gateway: serves bookings, the board, the metrics and the health of a group over HTTP, or plays a recording.
+// gateway: serves bookings, the dashboard, the metrics and the health of a group over HTTP, or plays a recording.
 #include <sys/resource.h>
 
 #include <fstream>
 #include <iostream>
 #include <memory>
 
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/output.hpp"
-#include "app/gateway/dashboard/job.hpp"
-#include "app/gateway/dashboard/page.hpp"
-#include "app/gateway/routes.hpp"
-#include "app/gateway/api/booking_api.hpp"
-#include "app/gateway/dashboard/status_poller.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
+#include "app/gateway/api/booking_api.hpp"
+#include "app/gateway/dashboard/job.hpp"
+#include "app/gateway/dashboard/page.hpp"
+#include "app/gateway/dashboard/status_poller.hpp"
+#include "app/gateway/routes.hpp"
 #include "app/node/monitoring/systemd.hpp"
 
 namespace breakwater::cli {
@@ -28,71 +28,72 @@ struct GatewayArguments {
 };
 
 int serve_site(const GlobalOptions& options, gateway::HttpServer& server, const gateway::Site& site,
-               gateway::Shop* shop = nullptr, const std::string& token_file = "") {
+               gateway::BookingApi* booking_api = nullptr, const std::string& token_file = "") {
   const std::string url = "http://" + server.address();
   const bool prints_token = site.stage != nullptr && !site.page_has_token;
-  const std::string board = url + "/" + (prints_token ? "#token=" + site.token : "");
+  const std::string dashboard = url + "/" + (prints_token ? "#token=" + site.token : "");
   if (options.json) {
     print_json({{"url", url},
-                {"board", board},
+                {"board", dashboard},
                 {"token", site.stage != nullptr ? Json(site.token) : Json(nullptr)},
                 {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
   } else {
-    std::cout << "the board is at " << board << "\n";
-    if (!site.lookouts.empty()) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
-    if (shop != nullptr) std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
+    std::cout << "the dashboard is at " << dashboard << "\n";
+    if (!site.health_probes.empty()) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
+    if (booking_api != nullptr) std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
     if (!token_file.empty())
       std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
   }
   std::cout.flush();
   notify_systemd("READY=1");
-  server.run(gateway::make_routes(site), [shop] {
-    if (shop != nullptr) shop->tick();
+  server.run(gateway::make_routes(site), [booking_api] {
+    if (booking_api != nullptr) booking_api->tick();
     return was_interrupted();
   });
   return kDone;
 }
 
 // The gateway has eight clients. They need most files while they try to reach members that are down.
-std::size_t own_files(const Harbor& harbor) { return 256 + 64 * harbor.config.replicas.size(); }
+std::size_t own_files(const ClusterDir& cluster) { return 256 + 64 * cluster.config.replicas.size(); }
 
-void expect_files_for(const Harbor& harbor) {
-  const rlim_t needed = std::max<rlim_t>(1024, own_files(harbor) + 256);
+void expect_files_for(const ClusterDir& cluster) {
+  const rlim_t needed = std::max<rlim_t>(1024, own_files(cluster) + 256);
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
     throw UserError("the gateway needs " + std::to_string(needed) + " open files; raise the limit (ulimit -Hn)");
 }
 
 int serve_group(const GlobalOptions& options, const GatewayArguments& a) {
-  const Harbor harbor = open_harbor(options.harbor());
-  keys_of_client(harbor, asking_client(harbor));  // report a missing key now, and not to each caller
-  expect_files_for(harbor);
-  gateway::HttpServer server(a.listen, own_files(harbor));
+  const ClusterDir cluster = open_cluster(options.cluster());
+  keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
+  expect_files_for(cluster);
+  gateway::HttpServer server(a.listen, own_files(cluster));
   const bool is_private = server.is_on_loopback() && a.names.empty();  // a name means a proxy in front of it
   const std::string token_file =
-      !a.token_file.empty() || is_private ? a.token_file : (harbor.dir / "gateway-token").string();
-  std::optional<gateway::Shop> shop;
+      !a.token_file.empty() || is_private ? a.token_file : (cluster.dir / "gateway-token").string();
+  std::optional<gateway::BookingApi> booking_api;
   if (options.program.books()) {
     const auto token = token_file.empty() ? std::nullopt : std::optional(gateway::token_from(token_file));
-    shop.emplace(server, gateway::Shop::Options{harbor, a.as, a.reader, a.office, token, options.timeout_or(10),
-                                                options.timeout_or(2)});
+    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.office, token,
+                                                             options.timeout_or(10), options.timeout_or(2)});
   }
-  gateway::Lookout metrics([&] { return gateway::measure_metrics(harbor, options.timeout_or(2)); });
-  gateway::Lookout readiness(
-      [&] { return shop ? shop->readiness() : gateway::measure_readiness(harbor, options.timeout_or(2)); });
-  gateway::Chronicle chronicle;
-  const gateway::Watcher watcher(harbor, chronicle);
-  std::optional<gateway::Stage> stage;
-  if (harbor.config.fault_injection) stage.emplace(harbor, chronicle);
+  gateway::HealthProbe metrics([&] { return gateway::measure_metrics(cluster, options.timeout_or(2)); });
+  gateway::HealthProbe readiness([&] {
+    return booking_api ? booking_api->readiness() : gateway::measure_readiness(cluster, options.timeout_or(2));
+  });
+  gateway::EventBuffer event_buffer;
+  const gateway::StatusPoller watcher(cluster, event_buffer);
+  std::optional<gateway::FaultInjector> stage;
+  if (cluster.config.fault_injection) stage.emplace(cluster, event_buffer);
   return serve_site(options, server,
-                    {chronicle,
+                    {event_buffer,
                      {{"/metrics", &metrics}, {"/readyz", &readiness}},
                      stage ? &*stage : nullptr,
                      {a.names.begin(), a.names.end()},
                      to_hex(random_bytes(16)),
                      is_private,
-                     shop ? shop->routes() : std::vector<gateway::Route>()},
-                    shop ? &*shop : nullptr, shop ? token_file : "");
+                     booking_api ? booking_api->routes() : std::vector<gateway::Route>()},
+                    booking_api ? &*booking_api : nullptr, booking_api ? token_file : "");
 }
 
 // Returns the words that name the replica, if the path is its directory, its store, or the store's file.
@@ -109,9 +110,9 @@ std::optional<std::vector<std::string>> owner_of_store(const std::string& given)
 }
 
 // Another process reads the store, because a damaged one can crash its reader.
-std::unique_ptr<gateway::Chronicle> read_recording(const std::string& given) {
+std::unique_ptr<gateway::EventBuffer> read_recording(const std::string& given) {
   auto words = owner_of_store(given);
-  if (!words) return std::make_unique<gateway::Chronicle>(given);
+  if (!words) return std::make_unique<gateway::EventBuffer>(given);
   const TemporaryDirectory place(make_temporary_directory("play"));
   const std::filesystem::path trace = place.path() / "log";
   words->insert(words->begin(), {"log", "--trace", trace.string()});
@@ -119,15 +120,15 @@ std::unique_ptr<gateway::Chronicle> read_recording(const std::string& given) {
   std::optional<gateway::Job::End> end;
   while (!(end = job.end()) && !was_interrupted()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
   if (!end || end->code != 0) throw UserError("--play " + given + ": " + (end ? end->last_line : "interrupted"));
-  return std::make_unique<gateway::Chronicle>(trace);
+  return std::make_unique<gateway::EventBuffer>(trace);
 }
 
-int export_page(const GlobalOptions& options, const GatewayArguments& a, const gateway::Chronicle& chronicle) {
+int export_page(const GlobalOptions& options, const GatewayArguments& a, const gateway::EventBuffer& event_buffer) {
   std::error_code none;
   if (std::filesystem::equivalent(a.play, a.page, none))
     throw UserError("--export names the recording; name another file");
   std::ofstream out(a.page);
-  out << gateway::board_page(R"({"live":false,"exported":true})", chronicle.all());
+  out << gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all());
   out.close();
   if (!out)
     throw UserError("--export: " + a.page + " cannot be written; name a file in a directory that exists and has room");
@@ -141,17 +142,17 @@ int run_gateway(const GlobalOptions& options, const GatewayArguments& a) {
     throw UserError("--export needs --play FILE; for a group that runs, give the directory of one of its replicas");
   catch_interrupts();
   if (a.play.empty()) return serve_group(options, a);
-  const std::unique_ptr<gateway::Chronicle> chronicle = read_recording(a.play);
-  if (!a.page.empty()) return export_page(options, a, *chronicle);
+  const std::unique_ptr<gateway::EventBuffer> event_buffer = read_recording(a.play);
+  if (!a.page.empty()) return export_page(options, a, *event_buffer);
   gateway::HttpServer server(a.listen);
-  return serve_site(options, server, {*chronicle, {}, nullptr, {a.names.begin(), a.names.end()}, "", false});
+  return serve_site(options, server, {*event_buffer, {}, nullptr, {a.names.begin(), a.names.end()}, "", false});
 }
 
 }  // namespace
 
 void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
-      app.add_subcommand("gateway", "serve bookings, the change feed, the board and metrics over HTTP");
+      app.add_subcommand("gateway", "serve bookings, the change feed, the dashboard and metrics over HTTP");
   const auto a = std::make_shared<GatewayArguments>();
   command.add_option("--listen", a->listen, "ADDRESS:PORT; port 0 takes a free one").show_default();
   command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();

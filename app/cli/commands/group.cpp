@@ -2,34 +2,34 @@
 #include <iostream>
 #include <memory>
 
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/group_output.hpp"
-#include "crypto/digest.hpp"
+#include "app/admin/backup/restore.hpp"
 #include "app/admin/reconfig/client_change.hpp"
-#include "app/admin/reconfig/group_change.hpp"
 #include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/reconfig/group_change.hpp"
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/reconfig/resume_file.hpp"
 #include "app/admin/stores/proof_file.hpp"
-#include "app/admin/backup/restore.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/group_output.hpp"
+#include "crypto/digest.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
 struct GroupArguments {
-  Wishes wishes;
+  ChangeOptions wishes;
   std::string as, file, proposal, host;
   std::uint32_t id = 0;
   bool dry_run = false, is_lost = false;
 };
 
 void print_changed(const GlobalOptions& options, const Changed& changed) {
-  const Configuration& c = changed.era.configuration;
+  const Configuration& c = changed.chain_entry.configuration;
   if (options.json) {
     Json json = {{"outcome", "begun"},
                  {"configuration", c.number},
-                 {"from", changed.era.base.value + 1},
+                 {"from", changed.chain_entry.base.value + 1},
                  {"took_ms", changed.took.count()}};
     json.update(configuration_json(c));
     json["voting"] = json["may_be_switched_off"] = Json::array();
@@ -37,7 +37,7 @@ void print_changed(const GlobalOptions& options, const Changed& changed) {
     for (const Member& member : changed.left) json["may_be_switched_off"].push_back(member_json(member, "left"));
     return print_json(json);
   }
-  std::cout << "configuration " << c.number << " has begun with slot " << changed.era.base.value + 1;
+  std::cout << "configuration " << c.number << " has begun with slot " << changed.chain_entry.base.value + 1;
   if (changed.took.count() > 0) std::cout << ", " << changed.took.count() << " ms after the order";
   std::cout << "; " << changed.voting.size() << " of " << c.replicas.size() << " vote\n";
   for (const Member& member : changed.left)
@@ -45,15 +45,15 @@ void print_changed(const GlobalOptions& options, const Changed& changed) {
 }
 
 int change(const GlobalOptions& options, const GroupArguments& a) {
-  Wishes nothing;
+  ChangeOptions nothing;
   nothing.absent = a.wishes.absent;
   if (a.wishes == nothing)
     throw UserError("say what is to change, such as --add HOST; see 'breakwater group change --help'");
-  return as_operator(options, a.as, [&](Console& console) {
+  return as_operator(options, a.as, [&](OperatorSession& console) {
     const auto shown = [&](const PlannedChange& plan) {
       const Configuration& present = console.chain().named(plan.ends)->configuration;
       std::set<ReplicaId> asking;
-      for (const std::string& file : a.wishes.requests) asking.insert(read_member_request(file, console.harbor()).id);
+      for (const std::string& file : a.wishes.requests) asking.insert(read_member_request(file, console.cluster()).id);
       for (const std::uint32_t id : a.wishes.replace) asking.emplace(id);
       if (!options.json) print_plan(plan, present, asking);
       else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present, asking)}});
@@ -63,35 +63,35 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
-Affairs affairs_of(Console& console) {
+Affairs affairs_of(OperatorSession& console) {
   if (const std::optional<GroupReport> believed = console.believed(console.timeout())) return believed->affairs;
   throw NotDone(NotDone::Because::no_quorum, "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
 
-void drop(const GlobalOptions& options, Console& console, const std::optional<PlannedChange>& plan) {
+void drop(const GlobalOptions& options, OperatorSession& console, const std::optional<PlannedChange>& plan) {
   if (!plan)
     throw refused("no change is under way; configuration " +
                   std::to_string(console.chain().latest().configuration.number) + " is in effect");
   console.approve(DropPlan{plan->digest()});
   if (console.chain().latest().name != plan->ends) {
     console.save();
-    throw refused("it is too late: configuration " + std::to_string(console.harbor().config.number) +
+    throw refused("it is too late: configuration " + std::to_string(console.cluster().config.number) +
                   " has begun meanwhile; see 'breakwater group show'");
   }
-  stop_newcomers(console.harbor(), *plan);
-  forget_change(console.harbor());
+  stop_newcomers(console.cluster(), *plan);
+  forget_change(console.cluster());
   if (options.json) print_json({{"outcome", "cancelled"}});
-  else std::cout << "the change is dropped; configuration " << console.harbor().config.number << " goes on\n";
+  else std::cout << "the change is dropped; configuration " << console.cluster().config.number << " goes on\n";
 }
 
 // Notes a plan, because the group forgets it once it is made, and the same command must then say so.
-Proposal proposal_named(const std::string& name, const Affairs& affairs, Console& console) {
+Proposal proposal_named(const std::string& name, const Affairs& affairs, OperatorSession& console) {
   std::optional<Proposal> open;
   if (affairs.plan && short_name(*affairs.plan) == name) open = *affairs.plan;
   for (const auto& [by, proposal] : affairs.approvals) {
     if (short_name(proposal) == name) open = proposal;
   }
-  const Note note(console.harbor().dir / "approval.last", hash("proposal's name", as_bytes(name)));
+  const ResumeFile note(console.cluster().dir / "approval.last", hash("proposal's name", as_bytes(name)));
   if (const auto* plan = open ? std::get_if<PlannedChange>(&*open) : nullptr) {
     Writer out;
     encode(out, *plan);
@@ -101,13 +101,13 @@ Proposal proposal_named(const std::string& name, const Affairs& affairs, Console
   const Bytes noted = note.read();
   Reader in(noted);
   PlannedChange plan = decode_plan(in);
-  const std::span<const Border> later = console.chain().after(plan.ends);
+  const std::span<const Reconfiguration> later = console.chain().after(plan.ends);
   if (in.finished() && !later.empty() && later.front().next == plan.next) return plan;
   throw refused("no proposal " + name + " is open: it has taken effect, or was dropped; see 'breakwater group show'");
 }
 
 int approve(const GlobalOptions& options, const GroupArguments& a) {
-  return as_operator(options, a.as, [&](Console& console) {
+  return as_operator(options, a.as, [&](OperatorSession& console) {
     const Affairs affairs = affairs_of(console);
     const Proposal proposal = proposal_named(a.proposal, affairs, console);
     if (const auto* dropping = std::get_if<DropPlan>(&proposal)) {
@@ -119,17 +119,17 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
     if (plan == nullptr) return print_client(options, approve_for_client(console, proposal));
     if (!options.json && plan->ends == console.chain().latest().name) print_checked_plan(console, *plan);
     print_changed(options, carry_out(console, *plan));
-    forget_change(console.harbor());
+    forget_change(console.cluster());
   });
 }
 
 int request(const GlobalOptions& options, const GroupArguments& a) {
   return unless_not_done(options, [&] {
-    const HarborLock lock(options.harbor());
+    const ClusterLock lock(options.cluster());
     if (const auto possible = can_write_new_file(a.file); !possible) throw UserError(possible.error());
-    const Harbor harbor = open_harbor(options.harbor());
-    const Member made = prepare_request(harbor, ReplicaId(a.id), a.host, a.is_lost);
-    write_request(a.file, harbor, made);
+    const ClusterDir cluster = open_cluster(options.cluster());
+    const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
+    write_request(a.file, cluster, made);
     if (options.json)
       return print_json(
           {{"file", a.file}, {"fingerprint", fingerprint(made.keys())}, {"member", member_json(made, "learns")}});
@@ -165,22 +165,23 @@ void print_restore(const GlobalOptions& options, const RestorePlan& plan, bool i
 
 int restore(const GlobalOptions& options, const GroupArguments& a) {
   return unless_not_done(options, [&] {
-    const std::string as = operator_name(open_harbor(options.harbor()), a.as);
+    const std::string as = operator_name(open_cluster(options.cluster()), a.as);
     const auto shown = [&](const RestorePlan& plan) { print_restore(options, plan, a.dry_run); };
-    const auto restored = restore_group(options.harbor(), a.file, a.wishes, as, a.dry_run, shown, std::cerr);
+    const auto restored = restore_group(options.cluster(), a.file, a.wishes, as, a.dry_run, shown, std::cerr);
     if (!restored) return;
-    const Border& border = *restored;
+    const Reconfiguration& reconfiguration = *restored;
     if (options.json)
-      return print_json(
-          {{"outcome", "restored"}, {"configuration", border.next.number}, {"sequence", border.slot.value}});
+      return print_json({{"outcome", "restored"},
+                         {"configuration", reconfiguration.next.number},
+                         {"sequence", reconfiguration.slot.value}});
     std::cout
-        << "configuration " << border.next.number << " begins from checkpoint " << border.slot.value << ": "
-        << summary(border.next)
+        << "configuration " << reconfiguration.next.number << " begins from checkpoint " << reconfiguration.slot.value
+        << ": " << summary(reconfiguration.next)
         << "\nWhat was booked after it is lost. Give every client the new cluster.toml, and start the replicas.\n";
   });
 }
 
-void add_common_wishes(Subcommand command, Wishes& w) {
+void add_common_wishes(Subcommand command, ChangeOptions& w) {
   command.add_option("--add", w.add, "HOST[:PORT] of one more replica").one_value_each_time();
   command.add_option("--remove", w.remove, "the id of a replica that leaves").one_value_each_time();
   command.add_option("--move", w.move, "ID=HOST[:PORT]").one_value_each_time();
@@ -231,13 +232,14 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command.runs([&options, a] { return approve(options, *a); });
 
   for_operator(group, "cancel", "drop a change that is approved, but not made").runs([&options, a] {
-    return as_operator(options, a->as, [&](Console& console) { drop(options, console, affairs_of(console).plan); });
+    return as_operator(options, a->as,
+                       [&](OperatorSession& console) { drop(options, console, affairs_of(console).plan); });
   });
 
   command = group.add_subcommand("request",
                                  "on a host: make keys for a replica, and a file that asks an operator for its place");
   command.add_option("FILE", a->file, "the request; it holds no secret").required();
-  command.add_option("--id", a->id, "the replica's id").required().range(0, kMostReplicas - 1);
+  command.add_option("--id", a->id, "the replica's id").required().range(0, kMaxReplicas - 1);
   command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
   command.add_flag("--lost", a->is_lost,
                    "its store is lost or damaged: stop it, erase its keys, and put the store aside");

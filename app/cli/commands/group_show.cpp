@@ -2,11 +2,11 @@
 #include <iomanip>
 #include <iostream>
 
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/group_output.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/key_request.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/group_output.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
@@ -35,7 +35,7 @@ struct GroupView {
   }
 };
 
-Json pending_json(Console& console, const GroupView& view) {
+Json pending_json(OperatorSession& console, const GroupView& view) {
   if (!view.affairs.plan && view.affairs.approvals.empty()) return nullptr;
   Json json = {{"change", view.affairs.plan ? checked_plan_json(console, *view.affairs.plan) : Json(nullptr)},
                {"proposals", Json::array()}};
@@ -51,17 +51,17 @@ Json pending_json(Console& console, const GroupView& view) {
   return json;
 }
 
-Json group_json(Console& console, const GroupView& view) {
+Json group_json(OperatorSession& console, const GroupView& view) {
   Json configurations = Json::array();
-  for (const Era& era : view.chain.eras()) {
-    const Border* const end = view.chain.end_of(era);
-    Json json = configuration_json(era.configuration);
-    json["name"] = to_hex(era.name.view());
-    json["from"] = era.base.value + 1;
+  for (const ChainEntry& chain_entry : view.chain.entries()) {
+    const Reconfiguration* const end = view.chain.end_of(chain_entry);
+    Json json = configuration_json(chain_entry.configuration);
+    json["name"] = to_hex(chain_entry.name.view());
+    json["from"] = chain_entry.base.value + 1;
     json["to"] = end != nullptr ? Json(end->slot.value) : Json(nullptr);
     json["ended_by_restore"] = end != nullptr && end->is_break;
     json["members"] = Json::array();
-    for (const auto& [id, member] : era.configuration.replicas)
+    for (const auto& [id, member] : chain_entry.configuration.replicas)
       json["members"].push_back(member_json(member, view.role_of(member)));
     configurations.push_back(std::move(json));
   }
@@ -70,14 +70,14 @@ Json group_json(Console& console, const GroupView& view) {
           {"pending", pending_json(console, view)}};
 }
 
-void print_group(Console& console, const GroupView& view) {
-  for (const Era& era : view.chain.eras()) {
-    const Border* const end = view.chain.end_of(era);
-    const std::string slots =
-        std::to_string(era.base.value + 1) + (end != nullptr ? " to " + std::to_string(end->slot.value) : " on");
-    std::cout << "configuration " << std::left << std::setw(3) << era.configuration.number
-              << to_hex(era.name.view().first(4)) << "  slots " << std::setw(16) << slots << " "
-              << summary(era.configuration) << "\n";
+void print_group(OperatorSession& console, const GroupView& view) {
+  for (const ChainEntry& chain_entry : view.chain.entries()) {
+    const Reconfiguration* const end = view.chain.end_of(chain_entry);
+    const std::string slots = std::to_string(chain_entry.base.value + 1) +
+                              (end != nullptr ? " to " + std::to_string(end->slot.value) : " on");
+    std::cout << "configuration " << std::left << std::setw(3) << chain_entry.configuration.number
+              << to_hex(chain_entry.name.view().first(4)) << "  slots " << std::setw(16) << slots << " "
+              << summary(chain_entry.configuration) << "\n";
     if (end != nullptr && end->is_break)
       std::cout << "  operators restored the group from checkpoint " << end->slot.value << "\n";
   }
@@ -108,11 +108,12 @@ void print_group(Console& console, const GroupView& view) {
 }  // namespace
 
 int show_group(const GlobalOptions& options, bool only_clients) {
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   // Members tell their next keys only to an operator.
   const std::optional<std::string> an_operator =
-      client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role);
-  Console console(harbor, an_operator ? *an_operator : asking_client(harbor), options.timeout_or(3), std::cerr);
+      client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+  OperatorSession console(cluster, an_operator ? *an_operator : asking_client(cluster), options.timeout_or(3),
+                          std::cerr);
   GroupReports reports;
   const std::optional<GroupReport> believed = console.believed(console.timeout(), &reports);
   console.save();
@@ -121,7 +122,7 @@ int show_group(const GlobalOptions& options, bool only_clients) {
     if (const auto why = reports.empty() ? why_unheard(console) : std::nullopt)
       std::cerr << "breakwater: " << *why << "\n";
   }
-  const GroupView view{console.chain(), console.harbor().config.clients, believed ? believed->affairs : Affairs(),
+  const GroupView view{console.chain(), console.cluster().config.clients, believed ? believed->affairs : Affairs(),
                        reports};
   if (options.json) {
     print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(console, view));
@@ -133,7 +134,7 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   } else {
     print_group(console, view);
   }
-  return believed || is_stopped(harbor) ? kDone : kUnknown;
+  return believed || is_stopped(cluster) ? kDone : kUnknown;
 }
 
 }  // namespace breakwater::cli

@@ -4,33 +4,33 @@
 
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "sdk/config/cluster_dir.hpp"
 #include "app/node/monitoring/health.hpp"
 #include "app/node/os/process_table.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
 // A directory without a process counts only for a member. Others have left the group, or wait to be started.
-std::set<ReplicaId> replicas_here(const Harbor& harbor) {
-  std::set<ReplicaId> ids = harbor.homes();
+std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
+  std::set<ReplicaId> ids = cluster.homes();
   std::erase_if(ids, [&](ReplicaId id) {
-    return !running_replica(harbor.dir, id.value) &&
-           (harbor.config.member(id) == nullptr || !std::filesystem::exists(harbor.replica_dir(id)));
+    return !running_replica(cluster.dir, id.value) &&
+           (cluster.config.member(id) == nullptr || !std::filesystem::exists(cluster.replica_dir(id)));
   });
   if (ids.empty())
-    throw UserError(harbor.dir.string() +
+    throw UserError(cluster.dir.string() +
                     " holds no replica; run this on a replica's host, or use 'breakwater doctor'");
   return ids;
 }
 
 int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only) {
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   Json replicas = Json::array();
   bool are_well = true;
-  for (const ReplicaId id : only ? std::set{ReplicaId(*only)} : replicas_here(harbor)) {
-    const std::optional<pid_t> pid = running_replica(harbor.dir, id.value);
+  for (const ReplicaId id : only ? std::set{ReplicaId(*only)} : replicas_here(cluster)) {
+    const std::optional<pid_t> pid = running_replica(cluster.dir, id.value);
     const Health silent{false,
                         pid ? "its process runs, but does not answer: it is starting, or it hangs" : "it does not run"};
     const Health health = pid ? ask_health(*pid, options.timeout_or(3)).value_or(silent) : silent;

@@ -3,21 +3,21 @@
 #include <iostream>
 #include <memory>
 
+#include "app/admin/init.hpp"
+#include "app/admin/process/hosts.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "sdk/config/cluster_dir.hpp"
-#include "app/admin/process/hosts.hpp"
-#include "app/admin/init.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-// The steps of "Installing a group" in docs/operations.md, with this harbor's names and ports.
-void print_steps_for_hosts(const Harbor& harbor) {
+// The steps of "Installing a group" in docs/operations.md, with this cluster's names and ports.
+void print_steps_for_hosts(const ClusterDir& cluster) {
   const std::string install = "    install -o breakwater -g breakwater ";
   std::cout << "\nInstall the package on every host. Then, as root:\n";
-  for (const auto& [id, member] : harbor.config.replicas) {
+  for (const auto& [id, member] : cluster.config.replicas) {
     const std::string home = "replica-" + std::to_string(id.value);
     std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
               << member.client_port << " to clients.\n  Copy cluster.toml and " << home << "/ there, and run:\n"
@@ -28,7 +28,7 @@ void print_steps_for_hosts(const Harbor& harbor) {
   }
   std::cout << "\nStart all replicas at about the same time: one that joins late counts as failed.\n"
             << "Then delete the directories replica-* here. Keep clients/operator/ off the replicas' hosts.\n"
-            << "next: " << command_for(harbor.dir, "status --wait") << "\n";
+            << "next: " << command_for(cluster.dir, "status --wait") << "\n";
 }
 
 }  // namespace
@@ -51,22 +51,22 @@ void add_init_options(Subcommand command, InitArguments& a) {
 }
 
 void add_init_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("init", "create a harbor: keys and cluster.toml");
+  Subcommand command = app.add_subcommand("init", "create a cluster: keys and cluster.toml");
   const auto a = std::make_shared<InitArguments>();
   a->service = options.program.service;
   add_init_options(command, *a);
   command.runs([&options, a] {
-    const ClusterConfig made = init_harbor(options.harbor(), *a);
+    const ClusterConfig made = init_cluster(options.cluster(), *a);
     const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
     if (options.json) {
-      print_json({{"harbor", options.harbor().string()}, {"replicas", replicas}, {"desks", desks}});
+      print_json({{"cluster", options.cluster().string()}, {"replicas", replicas}, {"desks", desks}});
     } else {
-      std::cout << "made " << options.harbor().string() << ": " << made.engine << ", " << replicas
+      std::cout << "made " << options.cluster().string() << ": " << made.engine << ", " << replicas
                 << " replicas, operator and " << desks << " desks\n";
       const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
       if (std::ranges::all_of(made.replicas, is_here))
-        std::cout << "next: " << command_for(options.harbor(), "start --detach") << "\n";
-      else print_steps_for_hosts({options.harbor(), made});
+        std::cout << "next: " << command_for(options.cluster(), "start --detach") << "\n";
+      else print_steps_for_hosts({options.cluster(), made});
     }
     return kDone;
   });

@@ -5,9 +5,9 @@
 #include <memory>
 #include <sstream>
 
+#include "app/admin/process/link_faults.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/process/link_faults.hpp"
 
 namespace breakwater::cli {
 
@@ -19,10 +19,10 @@ struct LinksArguments {
 };
 
 // Parses "0:1,2,3".
-std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const Harbor& harbor) {
+std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const ClusterDir& cluster) {
   const auto wrong = [&](const std::string& why) {
     return UserError("--between '" + text + "': " + why +
-                     "; write the two sides as 0:1,2 or clients:0, with replicas from " + ids_of(harbor.config));
+                     "; write the two sides as 0:1,2 or clients:0, with replicas from " + ids_of(cluster.config));
   };
   if (std::ranges::count(text, ':') != 1) throw wrong("there must be two sides");
   std::array<std::set<ReplicaId>, 2> sides;
@@ -34,7 +34,7 @@ std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const 
       const auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id.value);
       if (error != std::errc() || stop != text.data() + end)
         throw wrong(word.empty() ? "a replica's number is missing" : word + " is no replica's number");
-      if (!harbor.config.replicas.contains(id)) throw wrong("there is no replica " + word);
+      if (!cluster.config.replicas.contains(id)) throw wrong("there is no replica " + word);
     }
     if (sides[0].contains(id) || !sides[at > text.find(':') ? 1 : 0].insert(id).second)
       throw wrong((id == kAllClients ? "" : "replica ") + word + " is named twice");
@@ -60,15 +60,15 @@ std::string link_in_words(const LinkFault& fault) {
 
 int links(const GlobalOptions& options, const LinksArguments& a) {
   const LinkFault fault{a.delay_ms, a.jitter_ms, parse_loss(a.loss)};
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   std::set<ReplicaId> deaf;
   std::string which = "all links";
   if (a.between.empty()) {
-    deaf = set_links(harbor, fault, options.timeout_or(5));
+    deaf = set_links(cluster, fault, options.timeout_or(5));
   } else {
-    const auto [one, other] = parse_between(a.between, harbor);
+    const auto [one, other] = parse_between(a.between, cluster);
     which = "the links between " + side_in_words(one) + " and " + side_in_words(other);
-    deaf = set_links(harbor, one, other, fault, options.timeout_or(5));
+    deaf = set_links(cluster, one, other, fault, options.timeout_or(5));
   }
   if (options.json) {
     Json silent = Json::array();

@@ -2,14 +2,14 @@
 #include <iostream>
 #include <memory>
 
-#include "replica/audit/history.hpp"
+#include "app/admin/stores/isolated_read.hpp"
+#include "app/admin/stores/offline_store.hpp"
+#include "app/admin/stores/store_files.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/log_trace.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/stores/offline_store.hpp"
-#include "app/admin/stores/isolated_read.hpp"
-#include "app/admin/stores/store_files.hpp"
 #include "app/node/os/process_table.hpp"
+#include "replica/audit/history.hpp"
 #include "store/lmdb/store_guard.hpp"
 
 namespace breakwater::cli {
@@ -82,7 +82,7 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, c
     for (const Certificate::Entry& entry : slot.commits->entries) signers.push_back(entry.signer.value);
   }
   return {{"sequence", slot.sequence.value},
-          {"configuration", history.period.era->configuration.number},
+          {"configuration", history.period.chain_entry->configuration.number},
           {"view", slot.view.value},
           {"digest", to_hex(slot.digest.view())},
           {"commands", std::move(commands)},
@@ -92,9 +92,9 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, c
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
 }
 
-void print_heading(const Era& era) {
-  std::cout << "configuration " << era.configuration.number << " (" << era.configuration.engine << "), from slot "
-            << era.base.value + 1 << "\n";
+void print_heading(const ChainEntry& chain_entry) {
+  std::cout << "configuration " << chain_entry.configuration.number << " (" << chain_entry.configuration.engine
+            << "), from slot " << chain_entry.base.value + 1 << "\n";
 }
 
 void print_slot(const Json& slot) {
@@ -132,32 +132,32 @@ void print_slot(const Json& slot) {
   }
 }
 
-std::string damaged(const Harbor& harbor, ReplicaId id, const std::vector<std::string>& problems) {
-  return (harbor.replica_dir(id) / "store" / "data.mdb").string() + " is damaged: " + problems.front() +
+std::string damaged(const ClusterDir& cluster, ReplicaId id, const std::vector<std::string>& problems) {
+  return (cluster.replica_dir(id) / "store" / "data.mdb").string() + " is damaged: " + problems.front() +
          "; 'breakwater store check' lists the damage";
 }
 
 int log(const GlobalOptions& options, const LogArguments& arguments) {
-  const Harbor harbor = open_harbor(options.harbor());
-  const ReplicaId id = known_replica(harbor, arguments.replica);
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const ReplicaId id = known_replica(cluster, arguments.replica);
   if (arguments.to && *arguments.to < arguments.from) {
     throw UserError("--to " + std::to_string(*arguments.to) + " is before --from " + std::to_string(arguments.from));
   }
   std::vector<std::string> problems;
-  if (running_replica(harbor.dir, id.value)) {
-    if (const auto read = try_reading(harbor.replica_dir(id) / "store"); !read) throw UserError(read.error().message);
+  if (running_replica(cluster.dir, id.value)) {
+    if (const auto read = try_reading(cluster.replica_dir(id) / "store"); !read) throw UserError(read.error().message);
   } else {
-    const FileCheck check = check_offline(harbor, id);
+    const FileCheck check = check_offline(cluster, id);
     problems = check.problems();
-    if (check.fault) throw UserError(damaged(harbor, id, problems));
+    if (check.fault) throw UserError(damaged(cluster, id, problems));
   }
-  const auto file = StoreFile::open(harbor, id);
+  const auto file = StoreFile::open(cluster, id);
   if (file == nullptr) {
-    throw UserError("replica " + std::to_string(id.value) + " has no store in " + harbor.replica_dir(id).string() +
+    throw UserError("replica " + std::to_string(id.value) + " has no store in " + cluster.replica_dir(id).string() +
                     "; start it first, or run this on its host");
   }
-  audit::Group group = audit_group(harbor.config, file->store(), options.program);
-  if (!harbor.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
+  audit::Group group = audit_group(cluster.config, file->store(), options.program);
+  if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
   bool first = true;
   if (!arguments.trace.empty()) {
     write_log_trace(arguments.trace, id, file->store(), group, {arguments.from, arguments.to.value_or(UINT64_MAX)},
@@ -168,7 +168,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   }
   if (options.json) {
     std::cout << R"({"replica":)" << id.value << R"(,"engine":)"
-              << Json(group.latest().era->configuration.engine).dump() << R"(,"slots":[)";
+              << Json(group.latest().chain_entry->configuration.engine).dump() << R"(,"slots":[)";
   }
   audit::Signatures signatures;
   audit::Findings findings;
@@ -182,11 +182,12 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
     last = n;
     if (n.value < arguments.from) return true;
-    const Json json = slot_json(history, harbor.config, options.program);
+    const Json json = slot_json(history, cluster.config, options.program);
     if (options.json) {
       std::cout << (first ? "" : ",") << json.dump(-1, ' ', false, Json::error_handler_t::replace);
     } else {
-      if (group.has_changed() && (first || n == history.period.base().next())) print_heading(*history.period.era);
+      if (group.has_changed() && (first || n == history.period.base().next()))
+        print_heading(*history.period.chain_entry);
       print_slot(json);
     }
     first = false;
@@ -204,7 +205,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   if (const auto lines = findings.lines(); !lines.empty()) {
     throw UserError(lines.front() + "; the log above may be incomplete");
   }
-  if (!problems.empty()) throw UserError(damaged(harbor, id, problems));
+  if (!problems.empty()) throw UserError(damaged(cluster, id, problems));
   return kDone;
 }
 

@@ -3,12 +3,12 @@
 #include <iostream>
 #include <memory>
 
-#include "sdk/verify/proofs.hpp"
+#include "app/admin/stores/proof_file.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/stores/proof_file.hpp"
-#include "sdk/config/cluster_config.hpp"
 #include "core/quorum.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "sdk/verify/proofs.hpp"
 
 namespace breakwater::cli {
 
@@ -80,7 +80,7 @@ Json proved_json(const OpenedReceipt& opened, const std::vector<Line>& lines, co
   return {{"proves", true},
           {"why", nullptr},
           {"cluster", to_hex(config.cluster.view())},
-          {"configuration", opened.era.configuration.number},
+          {"configuration", opened.chain_entry.configuration.number},
           {"client", name_of_client(config, receipt.client)},
           {"request", receipt.number.value},
           {"sequence", receipt.sequence().value},
@@ -99,7 +99,7 @@ void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, c
     if (!line.result.is_null()) std::cout << ": " << words(line.result);
     std::cout << "\n";
   }
-  const Configuration& configuration = opened.era.configuration;
+  const Configuration& configuration = opened.chain_entry.configuration;
   const Quorums quorums = configuration.quorums();
   const bool has_changed = config.number > 1 || configuration.number > 1;
   std::cout << "  signed by replicas " << signers(receipt) << " of " << quorums.n

@@ -4,12 +4,12 @@
 #include <iomanip>
 #include <iostream>
 
-#include "bench/live/replay.hpp"
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/output.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
 #include "app/node/os/scheduling.hpp"
+#include "bench/live/replay.hpp"
 
 namespace breakwater::cli {
 
@@ -52,22 +52,22 @@ void print_summary(const ReplayTally& tally, double seconds, bool json) {
 int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   const std::vector<TraceEvent> events = read_trace(arguments.trace);
   parse_capacities(arguments.capacity);  // report a mistake before anything is sent
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   std::uint32_t desks = 0;
-  for (const auto& [id, client] : harbor.config.clients) desks += client.role != ClientRole::operator_role;
+  for (const auto& [id, client] : cluster.config.clients) desks += client.role != ClientRole::operator_role;
   if (arguments.desks > desks) {
-    throw UserError("--desks " + std::to_string(arguments.desks) + ": this harbor has " + std::to_string(desks) +
+    throw UserError("--desks " + std::to_string(arguments.desks) + ": this cluster has " + std::to_string(desks) +
                     " desks; create a larger one with 'breakwater init --desks N'");
   }
   catch_interrupts();
-  if (is_stopped(harbor)) {
-    std::cerr << "breakwater: no replica runs; start them with: " << start_command(harbor) << "\n";
+  if (is_stopped(cluster)) {
+    std::cerr << "breakwater: no replica runs; start them with: " << start_command(cluster) << "\n";
     print_summary({}, 0, options.json);
     return kUnknown;
   }
   prefer_throughput();
-  TraceReplay run(harbor, options.timeout_or(60), arguments);
-  const std::string status = command_for(harbor.dir, "status");
+  TraceReplay run(cluster, options.timeout_or(60), arguments);
+  const std::string status = command_for(cluster.dir, "status");
   bool can_go_on = true;
   if (run.open_voyages(events)) {
     try {

@@ -2,12 +2,12 @@
 #include <iostream>
 #include <memory>
 
+#include "app/admin/reconfig/client_change.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/group_output.hpp"
-#include "app/admin/reconfig/client_change.hpp"
-#include "sdk/config/key_files.hpp"
 #include "app/node/os/process_table.hpp"
 #include "app/node/replica_process.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
 
@@ -22,12 +22,13 @@ struct ReplicaArguments {
 // A learner that is no member speaks as a reader. On a machine with an operator's key, that reader is added first.
 SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
   if (name.empty())
-    name = client_here(options.harbor(), open_harbor(options.harbor()).config.clients, ClientRole::reader).value_or("");
+    name =
+        client_here(options.cluster(), open_cluster(options.cluster()).config.clients, ClientRole::reader).value_or("");
   if (name.empty()) {
     name = "learner-" + to_hex(random_bytes(3));
-    const Harbor harbor = open_harbor(options.harbor());
+    const ClusterDir cluster = open_cluster(options.cluster());
     try {
-      Console console(harbor, operator_name(harbor, ""), options.timeout_or(30), std::cerr);
+      OperatorSession console(cluster, operator_name(cluster, ""), options.timeout_or(30), std::cerr);
       add_client(console, name, ClientRole::reader, "");
     } catch (const std::runtime_error& failure) {  // NotDone or UserError
       throw UserError(
@@ -37,9 +38,9 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
     }
     std::cerr << "breakwater: added the reader " << name << " for this learner\n";
   }
-  const Harbor harbor = open_harbor(options.harbor());
-  const SecretKeys keys = keys_of_client(harbor, name);
-  if (harbor.config.client_named(name)->second.role != ClientRole::reader) {
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const SecretKeys keys = keys_of_client(cluster, name);
+  if (cluster.config.client_named(name)->second.role != ClientRole::reader) {
     throw UserError("--as " + name + ": a learner needs a client with the role reader; see 'breakwater client add'");
   }
   return keys;
@@ -48,17 +49,17 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
 int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
   if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
-  ReplicaOptions replica{options.harbor(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
+  ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
                          options.program};
   if (!a.byzantine.empty()) replica.byzantine = a.byzantine;
   if (a.learn) {
-    const Harbor harbor = open_harbor(options.harbor());
-    const KeyFiles files(harbor.replica_dir(replica.id));
-    if (files.current() || (harbor.config.member(replica.id) != nullptr && files.spares().empty())) {
+    const ClusterDir cluster = open_cluster(options.cluster());
+    const KeyFiles files(cluster.replica_dir(replica.id));
+    if (files.current() || (cluster.config.member(replica.id) != nullptr && files.spares().empty())) {
       throw UserError("--id " + std::to_string(replica.id.value) + " belongs to a member; give the learner another id");
     }
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
-    std::filesystem::create_directories(harbor.replica_dir(replica.id));
+    std::filesystem::create_directories(cluster.replica_dir(replica.id));
   }
   const auto code = run_replica(replica);
   if (!code) throw UserError(code.error().message);

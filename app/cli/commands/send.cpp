@@ -2,13 +2,13 @@
 #include <iostream>
 #include <memory>
 
-#include "replica/reconfig/commands.hpp"
+#include "app/admin/interrupts.hpp"
 #include "app/cli/booking_request.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
 #include "app/cli/receipt_keeper.hpp"
-#include "app/admin/interrupts.hpp"
 #include "core/printable.hpp"
+#include "replica/reconfig/commands.hpp"
 
 namespace breakwater::cli {
 
@@ -21,20 +21,20 @@ struct SendArguments {
 int send_text(const GlobalOptions& options, const SendArguments& a) {
   if (a.text.empty() || a.text.size() > kMaxCommandBytes || is_group_command(as_bytes(a.text)))
     throw UserError("a command is text of 1 to " + std::to_string(kMaxCommandBytes) + " bytes");
-  const Harbor harbor = open_harbor(options.harbor());
+  const ClusterDir cluster = open_cluster(options.cluster());
   catch_interrupts();
   std::optional<ReceiptKeeper> receipt;
-  if (!a.receipt.empty()) receipt.emplace(harbor, a.receipt);
-  HarborClient client(harbor, a.as, nullptr, HarborClient::kOne);
+  if (!a.receipt.empty()) receipt.emplace(cluster, a.receipt);
+  ClusterClient client(cluster, a.as, nullptr, ClusterClient::kOne);
   if (receipt) receipt->ask(client);
-  const Awaited awaited = send_and_wait(harbor, client, to_bytes(a.text), options.timeout_or(30));
+  const Awaited awaited = send_and_wait(cluster, client, to_bytes(a.text), options.timeout_or(30));
   const std::optional<Outcome>& outcome = awaited.outcome;
   const bool is_sent = awaited.is_sent();
   if (!outcome || outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
     if (options.json)
       print_json({{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", is_sent}});
     else if (is_sent) std::cout << "unknown: it may have happened, or may still happen\n";
-    else std::cout << "not sent, nothing has happened; see " << command_for(harbor.dir, "status") << "\n";
+    else std::cout << "not sent, nothing has happened; see " << command_for(cluster.dir, "status") << "\n";
     return kUnknown;
   }
   const std::string result(as_text(outcome->results[0]));

@@ -1,14 +1,14 @@
-// start: starts every local replica of the harbor that is not running.
+// start: starts every local replica of the cluster that is not running.
 #include <iostream>
 #include <memory>
 #include <thread>
 
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/output.hpp"
 #include "app/admin/file_lock.hpp"
 #include "app/admin/init.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/start.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
 #include "app/node/engines/engine_adapter.hpp"
 
 namespace breakwater::cli {
@@ -22,7 +22,7 @@ struct StartArguments {
 };
 
 // Parses items such as "0=equivocate:from=20", which makes replica 0 lie. Runs before anything is started.
-std::map<ReplicaId, std::string> liars(const Harbor& harbor, const std::vector<std::string>& given) {
+std::map<ReplicaId, std::string> liars(const ClusterDir& cluster, const std::vector<std::string>& given) {
   std::map<ReplicaId, std::string> out;
   for (const std::string& item : given) {
     const std::size_t equals = item.find('=');
@@ -32,14 +32,14 @@ std::map<ReplicaId, std::string> liars(const Harbor& harbor, const std::vector<s
       throw UserError("--byzantine '" + item + "': write it as ID=STRATEGY[:key=value,...]");
     }
     const ReplicaId id(static_cast<std::uint32_t>(std::stoul(id_text)));
-    if (!harbor.config.replicas.contains(id)) {
-      throw UserError("--byzantine '" + item + "': this harbor has replicas " + ids_of(harbor.config));
+    if (!cluster.config.replicas.contains(id)) {
+      throw UserError("--byzantine '" + item + "': this cluster has replicas " + ids_of(cluster.config));
     }
-    const auto strategy = parse_strategy(harbor.config, item.substr(equals + 1));
+    const auto strategy = parse_strategy(cluster.config, item.substr(equals + 1));
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
-    if (!harbor.config.fault_injection) {
-      throw UserError("--byzantine needs fault_injection = true in " + harbor.cluster_file().string() +
-                      "; make such a harbor with 'breakwater init --fault-injection'");
+    if (!cluster.config.fault_injection) {
+      throw UserError("--byzantine needs fault_injection = true in " + cluster.cluster_file().string() +
+                      "; make such a cluster with 'breakwater init --fault-injection'");
     }
     if (!out.emplace(id, item.substr(equals + 1)).second)
       throw UserError("--byzantine names replica " + id_text + " twice");
@@ -47,40 +47,41 @@ std::map<ReplicaId, std::string> liars(const Harbor& harbor, const std::vector<s
   return out;
 }
 
-// Throws UserError if the options contradict the existing harbor, which `start` never changes.
-void expect_as_made(const Harbor& harbor, const InitArguments& wanted) {
-  const std::string options = contradicted(wanted, harbor.config);
+// Throws UserError if the options contradict the existing cluster, which `start` never changes.
+void expect_as_made(const ClusterDir& cluster, const InitArguments& wanted) {
+  const std::string options = contradicted(wanted, cluster.config);
   if (options.empty()) return;
-  throw UserError(harbor.dir.string() + " is a " + harbor.config.engine + " group of " +
-                  std::to_string(harbor.config.replicas.size()) + " already, made with another " + options +
-                  "; leave that out, or make another harbor with --dir");
+  throw UserError(cluster.dir.string() + " is a " + cluster.config.engine + " group of " +
+                  std::to_string(cluster.config.replicas.size()) + " already, made with another " + options +
+                  "; leave that out, or make another cluster with --dir");
 }
 
 int start(const GlobalOptions& options, const StartArguments& arguments) {
-  if (!std::filesystem::exists(options.harbor() / "cluster.toml")) {
+  if (!std::filesystem::exists(options.cluster() / "cluster.toml")) {
     if (!arguments.byzantine.empty() && !arguments.init.fault_injection) {
-      throw UserError("--byzantine needs a harbor with fault injection: add --fault-injection to create one");
+      throw UserError("--byzantine needs a cluster with fault injection: add --fault-injection to create one");
     }
     try {
-      init_harbor(options.harbor(), arguments.init);
+      init_cluster(options.cluster(), arguments.init);
     } catch (const UserError&) {
-      if (!std::filesystem::exists(options.harbor() / "cluster.toml")) throw;  // if it exists, another `start` won
+      if (!std::filesystem::exists(options.cluster() / "cluster.toml")) throw;  // if it exists, another `start` won
     }
   }
-  const Harbor harbor = open_harbor(options.harbor());
-  expect_as_made(harbor, arguments.init);
-  const std::map<ReplicaId, std::string> byzantine = liars(harbor, arguments.byzantine);
+  const ClusterDir cluster = open_cluster(options.cluster());
+  expect_as_made(cluster, arguments.init);
+  const std::map<ReplicaId, std::string> byzantine = liars(cluster, arguments.byzantine);
   catch_interrupts();
-  FileLock lock(harbor.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
-  const auto deadline = Client::Clock::now() + options.timeout_or(30);
+  FileLock lock(cluster.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
+  const auto deadline = ClientProxy::Clock::now() + options.timeout_or(30);
   while (!lock.take() && !was_interrupted()) {
-    if (Client::Clock::now() >= deadline) throw UserError("another 'breakwater start' of this harbor is still running");
+    if (ClientProxy::Clock::now() >= deadline)
+      throw UserError("another 'breakwater start' of this cluster is still running");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  StartedReplicas started(harbor, byzantine);
+  StartedReplicas started(cluster, byzantine);
   std::vector<std::string> falls;
-  const bool ready = wait_for_quorum(harbor, started, options.timeout_or(30 + seconds_to_read_stores(harbor)), falls);
-  if (ready) wait_for_the_rest(harbor, started, falls);
+  const bool ready = wait_for_quorum(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), falls);
+  if (ready) wait_for_the_rest(cluster, started, falls);
   lock.release();
   for (const ReplicaId id : started.fallen()) falls.push_back(started.describe_fall(id));
   for (const std::string& fall : falls) std::cerr << "breakwater: " << fall << "\n";
@@ -94,7 +95,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
     return kUnknown;
   }
   if (options.json) {
-    print_json({{"ready", true}, {"started", started.count()}, {"harbor", harbor.dir.string()}});
+    print_json({{"ready", true}, {"started", started.count()}, {"cluster", cluster.dir.string()}});
   } else {
     std::cout << "ready" << std::endl;
   }
@@ -115,7 +116,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
 }  // namespace
 
 void add_start_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("start", "start the harbor's local replicas; create the harbor if needed");
+  Subcommand command = app.add_subcommand("start", "start the cluster's local replicas; create the cluster if needed");
   const auto a = std::make_shared<StartArguments>();
   a->init.service = options.program.service;
   add_init_options(command, a->init);

@@ -21,41 +21,41 @@ struct StatusArguments {
 };
 
 struct Look {
-  Harbor harbor;
+  ClusterDir cluster;
   GroupStatus group;
 
-  int exit_code() const { return group.reports.size() >= harbor.quorums().quorum ? kDone : kUnknown; }
+  int exit_code() const { return group.reports.size() >= cluster.quorums().quorum ? kDone : kUnknown; }
 };
 
 // It reads cluster.toml each time, because the keys may have changed.
 Look look_at_group(const GlobalOptions& options, std::chrono::milliseconds timeout) {
-  Look look{open_harbor(options.harbor()), {}};
-  look.group = ask_group(look.harbor, timeout, true);
-  if (look.group.later) look.harbor.config.move_to(*look.group.later);
+  Look look{open_cluster(options.cluster()), {}};
+  look.group = ask_group(look.cluster, timeout, true);
+  if (look.group.later) look.cluster.config.move_to(*look.group.later);
   return look;
 }
 
 void print_look(const GlobalOptions& options, const Look& look) {
-  if (options.json) print_json(status_json(look.harbor, look.group));
-  else print_status(std::cout, look.harbor, look.group);
+  if (options.json) print_json(status_json(look.cluster, look.group));
+  else print_status(std::cout, look.cluster, look.group);
 }
 
 // Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier look.
 int wait_until_level(const GlobalOptions& options) {
   constexpr std::chrono::milliseconds kLongestLook{3000}, kPause{100};
-  const auto deadline = Client::Clock::now() + options.timeout_or(60);
+  const auto deadline = ClientProxy::Clock::now() + options.timeout_or(60);
   std::optional<SequenceNumber> mark;
   for (;; std::this_thread::sleep_for(kPause)) {
     const Look look = look_at_group(options, std::min(kLongestLook, options.timeout_or(60)));
-    const Quorums quorums = look.harbor.quorums();
+    const Quorums quorums = look.cluster.quorums();
     const bool all_vote = look.group.quorum_healthy && look.group.voting().size() == quorums.n;
     const bool is_level = all_vote && mark && std::ranges::all_of(look.group.reports, [&](const auto& report) {
                             return report.second.executed >= *mark;
                           });
-    if (is_level || Client::Clock::now() >= deadline) {
+    if (is_level || ClientProxy::Clock::now() >= deadline) {
       print_look(options, look);
       if (!is_level)
-        std::cerr << "breakwater: the group is not level yet; see " << command_for(look.harbor.dir, "doctor") << "\n";
+        std::cerr << "breakwater: the group is not level yet; see " << command_for(look.cluster.dir, "doctor") << "\n";
       return is_level ? kDone : kUnknown;
     }
     mark = all_vote ? std::optional(look.group.reached(quorums, &StatusReport::chosen)) : std::nullopt;
@@ -91,10 +91,10 @@ int watch_group(const GlobalOptions& options) {
     if (options.json) {
       print_look(options, look);
     } else {
-      history.add(look.harbor, look.group, Client::Clock::now(), time_of_day());
+      history.add(look.cluster, look.group, ClientProxy::Clock::now(), time_of_day());
       std::ostringstream picture;
-      picture << time_of_day() << "  " << look.harbor.dir.string() << "\n";
-      print_status(picture, look.harbor, look.group);
+      picture << time_of_day() << "  " << look.cluster.dir.string() << "\n";
+      print_status(picture, look.cluster, look.group);
       history.print(picture);
       winsize window{};
       if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) draw_over(picture.str(), window);

@@ -1,16 +1,16 @@
-// stop: stops every local replica of the harbor, however it was started.
+// stop: stops every local replica of the cluster, however it was started.
 #include <iostream>
 
+#include "app/admin/process/stop.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/process/stop.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
 int stop(const GlobalOptions& options) {
-  const auto [stopped, killed, hidden] = stop_replicas(open_harbor(options.harbor()), options.timeout_or(30));
+  const auto [stopped, killed, hidden] = stop_replicas(open_cluster(options.cluster()), options.timeout_or(30));
   if (!hidden.empty()) {
     std::cerr << "breakwater: something listens on the ports of replicas ";
     for (const ReplicaId id : hidden) std::cerr << id.value << ", ";
@@ -31,7 +31,7 @@ int stop(const GlobalOptions& options) {
 }  // namespace
 
 void add_stop_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("stop", "stop every local replica of the harbor cleanly");
+  Subcommand command = app.add_subcommand("stop", "stop every local replica of the cluster cleanly");
   command.runs([&options] { return stop(options); });
 }
 

@@ -2,12 +2,12 @@
 #include <iostream>
 #include <memory>
 
-#include "replica/audit/store_report.hpp"
-#include "app/cli/commands/commands.hpp"
-#include "app/cli/output/output.hpp"
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/store_files.hpp"
+#include "app/cli/commands/commands.hpp"
+#include "app/cli/output/output.hpp"
 #include "core/printable.hpp"
+#include "replica/audit/store_report.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::cli {
@@ -76,29 +76,29 @@ void print_check(const FileCheck& check, const std::optional<audit::StoreReport>
 }
 
 // Returns the last slot that the replica's next start drops, if that alone repairs the store (store/repair.hpp).
-std::optional<SequenceNumber> mended_by_a_start(const Harbor& harbor, ReplicaId id, const FileCheck& found) {
+std::optional<SequenceNumber> fixed_by_a_start(const ClusterDir& cluster, ReplicaId id, const FileCheck& found) {
   if (found.sound() || found.fault) return std::nullopt;
-  const auto file = StoreFile::open(harbor, id);
+  const auto file = StoreFile::open(cluster, id);
   const auto checkpoint = checkpoint_of(file->store());
   return checkpoint ? droppable_archive(found.content, *checkpoint) : std::nullopt;
 }
 
 int check(const GlobalOptions& options, const StoreArguments& arguments) {
-  const Harbor harbor = open_harbor(options.harbor());
-  const ReplicaId id = stopped_replica(harbor, arguments.replica);
-  const FileCheck found = check_offline(harbor, id);
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const ReplicaId id = stopped_replica(cluster, arguments.replica);
+  const FileCheck found = check_offline(cluster, id);
   std::vector<std::string> problems = found.problems();
   std::optional<audit::StoreReport> report;
   if (found.sound()) {
-    const auto file = StoreFile::open(harbor, id);
-    report = audit::read_store(audit_group(harbor.config, file->store(), options.program), file->store());
+    const auto file = StoreFile::open(cluster, id);
+    report = audit::read_store(audit_group(cluster.config, file->store(), options.program), file->store());
     problems = report->problems;
   }
-  const std::optional<SequenceNumber> dropped = mended_by_a_start(harbor, id, found);
+  const std::optional<SequenceNumber> dropped = fixed_by_a_start(cluster, id, found);
   if (options.json) {
     Json json{{"replica", id.value},
               {"sound", problems.empty()},
-              {"mended_by_a_start", dropped.has_value()},
+              {"fixed_by_a_start", dropped.has_value()},
               {"problems", problems},
               {"pages", found.pages},
               {"free_pages", found.free_pages},

@@ -2,9 +2,9 @@
 #include <iostream>
 #include <memory>
 
+#include "app/admin/backup/backup.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/backup/backup.hpp"
 
 namespace breakwater::cli {
 
@@ -19,8 +19,8 @@ struct FileArguments {
 
 std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
   std::vector<std::uint32_t> ids;
-  if (file.border() != nullptr) {
-    for (const auto& [id, signature] : file.border()->votes) ids.push_back(id);
+  if (file.reconfiguration() != nullptr) {
+    for (const auto& [id, signature] : file.reconfiguration()->votes) ids.push_back(id);
   } else if (file.certificate) {
     for (const Certificate::Entry& entry : file.certificate->entries) ids.push_back(entry.signer.value);
   }
@@ -31,9 +31,9 @@ std::string described(const CheckpointFile& file) {
   std::string text = "checkpoint " + std::to_string(file.sequence.value) + " of cluster " +
                      to_hex(file.cluster.view()).substr(0, 16) + ", " + std::to_string(file.leaves.size()) +
                      " leaves, root " + to_hex(file.root.view()).substr(0, 16);
-  if (const Border* const border = file.border()) {
-    text += ", with which configuration " + std::to_string(border->next.number) + " began";
-    if (border->is_break) return text + " after a restore";
+  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {
+    text += ", with which configuration " + std::to_string(reconfiguration->next.number) + " began";
+    if (reconfiguration->is_break) return text + " after a restore";
   } else if (!file.certificate) {
     return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
   }
@@ -43,12 +43,15 @@ std::string described(const CheckpointFile& file) {
 }
 
 Json file_json(const CheckpointFile& file) {
-  return {
-      {"format", file.format()},         {"cluster", to_hex(file.cluster.view())},
-      {"engine", file.engine},           {"configuration", file.borders.empty() ? 1 : file.borders.back().next.number},
-      {"sequence", file.sequence.value}, {"root", to_hex(file.root.view())},
-      {"leaves", file.leaves.size()},    {"certified", file.certificate || file.border() != nullptr},
-      {"signers", signers_of(file)}};
+  return {{"format", file.format()},
+          {"cluster", to_hex(file.cluster.view())},
+          {"engine", file.engine},
+          {"configuration", file.reconfigurations.empty() ? 1 : file.reconfigurations.back().next.number},
+          {"sequence", file.sequence.value},
+          {"root", to_hex(file.root.view())},
+          {"leaves", file.leaves.size()},
+          {"certified", file.certificate || file.reconfiguration() != nullptr},
+          {"signers", signers_of(file)}};
 }
 
 void tell(const GlobalOptions& options, const CheckpointFile& file, const std::string& done) {
@@ -57,26 +60,26 @@ void tell(const GlobalOptions& options, const CheckpointFile& file, const std::s
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
-  const Harbor harbor = open_harbor(options.harbor());
-  tell(options, export_checkpoint(harbor, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
+  const ClusterDir cluster = open_cluster(options.cluster());
+  tell(options, export_checkpoint(cluster, a.replica, a.file, options.timeout_or(10), std::cerr), a.file);
   return kDone;
 }
 
 int run_import(const GlobalOptions& options, const FileArguments& a) {
-  const Harbor harbor = open_harbor(options.harbor());
-  const CheckpointFile file = import_checkpoint(harbor.dir, a.replica, a.file, std::cerr);
-  std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(harbor.config) << "\n";
-  tell(options, file, (harbor.replica_dir(ReplicaId(a.replica)) / "store").string());
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const CheckpointFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
+  std::cerr << "breakwater: cluster.toml has the fingerprint " << fingerprint(cluster.config) << "\n";
+  tell(options, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }
 
 int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
   const auto config =
-      load_cluster_config(a.roster.empty() ? options.harbor() / "cluster.toml" : std::filesystem::path(a.roster));
+      load_cluster_config(a.roster.empty() ? options.cluster() / "cluster.toml" : std::filesystem::path(a.roster));
   if (!config) throw UserError(config.error().message);
-  const Harbor harbor{options.harbor(), *config};
-  const CheckpointFile file = read_verified_checkpoint(a.file, harbor);
-  warn_of_later_operators(file, harbor, std::cerr);
+  const ClusterDir cluster{options.cluster(), *config};
+  const CheckpointFile file = read_verified_checkpoint(a.file, cluster);
+  warn_of_later_operators(file, cluster, std::cerr);
   tell(options, file, a.file);
   return kDone;
 }
@@ -98,7 +101,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
       .add_option("--replica", a->replica, "the replica to import into")
       .required();
   add("verify", "check an exported checkpoint against the group's public keys", verify_checkpoint)
-      .add_option("--roster", a->roster, "the group's cluster.toml (default: the harbor's)");
+      .add_option("--roster", a->roster, "the group's cluster.toml (default: the cluster's)");
 }
 
 }  // namespace breakwater::cli

@@ -60,7 +60,7 @@ Json attack_json(const AttackReport& report, const AttackResult& r) {
   Json json = {{"name", r.attack.name},
                {"attacker", name_of(r.attack.attacker)},
                {"strategy", r.strategy.empty() ? Json(nullptr) : Json(r.strategy)},
-               {"group", group_under(r.attack, report.rung).name(report.open_loop_per_s)},
+               {"group", group_under(r.attack, report.bench_case).name(report.open_loop_per_s)},
                {"failure", r.failure ? Json(*r.failure) : Json(nullptr)},
                {"fault_free",
                 {{"throughput_per_s", rounded(f.throughput_per_s)},
@@ -175,7 +175,7 @@ Json attacks_json(const AttackReport& report) {
 }
 
 void print_attacks(const AttackReport& report) {
-  std::cout << "Throughput under attack: " << report.rung.name(report.open_loop_per_s)
+  std::cout << "Throughput under attack: " << report.bench_case.name(report.open_loop_per_s)
             << "\n                              commands per second       share of      time to    p99 ms     p99 ms"
                "    CPUs         memory"
                "\n                            before under it  recovered  fault-  before  recover  under it  recovered"

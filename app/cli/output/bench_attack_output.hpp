@@ -1,8 +1,8 @@
 // What `bench --attack` prints.
 #pragma once
 
-#include "bench/attack.hpp"
 #include "app/cli/output/output.hpp"
+#include "bench/attack.hpp"
 
 namespace breakwater::cli {
 

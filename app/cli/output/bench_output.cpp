@@ -12,8 +12,8 @@ namespace breakwater::cli {
 namespace {
 
 using bench::Calibration;
+using bench::CaseResult;
 using bench::figure;
-using bench::RungResult;
 using bench::Spread;
 
 Json spread_json(const Spread& spread) {
@@ -36,7 +36,7 @@ Json machine_json(const Calibration& c) {
           {"commit_cpu_us", rounded(c.commit_cpu_us)}};
 }
 
-Json windows_json(const RungResult& result) {
+Json windows_json(const CaseResult& result) {
   Json windows = Json::array();
   for (const bench::JudgedWindow& w : result.windows) {
     windows.push_back({{"throughput_per_s", rounded(w.window.throughput_per_s())},
@@ -54,8 +54,8 @@ Json cpu_json(const bench::CpuParts& cpu) {
           {"rest", rounded(cpu.rest)}};
 }
 
-Json rung_json(const RungResult& r) {
-  const bench::Kind& kind = r.rung.kind;
+Json case_json(const CaseResult& r) {
+  const bench::Kind& kind = r.bench_case.kind;
   const auto reason = r.invalid_reason();
   const auto share = r.share_of_floor();
   Json json = {{"name", r.name()},
@@ -65,12 +65,12 @@ Json rung_json(const RungResult& r) {
                {"signed_requests", kind.signed_requests},
                {"signed_votes", kind.signed_votes},
                {"insecure", kind.is_insecure()},
-               {"durable", r.rung.durable},
-               {"bundle", r.rung.bundle},
-               {"outstanding", r.open_loop_per_s > 0 ? Json(nullptr) : Json(r.rung.outstanding)},
-               {"payload_bytes", r.rung.payload_bytes},
-               {"round_trip_ms", r.rung.round_trip_ms},
-               {"loss", static_cast<double>(r.rung.loss_ppm) / 1e6},
+               {"durable", r.bench_case.durable},
+               {"bundle", r.bench_case.bundle},
+               {"outstanding", r.open_loop_per_s > 0 ? Json(nullptr) : Json(r.bench_case.outstanding)},
+               {"payload_bytes", r.bench_case.payload_bytes},
+               {"round_trip_ms", r.bench_case.round_trip_ms},
+               {"loss", static_cast<double>(r.bench_case.loss_ppm) / 1e6},
                {"open_loop_per_s", r.open_loop_per_s > 0 ? Json(r.open_loop_per_s) : Json(nullptr)},
                {"valid", !reason},
                {"invalid_reason", reason ? Json(*reason) : Json(nullptr)}};
@@ -122,7 +122,7 @@ void print_machine(const Calibration& c) {
 
 constexpr int kNameWidth = 43;
 
-void print_rung(const RungResult& r) {
+void print_case(const CaseResult& r) {
   std::cout << std::left << std::setw(kNameWidth) << r.name() << std::right;
   if (r.windows.empty()) {
     std::cout << "  not measured: " << *r.invalid_reason() << "\n";
@@ -137,23 +137,23 @@ void print_rung(const RungResult& r) {
             << std::setw(8) << figure(r.floor.cpu_us_per_command) << std::setw(8)
             << (share ? bench::percent(*share) : "-") << std::setw(8) << figure(r.requests_per_slot.median)
             << std::setw(6) << std::to_string(r.valid_windows()) + "/" + std::to_string(r.windows.size());
-  if (r.rung.round_trip_ms > 0) std::cout << "  " << figure(r.p50_in_round_trips()) << " round trips";
-  if (r.rung.kind.is_insecure()) std::cout << "  INSECURE";
+  if (r.bench_case.round_trip_ms > 0) std::cout << "  " << figure(r.p50_in_round_trips()) << " round trips";
+  if (r.bench_case.kind.is_insecure()) std::cout << "  INSECURE";
   if (const auto reason = r.invalid_reason()) std::cout << "  INVALID: " << *reason;
   std::cout << "\n";
 }
 
 // Reports how much processor time other processes took. That loss affects every figure.
-void print_disturbance(const std::vector<RungResult>& results) {
+void print_disturbance(const std::vector<CaseResult>& results) {
   constexpr double kWorthALine = 0.05;
-  double most = 0;
-  for (const RungResult& result : results) most = std::max(most, result.others_share + result.stolen_share);
-  if (most < kWorthALine) return;
-  std::cout << "\nOther processes, or other machines, took up to " << bench::percent(most)
-            << " of this machine, so it can do better (--json shows the share per rung).\n";
+  double limit = 0;
+  for (const CaseResult& result : results) limit = std::max(limit, result.others_share + result.stolen_share);
+  if (limit < kWorthALine) return;
+  std::cout << "\nOther processes, or other machines, took up to " << bench::percent(limit)
+            << " of this machine, so it can do better (--json shows the share per case).\n";
 }
 
-void print_steps(const std::vector<RungResult>& results) {
+void print_steps(const std::vector<CaseResult>& results) {
   const std::vector<bench::Step> steps = bench::steps_of(results);
   if (steps.empty()) return;
   std::cout << "\nWhat each step costs                                      commands per second   throughput   CPU us  "
@@ -171,17 +171,17 @@ void print_steps(const std::vector<RungResult>& results) {
 
 }  // namespace
 
-Json bench_json(const Calibration& calibration, const std::vector<RungResult>& results) {
-  Json rungs = Json::array();
-  for (const RungResult& result : results) rungs.push_back(rung_json(result));
-  return {{"machine", machine_json(calibration)}, {"rungs", std::move(rungs)}};
+Json bench_json(const Calibration& calibration, const std::vector<CaseResult>& results) {
+  Json cases = Json::array();
+  for (const CaseResult& result : results) cases.push_back(case_json(result));
+  return {{"machine", machine_json(calibration)}, {"cases", std::move(cases)}};
 }
 
-void print_bench(const Calibration& calibration, const std::vector<RungResult>& results) {
+void print_bench(const Calibration& calibration, const std::vector<CaseResult>& results) {
   print_machine(calibration);
-  std::cout << std::left << std::setw(kNameWidth) << "rung" << std::right
+  std::cout << std::left << std::setw(kNameWidth) << "case" << std::right
             << "   cmd/s       (spread)  p50 ms  p99 ms   floor  CPU us   floor   of it  batch windows\n";
-  for (const RungResult& result : results) print_rung(result);
+  for (const CaseResult& result : results) print_case(result);
   print_steps(results);
   std::cout
       << "\nb: commands in a request, o: commands outstanding. Values are medians of the valid windows.\nCPU: "
@@ -189,7 +189,7 @@ void print_bench(const Calibration& calibration, const std::vector<RungResult>& 
          "replicas and clients. First floor: the round trips, synced transactions and signatures that run in sequence "
          "(ms).\nSecond floor: all signatures (us). of it: the share reached of the throughput that this floor "
          "allows on all cores.\nbatch: "
-         "requests in a slot. INSECURE rungs only show where the cost comes from.\n";
+         "requests in a slot. INSECURE cases only show where the cost comes from.\n";
   print_disturbance(results);
 }
 

@@ -1,14 +1,14 @@
-// Prints the cost ladder for `bench`.
+// Prints the cost suite for `bench`.
 #pragma once
 
-#include "bench/result.hpp"
 #include "app/cli/output/output.hpp"
+#include "bench/result.hpp"
 
 namespace breakwater::cli {
 
-// Returns the document for `bench --json`. The figures of a rung that could not be measured are null.
-Json bench_json(const bench::Calibration& calibration, const std::vector<bench::RungResult>& results);
+// Returns the document for `bench --json`. The figures of a case that could not be measured are null.
+Json bench_json(const bench::Calibration& calibration, const std::vector<bench::CaseResult>& results);
 
-void print_bench(const bench::Calibration& calibration, const std::vector<bench::RungResult>& results);
+void print_bench(const bench::Calibration& calibration, const std::vector<bench::CaseResult>& results);
 
 }  // namespace breakwater::cli

@@ -3,18 +3,19 @@
 #include <iomanip>
 #include <iostream>
 
-#include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/key_request.hpp"
-#include "sdk/config/key_files.hpp"
 #include "core/printable.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
 // `member` is the plan's, or the present one if it leaves.
-std::string fate_of(const Member& member, const PlannedChange& plan, const Configuration& present, bool has_own_keys) {
+std::string status_of(const Member& member, const PlannedChange& plan, const Configuration& present,
+                      bool has_own_keys) {
   const Member* const before = present.member(member.id);
   if (before == nullptr) return "comes";
   if (plan.next.member(member.id) == nullptr) return "leaves";
@@ -24,17 +25,17 @@ std::string fate_of(const Member& member, const PlannedChange& plan, const Confi
   return has_own_keys && !is_absent ? "is replaced" : "stays";
 }
 
-bool is_operator(const Console& console) {
-  return console.harbor().config.client_named(console.name())->second.role == ClientRole::operator_role;
+bool is_operator(const OperatorSession& console) {
+  return console.cluster().config.client_named(console.name())->second.role == ClientRole::operator_role;
 }
 
 // Returns the plan's members that do not confirm their keys. For a client that is no operator, those are the newcomers.
-std::set<ReplicaId> unconfirmed_in(Console& console, const PlannedChange& plan) {
+std::set<ReplicaId> unconfirmed_in(OperatorSession& console, const PlannedChange& plan) {
   const GroupReports reports = console.ask({.with_next_keys = true}, console.timeout());
   std::set<ReplicaId> unconfirmed;
   for (const auto& [id, member] : plan.next.replicas) {
     const bool confirms = is_operator(console) ? reports.contains(id) && reports.at(id).next_keys == member.keys()
-                                               : console.harbor().config.member(id) != nullptr;
+                                               : console.cluster().config.member(id) != nullptr;
     if (!confirms) unconfirmed.insert(id);
   }
   return unconfirmed;
@@ -58,20 +59,21 @@ int unless_not_done(const GlobalOptions& options, const std::function<void()>& w
   }
 }
 
-std::string operator_name(const Harbor& harbor, const std::string& as) {
+std::string operator_name(const ClusterDir& cluster, const std::string& as) {
   if (!as.empty()) return as;
-  if (const auto name = client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role)) return *name;
-  throw UserError("no operator's key under " + (harbor.dir / "clients").string() +
+  if (const auto name = client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role)) return *name;
+  throw UserError("no operator's key under " + (cluster.dir / "clients").string() +
                   "; run this on an operator's machine. A host asks for new keys with 'breakwater group request'");
 }
 
-int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(Console&)>& work) {
+int as_operator(const GlobalOptions& options, const std::string& as,
+                const std::function<void(OperatorSession&)>& work) {
   return unless_not_done(options, [&] {
-    const HarborLock lock(options.harbor());
-    const Harbor harbor = open_harbor(options.harbor());
-    const std::string name = operator_name(harbor, as);
-    Console console(harbor, name, options.timeout_or(60), std::cerr);
-    if (harbor.config.client_named(name)->second.role != ClientRole::operator_role) {
+    const ClusterLock lock(options.cluster());
+    const ClusterDir cluster = open_cluster(options.cluster());
+    const std::string name = operator_name(cluster, as);
+    OperatorSession console(cluster, name, options.timeout_or(60), std::cerr);
+    if (cluster.config.client_named(name)->second.role != ClientRole::operator_role) {
       throw refused(name + " is no operator; name one with --as");
     }
     try {
@@ -114,7 +116,7 @@ Json plan_json(const PlannedChange& plan, const Configuration& present, const st
   for (const auto& [id, member] : plan.next.replicas) {
     const bool has_own_keys = with_own_keys.contains(id);
     Json entry = member_json(member, present.member(id) != nullptr ? "votes" : "learns");
-    entry["what"] = fate_of(member, plan, present, has_own_keys);
+    entry["what"] = status_of(member, plan, present, has_own_keys);
     entry["fingerprint"] = has_own_keys && !member.is_vacant() ? Json(fingerprint(member.keys())) : Json(nullptr);
     json["members"].push_back(std::move(entry));
   }
@@ -152,7 +154,7 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   std::map<ReplicaId, Member> all = plan.next.replicas;
   all.insert(present.replicas.begin(), present.replicas.end());
   for (const auto& [id, member] : all) {
-    std::string what = fate_of(member, plan, present, with_own_keys.contains(id));
+    std::string what = status_of(member, plan, present, with_own_keys.contains(id));
     if (with_own_keys.contains(id) && !member.is_vacant())
       what += ", with the keys of fingerprint " + fingerprint(member.keys());
     if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
@@ -170,16 +172,16 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   std::cout << std::flush;
 }
 
-void print_checked_plan(Console& console, const PlannedChange& plan) {
+void print_checked_plan(OperatorSession& console, const PlannedChange& plan) {
   const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
-  print_plan(plan, console.harbor().config, unconfirmed);
+  print_plan(plan, console.cluster().config, unconfirmed);
   if (!is_operator(console))
     std::cout << "  only an operator can see whether the members that stay get their own keys\n";
 }
 
-Json checked_plan_json(Console& console, const PlannedChange& plan) {
+Json checked_plan_json(OperatorSession& console, const PlannedChange& plan) {
   const std::set<ReplicaId> unconfirmed = unconfirmed_in(console, plan);
-  Json json = plan_json(plan, console.harbor().config, unconfirmed);
+  Json json = plan_json(plan, console.cluster().config, unconfirmed);
   json["keys_checked"] = is_operator(console);
   return json;
 }

@@ -1,9 +1,9 @@
 // What the commands `group` and `client` print, and how they end.
 #pragma once
 
+#include "app/admin/reconfig/operator_session.hpp"
 #include "app/cli/app.hpp"
 #include "app/cli/output/output.hpp"
-#include "app/admin/reconfig/operator_session.hpp"
 
 namespace breakwater::cli {
 
@@ -11,9 +11,9 @@ namespace breakwater::cli {
 int unless_not_done(const GlobalOptions& options, const std::function<void()>& work);
 
 // Returns `as`, or else the name of an operator whose key is on this machine.
-std::string operator_name(const Harbor& harbor, const std::string& as);
-// Like unless_not_done(), with the harbor locked and a console of that operator.
-int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(Console&)>& work);
+std::string operator_name(const ClusterDir& cluster, const std::string& as);
+// Like unless_not_done(), with the cluster locked and a console of that operator.
+int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(OperatorSession&)>& work);
 
 Json member_json(const Member& member, std::string_view role);
 // Without "name", "from", "to" and "members".
@@ -29,8 +29,8 @@ std::string address_text(const Member& member);
 void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
 // These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
 // tell only operators.
-void print_checked_plan(Console& console, const PlannedChange& plan);
-Json checked_plan_json(Console& console, const PlannedChange& plan);
+void print_checked_plan(OperatorSession& console, const PlannedChange& plan);
+Json checked_plan_json(OperatorSession& console, const PlannedChange& plan);
 void print_client(const GlobalOptions& options, const Clients::value_type& client);
 
 }  // namespace breakwater::cli

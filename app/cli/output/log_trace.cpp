@@ -1,21 +1,21 @@
 #include "app/cli/output/log_trace.hpp"
 
-#include "replica/audit/history.hpp"
 #include "app/cli/output/trace_writer.hpp"
 #include "app/events/tracer.hpp"
 #include "pbft/evidence/evidence.hpp"
+#include "replica/audit/history.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-class LogTeller {
+class LogTracer {
  public:
-  LogTeller(TraceWriter& out, ReplicaId owner)
+  LogTracer(TraceWriter& out, ReplicaId owner)
       : out_(out),
         owner_(owner),
-        narrator_(
-            owner, events::Narrator::Slots::all, [this] { return ms_; },
+        tracer_(
+            owner, events::Tracer::Slots::all, [this] { return ms_; },
             [this](const events::Event& event) { out_.add(event); }) {}
 
   void keep(ByteView bytes) {
@@ -26,8 +26,8 @@ class LogTeller {
   void tell(const audit::HistorySlot& history) {
     const audit::DecidedSlot& slot = history.slot;
     if (slot.batch != nullptr) ms_ = std::max(ms_, slot.batch->time.value / 1000);
-    if (era_ == nullptr) out_.note(ms_, "the stored log of replica " + std::to_string(owner_.value));
-    enter(*history.period.era);
+    if (chain_entry_ == nullptr) out_.note(ms_, "the stored log of replica " + std::to_string(owner_.value));
+    enter(*history.period.chain_entry);
     tell_evidence(slot.sequence);
     const std::string digest = to_hex(slot.digest.view().first(6));
     for (std::size_t i = 0; slot.commits && i < slot.commits->entries.size(); ++i) {
@@ -36,8 +36,8 @@ class LogTeller {
                 slot.commits->entries[i].signer,
                 {{"slot", slot.sequence.value}, {"view", slot.view.value}, {"phase", "commit"}, {"digest", digest}}});
     }
-    narrator_.executed({slot.sequence, slot.view, slot.batch, false},
-                       history.answers.value_or(std::vector<Application::Answer>()));
+    tracer_.executed({slot.sequence, slot.view, slot.batch, false},
+                     history.answers.value_or(std::vector<Application::Answer>()));
     commands_ += std::get<std::uint64_t>(events::fields_of(slot.batch).at("commands"));
     out_.add({"status",
               ms_,
@@ -49,22 +49,22 @@ class LogTeller {
                {"commands", commands_}}});
   }
 
-  void enter(const Era& era) {
-    if (std::exchange(era_, &era) != &era) out_.add(events::group_event(era, ms_));
+  void enter(const ChainEntry& chain_entry) {
+    if (std::exchange(chain_entry_, &chain_entry) != &chain_entry) out_.add(events::group_event(chain_entry, ms_));
   }
   void tell_evidence(SequenceNumber up_to) {
     while (!evidence_.empty() && evidence_.begin()->first <= up_to)
-      narrator_.convicted(evidence_.extract(evidence_.begin()).mapped());
+      tracer_.convicted(evidence_.extract(evidence_.begin()).mapped());
   }
-  bool has_begun() const { return era_ != nullptr; }
+  bool has_begun() const { return chain_entry_ != nullptr; }
   void note(const std::string& text) { out_.note(ms_, text); }
 
  private:
   TraceWriter& out_;
   const ReplicaId owner_;
   std::uint64_t ms_ = 0, commands_ = 0;
-  const Era* era_ = nullptr;
-  events::Narrator narrator_;
+  const ChainEntry* chain_entry_ = nullptr;
+  events::Tracer tracer_;
   std::multimap<SequenceNumber, Bytes> evidence_;
 };
 
@@ -73,9 +73,9 @@ class LogTeller {
 void write_log_trace(const std::filesystem::path& file, ReplicaId owner, const Store& store, const audit::Group& group,
                      std::pair<std::uint64_t, std::uint64_t> range, std::vector<std::string> damage) {
   TraceWriter out(file);
-  LogTeller teller(out, owner);
+  LogTracer client(out, owner);
   const auto read = store.scan(Table::evidence, {}, [&](ByteView, ByteView evidence) {
-    teller.keep(evidence);
+    client.keep(evidence);
     return true;
   });
   if (!read) damage.push_back(read.error().message);
@@ -84,14 +84,14 @@ void write_log_trace(const std::filesystem::path& file, ReplicaId owner, const S
   audit::walk_history(store, group, signatures, findings, [&](const audit::HistorySlot& history) {
     const std::uint64_t n = history.slot.sequence.value;
     if (history.is_past || n < range.first || n > range.second) return history.is_past || n <= range.second;
-    if (history.standing == audit::Standing::unproven) teller.note("no quorum signed slot " + std::to_string(n));
-    else teller.tell(history);
+    if (history.standing == audit::Standing::unproven) client.note("no quorum signed slot " + std::to_string(n));
+    else client.tell(history);
     return true;
   });
-  if (!teller.has_begun()) teller.enter(*group.latest().era);
-  teller.tell_evidence(SequenceNumber(range.second));
+  if (!client.has_begun()) client.enter(*group.latest().chain_entry);
+  client.tell_evidence(SequenceNumber(range.second));
   std::ranges::copy(findings.lines(), std::back_inserter(damage));
-  if (!damage.empty()) teller.note("this log may be incomplete: " + damage.front());
+  if (!damage.empty()) client.note("this log may be incomplete: " + damage.front());
   out.close();
   if (!damage.empty()) throw UserError(damage.front() + "; the trace may be incomplete");
 }

@@ -4,9 +4,9 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "replica/audit/models/occupancy.hpp"
-#include "booking/commands.hpp"
 #include "app/node/program.hpp"
+#include "booking/commands.hpp"
+#include "replica/audit/models/occupancy.hpp"
 
 namespace breakwater::cli {
 

@@ -39,7 +39,7 @@ class Spectator {
 
  private:
   struct Place {
-    std::optional<events::Narrator> narrator;
+    std::optional<events::Tracer> tracer;
     std::optional<events::Event> status;  // the last one told
     std::uint32_t configuration = 0;
   };
@@ -47,24 +47,24 @@ class Spectator {
   std::uint64_t now() const { return sim::Cluster::kEpochUs / 1000 + world_->now_ms(); }
 
   void on_start(std::uint32_t place, Replica& replica) {
-    events::Narrator& narrator = places_[place].narrator.emplace(
-        world_->id_at(place), events::Narrator::Slots::all, [this] { return now(); },
+    events::Tracer& tracer = places_[place].tracer.emplace(
+        world_->id_at(place), events::Tracer::Slots::all, [this] { return now(); },
         [this](const events::Event& event) { add(event); });
-    narrator.begin_configuration(replica.executed());
-    replica.on_execute = [&narrator, before = replica.on_execute](const Committed& slot, const auto& answers) {
+    tracer.begin_configuration(replica.executed());
+    replica.on_execute = [&tracer, before = replica.on_execute](const Committed& slot, const auto& answers) {
       if (before) before(slot, answers);
-      narrator.executed(slot, answers);
+      tracer.executed(slot, answers);
     };
-    replica.on_evidence = [&narrator, before = replica.on_evidence](const EvidenceFound& found) {
+    replica.on_evidence = [&tracer, before = replica.on_evidence](const EvidenceFound& found) {
       if (before) before(found);
-      narrator.convicted(found.bytes);
+      tracer.convicted(found.bytes);
     };
   }
 
   // The copies of one message become one event.
   void on_send(std::uint32_t from, std::uint32_t to, const Message& message) {
-    if (auto& narrator = places_[from].narrator) narrator->sent(message);
-    if (auto& narrator = places_[to].narrator) narrator->heard(message);
+    if (auto& tracer = places_[from].tracer) tracer->sent(message);
+    if (auto& tracer = places_[to].tracer) tracer->heard(message);
     const std::string what = std::string(message.name()) + contents_of(message);
     const bool is_copy = sent_ && sent_->ms == now() && sent_->replica == world_->id_at(from) &&
                          sent_->text("what") == what && recipients().size() < Quorums::kIdLimit;
@@ -77,14 +77,14 @@ class Spectator {
   events::Numbers& recipients() { return std::get<events::Numbers>(sent_->fields.at("to")); }
 
   void tell_configurations() {
-    const auto& eras = world_->history().eras();
-    while (eras_told_ < eras.size()) add(events::group_event(eras[eras_told_++], now(), false));
+    const auto& entries = world_->history().entries();
+    while (chain_entries_told_ < entries.size()) add(events::group_event(entries[chain_entries_told_++], now(), false));
   }
 
   void on_tick() {
     tell_configurations();
     for (auto& [number, place] : places_) {
-      if (!place.narrator || world_->id_at(number).value != number) continue;  // the first twin stands for both
+      if (!place.tracer || world_->id_at(number).value != number) continue;  // the first twin stands for both
       const events::Event status =
           world_->is_up(number) ? observe(number, place) : events::Event{"down", now(), ReplicaId(number)};
       if (!place.status || place.status->fields != status.fields) add(status);
@@ -94,10 +94,10 @@ class Spectator {
 
   events::Event observe(std::uint32_t number, Place& place) {
     const EngineStatus s = world_->status(number);
-    const std::uint32_t configuration = world_->succession(number).era().configuration.number;
+    const std::uint32_t configuration = world_->reconfigurator(number).chain_entry().configuration.number;
     if (std::exchange(place.configuration, configuration) != configuration)
-      place.narrator->begin_configuration(s.executed);
-    place.narrator->observe(s);
+      place.tracer->begin_configuration(s.executed);
+    place.tracer->observe(s);
     const auto& liars = world_->options().byzantine;
     const std::string other_lie = world_->is_byzantine(number) ? "a lie of the simulator" : "";
     return {"status",
@@ -117,7 +117,7 @@ class Spectator {
   sim::Cluster* world_ = nullptr;
   std::map<std::uint32_t, Place> places_;
   std::optional<events::Event> sent_;  // more copies may follow
-  std::size_t eras_told_ = 0;
+  std::size_t chain_entries_told_ = 0;
 };
 
 }  // namespace
@@ -141,7 +141,7 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
                                                       : "safe"},
                   {"from", std::uint64_t{1}},
                   {"to", outcome.slots},
-                  {"detail", detail.substr(0, TraceWriter::kMostTextBytes)}}});
+                  {"detail", detail.substr(0, TraceWriter::kMaxTextBytes)}}});
   out.close();
 }
 

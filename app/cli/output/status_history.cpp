@@ -22,25 +22,25 @@ std::uint64_t StatusHistory::commands_since(const GroupStatus& group, const Quor
   return told.size() < quorums.weak ? 0 : told[quorums.weak - 1];
 }
 
-void StatusHistory::add(const Harbor& harbor, GroupStatus group, Clock::time_point now,
+void StatusHistory::add(const ClusterDir& cluster, GroupStatus group, Clock::time_point now,
                         const std::string& time_of_day) {
   const auto note = [&](const std::string& text) {
     changes_.push_back(time_of_day + "  " + text);
     if (changes_.size() > kChangesKept) changes_.pop_front();
   };
-  const Quorums quorums = harbor.quorums();
+  const Quorums quorums = cluster.quorums();
   if (last_) {
     rates_.push_back(static_cast<double>(commands_since(group, quorums)) /
                      std::chrono::duration<double>(now - last_at_).count());
     if (rates_.size() > kRatesKept) rates_.pop_front();
-    if (harbor.config.number != configuration_)
-      note("configuration " + std::to_string(harbor.config.number) + " began");
-    for (const auto& [id, member] : harbor.config.replicas) {
+    if (cluster.config.number != configuration_)
+      note("configuration " + std::to_string(cluster.config.number) + " began");
+    for (const auto& [id, member] : cluster.config.replicas) {
       const std::string name = "replica " + std::to_string(id.value);
       const auto was = last_->reports.find(id), is = group.reports.find(id);
       const bool answered = was != last_->reports.end(), answers = is != group.reports.end();
       if (answered != answers) note(name + (answers ? " answers" : " stopped answering"));
-      if (answers && is->second.role == harbor.config.kind().leading_role &&
+      if (answers && is->second.role == cluster.config.kind().leading_role &&
           (!answered || was->second.role != is->second.role || was->second.view != is->second.view)) {
         note(name + " leads view " + std::to_string(is->second.view.value));
       }
@@ -51,7 +51,7 @@ void StatusHistory::add(const Harbor& harbor, GroupStatus group, Clock::time_poi
   }
   last_ = std::move(group);
   last_at_ = now;
-  configuration_ = harbor.config.number;
+  configuration_ = cluster.config.number;
 }
 
 void StatusHistory::print(std::ostream& out) const {

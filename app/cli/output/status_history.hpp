@@ -14,7 +14,7 @@ class StatusHistory {
   using Clock = std::chrono::steady_clock;
 
   // `time_of_day` begins the lines about what has changed.
-  void add(const Harbor& harbor, GroupStatus group, Clock::time_point now, const std::string& time_of_day);
+  void add(const ClusterDir& cluster, GroupStatus group, Clock::time_point now, const std::string& time_of_day);
   void print(std::ostream& out) const;
 
  private:

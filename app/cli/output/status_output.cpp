@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <iomanip>
 
-#include "app/events/event.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/events/event.hpp"
 #include "app/node/os/process_table.hpp"
 
 namespace breakwater::cli {
@@ -22,12 +22,12 @@ std::string_view name_of(ReplicaProcess process) {
   return "";
 }
 
-Json replica_json(const Harbor& harbor, const Member& replica, const GroupStatus& group) {
+Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupStatus& group) {
   const ReplicaId id = replica.id;
   const auto it = group.reports.find(id);
   if (it == group.reports.end()) {
     return {{"id", id.value},          {"up", false},
-            {"votes", false},          {"process", name_of(process_of(harbor, replica))},
+            {"votes", false},          {"process", name_of(process_of(cluster, replica))},
             {"role", nullptr},         {"version", nullptr},
             {"view", nullptr},         {"chosen", nullptr},
             {"executed", nullptr},     {"stable_checkpoint", nullptr},
@@ -67,16 +67,17 @@ std::string spaced(const auto& ids) {
 }
 
 // Describes a replica that did not answer.
-std::string what_is_known(const Harbor& harbor, const Member& replica) {
+std::string what_is_known(const ClusterDir& cluster, const Member& replica) {
   if (replica.is_vacant() && !is_known_to_be_local(replica.host))
     return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
   if (replica.is_vacant())
-    return "has no keys of this configuration: " + rejoin_command(harbor.replica_dir(replica.id) / "store", replica.id);
-  switch (process_of(harbor, replica)) {
+    return "has no keys of this configuration: " +
+           rejoin_command(cluster.replica_dir(replica.id) / "store", replica.id);
+  switch (process_of(cluster, replica)) {
     case ReplicaProcess::runs:
-      return "no answer, though its process runs: see " + (harbor.replica_dir(replica.id) / "log").string();
+      return "no answer, though its process runs: see " + (cluster.replica_dir(replica.id) / "log").string();
     case ReplicaProcess::suspended: {
-      const auto pid = running_replica(harbor.dir, replica.id.value);
+      const auto pid = running_replica(cluster.dir, replica.id.value);
       return "suspended" + (pid ? ": 'kill -CONT " + std::to_string(*pid) + "' resumes it" : std::string());
     }
     case ReplicaProcess::gone: return "down";
@@ -86,7 +87,7 @@ std::string what_is_known(const Harbor& harbor, const Member& replica) {
   return "no answer from " + replica.host;
 }
 
-void print_replica(std::ostream& out, const Harbor& harbor, const StatusReport& r, const GroupStatus& group) {
+void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
   out << std::left << std::setw(13) << r.role << std::right << std::setw(6) << r.view.value << std::setw(10)
       << r.chosen.value << std::setw(10) << r.executed.value << std::setw(10) << r.stable_checkpoint.value << "  "
       << to_hex(r.state_digest.view()).substr(0, 8) << "  " << (r.version.empty() ? "older" : r.version) << "\n";
@@ -106,7 +107,7 @@ void print_replica(std::ostream& out, const Harbor& harbor, const StatusReport& 
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   if (!r.cut_off.empty()) note("CUT OFF from " + spaced(r.cut_off));
   if (!r.slowed.empty()) note("SLOWED to " + spaced(r.slowed));
-  const std::set<ReplicaId> liars = group.liars(harbor.quorums());
+  const std::set<ReplicaId> liars = group.liars(cluster.quorums());
   std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
   for (const ReplicaId suspect : r.suspects) (liars.contains(suspect) ? convicted : claimed).insert(suspect);
   if (!convicted.empty()) note("convicted: " + spaced(convicted));
@@ -140,21 +141,22 @@ std::string outlook(const GroupStatus& group, const Quorums& q) {
 
 }  // namespace
 
-void print_status(std::ostream& out, const Harbor& harbor, const GroupStatus& group) {
-  const Quorums q = harbor.quorums();
-  out << "cluster " << to_hex(harbor.config.cluster.view()).substr(0, 16) << "  configuration " << harbor.config.number
-      << "  engine " << harbor.config.engine << "  n " << q.n << "  " << survives(harbor.config.kind(), q) << "\n"
+void print_status(std::ostream& out, const ClusterDir& cluster, const GroupStatus& group) {
+  const Quorums q = cluster.quorums();
+  out << "cluster " << to_hex(cluster.config.cluster.view()).substr(0, 16) << "  configuration "
+      << cluster.config.number << "  engine " << cluster.config.engine << "  n " << q.n << "  "
+      << survives(cluster.config.kind(), q) << "\n"
       << "quorum " << q.quorum << " " << (group.quorum_healthy ? "healthy" : "NOT HEALTHY") << "  " << outlook(group, q)
       << "\n";
-  if (const std::string warning = harbor.config.bench.warning(); !warning.empty()) {
+  if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     out << "*** " << warning << " ***\n";
   }
   out << "  id  role           view    chosen  executed    stable  state     version\n";
-  for (const auto& [id, replica] : harbor.config.replicas) {
+  for (const auto& [id, replica] : cluster.config.replicas) {
     out << std::setw(4) << id.value << "  ";
     const auto it = group.reports.find(id);
-    if (it != group.reports.end()) print_replica(out, harbor, it->second, group);
-    else out << what_is_known(harbor, replica) << "\n";
+    if (it != group.reports.end()) print_replica(out, cluster, it->second, group);
+    else out << what_is_known(cluster, replica) << "\n";
   }
   for (const auto& [id, report] : group.reports) {
     const auto other = std::ranges::find_if(group.reports, [&](const auto& r) {
@@ -164,29 +166,29 @@ void print_status(std::ostream& out, const Harbor& harbor, const GroupStatus& gr
     out << "WARNING: replicas " << other->first.value << " and " << id.value << " report different states after slot "
         << report.executed.value << "; run 'breakwater audit'\n";
   }
-  const bool is_any_gone = std::ranges::any_of(harbor.config.replicas, [&](const auto& replica) {
-    return !group.reports.contains(replica.first) && process_of(harbor, replica.second) == ReplicaProcess::gone;
+  const bool is_any_gone = std::ranges::any_of(cluster.config.replicas, [&](const auto& replica) {
+    return !group.reports.contains(replica.first) && process_of(cluster, replica.second) == ReplicaProcess::gone;
   });
-  if (is_any_gone) out << "Start the stopped replicas: " << start_command(harbor) << "\n";
+  if (is_any_gone) out << "Start the stopped replicas: " << start_command(cluster) << "\n";
   out << std::flush;
 }
 
-Json status_json(const Harbor& harbor, const GroupStatus& group) {
-  const Quorums q = harbor.quorums();
-  const std::string warning = harbor.config.bench.warning();
+Json status_json(const ClusterDir& cluster, const GroupStatus& group) {
+  const Quorums q = cluster.quorums();
+  const std::string warning = cluster.config.bench.warning();
   const std::optional<std::uint32_t> spare = group.spare(q);
   Json replicas = Json::array();
-  for (const auto& [id, replica] : harbor.config.replicas) replicas.push_back(replica_json(harbor, replica, group));
+  for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
   Json convicted = Json::array();
   for (const ReplicaId id : group.liars(q)) convicted.push_back(id.value);
-  return {{"engine", harbor.config.engine},
-          {"configuration", harbor.config.number},
+  return {{"engine", cluster.config.engine},
+          {"configuration", cluster.config.number},
           {"n", q.n},
           {"f", q.f},
           {"quorum", q.quorum},
           {"quorum_healthy", group.quorum_healthy},
-          {"cluster", to_hex(harbor.config.cluster.view())},
-          {"survives", survives(harbor.config.kind(), q)},
+          {"cluster", to_hex(cluster.config.cluster.view())},
+          {"survives", survives(cluster.config.kind(), q)},
           {"voting", group.voting().size()},
           {"absent", group.absent(q)},
           {"spare", spare ? Json(*spare) : Json(nullptr)},

@@ -17,7 +17,7 @@ class TraceWriter {
   }
   void add(const events::Event& event) { out_ << events::line_of(event, ++count_) << "\n"; }
   void note(std::uint64_t ms, const std::string& text) {
-    add({"note", ms, std::nullopt, {{"text", text.substr(0, kMostTextBytes)}}});
+    add({"note", ms, std::nullopt, {{"text", text.substr(0, kMaxTextBytes)}}});
   }
   void close() {
     out_.close();
@@ -25,7 +25,7 @@ class TraceWriter {
       throw UserError("--trace: " + file_ + " cannot be written completely; free some space, or name another file");
   }
 
-  static constexpr std::size_t kMostTextBytes = 4000;
+  static constexpr std::size_t kMaxTextBytes = 4000;
 
  private:
   std::string file_;

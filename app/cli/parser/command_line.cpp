@@ -129,9 +129,9 @@ Option Option::show_default() const { return Option(option_->capture_default_str
 Option Option::show_default(const std::string& text) const { return Option(option_->default_str(text)); }
 Option Option::hidden() const { return Option(option_->group("")); }
 
-Option Option::range(double least, double most) const {
-  if (option_->get_type_name().starts_with("FLOAT")) return Option(option_->check(CLI::Range(least, most)));
-  return Option(option_->check(CLI::Range(static_cast<std::uint64_t>(least), static_cast<std::uint64_t>(most))));
+Option Option::range(double minimum, double limit) const {
+  if (option_->get_type_name().starts_with("FLOAT")) return Option(option_->check(CLI::Range(minimum, limit)));
+  return Option(option_->check(CLI::Range(static_cast<std::uint64_t>(minimum), static_cast<std::uint64_t>(limit))));
 }
 
 Subcommand Subcommand::add_subcommand(const std::string& name, const std::string& help) const {

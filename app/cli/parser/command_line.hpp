@@ -20,7 +20,7 @@ class Option {
   explicit Option(CLI::Option* option) : option_(option) {}
 
   Option required(bool is_required = true) const;
-  Option range(double least, double most) const;
+  Option range(double minimum, double limit) const;
   Option one_of(const std::vector<std::string>& values) const;
   Option not_empty(const std::string& complaint) const;
   Option excludes(Option other) const;

@@ -77,7 +77,7 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   return out +
          ".SH EXIT STATUS\n.TP\n0\ndone\n.TP\n1\nthe system answered \"no\"\n.TP\n2\nthe command, a file or the "
          "machine "
-         "is wrong; one line on stderr says how to mend it\n.TP\n3\nno quorum answered in time, so the outcome is "
+         "is wrong; one line on stderr says how to fix it\n.TP\n3\nno quorum answered in time, so the outcome is "
          "unknown\n"
          ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operations.md\n";
 }

@@ -4,66 +4,66 @@
 #include <iostream>
 #include <thread>
 
-#include "app/gateway/dashboard/page.hpp"
-#include "app/gateway/api/reads.hpp"
-#include "sdk/config/cluster_dir.hpp"
 #include "app/admin/stores/proof_file.hpp"
-#include "sdk/config/key_files.hpp"
+#include "app/gateway/api/reads.hpp"
+#include "app/gateway/dashboard/page.hpp"
 #include "core/printable.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
 
 namespace {
 
 // All gateways of a site must be the same client, because a booking belongs to the client that made it.
-std::string desk_of(const Harbor& harbor) {
-  for (const auto& [id, client] : harbor.config.clients) {
+std::string desk_of(const ClusterDir& cluster) {
+  for (const auto& [id, client] : cluster.config.clients) {
     const bool sells = client.role == ClientRole::desk || client.role == ClientRole::coordinator;
-    if (sells && client_here(harbor.dir, {{id, client}})) return client.name;
+    if (sells && client_here(cluster.dir, {{id, client}})) return client.name;
   }
   throw UserError("no desk has its key here; see 'breakwater client add NAME --role desk'");
 }
 
-// The page trusts the configurations that this harbor knows. It checks later ones itself.
-HttpResponse receipt_response(const Harbor& known) {
+// The page trusts the configurations that this cluster knows. It checks later ones itself.
+HttpResponse receipt_response(const ClusterDir& known) {
   try {
     return {200,
             "text/html; charset=utf-8",
             receipt_page(open_again(known).config.chain()),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
   } catch (const std::runtime_error&) {  // UserError, or a file
-    return unavailable("harbor", "the gateway cannot read its harbor");
+    return unavailable("cluster", "the gateway cannot read its cluster");
   }
 }
 
 }  // namespace
 
-Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options.probe_patience) {
+BookingApi::BookingApi(HttpServer& server, const Options& options) : probe_patience_(options.probe_patience) {
   try {
-    mirror_.emplace(
-        server,
-        std::make_unique<feed::Follower>(options.harbor, feed::Follower::Options{"gateway", options.reader, true}),
-        options.patience);
-    routes_ = read_routes(*mirror_);
-    std::ranges::move(feed_routes(*mirror_), std::back_inserter(routes_));
+    read_replica_.emplace(server,
+                          std::make_unique<feed::EmbeddedLearner>(
+                              options.cluster, feed::EmbeddedLearner::Options{"gateway", options.reader, true}),
+                          options.patience);
+    routes_ = read_routes(*read_replica_);
+    std::ranges::move(feed_routes(*read_replica_), std::back_inserter(routes_));
   } catch (const std::runtime_error& trouble) {  // UserError, or a file
     if (!options.reader.empty()) throw;
-    mirror_.reset();
+    read_replica_.reset();
     routes_.clear();
     close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + trouble.what());
   }
   try {
-    if (mirror_) open_tellers(server, options);
+    if (read_replica_) open_clients(server, options);
   } catch (const UserError& trouble) {
     if (!options.desk.empty() || !options.office.empty()) throw;
     close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + trouble.what());
   }
   routes_.push_back({"GET", "/openapi.json", [](const Call& call) {
-                       call.respond({200, "application/json", std::string(board_files().at("openapi.json"))});
+                       call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
                      }});
   // Reading cluster.toml takes milliseconds, so the page is made at most once a second.
   routes_.push_back({"GET", "/receipt",
-                     [known = options.harbor, page = HttpResponse(),
+                     [known = options.cluster, page = HttpResponse(),
                       until = std::chrono::steady_clock::time_point()](const Call& call) mutable {
                        if (std::chrono::steady_clock::now() > until) {
                          page = receipt_response(known);
@@ -73,38 +73,39 @@ Shop::Shop(HttpServer& server, const Options& options) : probe_patience_(options
                      }});
 }
 
-void Shop::open_tellers(HttpServer& server, const Options& options) {
-  const Harbor& harbor = options.harbor;
-  const std::string desk = options.desk.empty() ? desk_of(harbor) : options.desk;
+void BookingApi::open_clients(HttpServer& server, const Options& options) {
+  const ClusterDir& cluster = options.cluster;
+  const std::string desk = options.desk.empty() ? desk_of(cluster) : options.desk;
   const auto tell = [](const std::string& trouble) { std::cerr << "breakwater: " + printable(trouble) + "\n"; };
-  desk_.emplace(harbor, TellerOptions{harbor.dir, desk, options.patience, true, false, tell});
-  if (harbor.config.client_named(desk)->second.role == ClientRole::reader)
+  desk_.emplace(cluster, ClientOptions{cluster.dir, desk, options.patience, true, false, tell});
+  if (cluster.config.client_named(desk)->second.role == ClientRole::reader)
     throw UserError("--as " + desk + ": a reader cannot book; name a desk");
-  notary_.emplace(harbor, TellerOptions{harbor.dir, desk, options.patience, false, true, tell});
+  notary_.emplace(cluster, ClientOptions{cluster.dir, desk, options.patience, false, true, tell});
   if (!options.office.empty()) {
-    office_.emplace(harbor, TellerOptions{harbor.dir, options.office, options.patience, false, false, tell});
-    if (harbor.config.client_named(options.office)->second.role != ClientRole::operator_role)
+    office_.emplace(cluster, ClientOptions{cluster.dir, options.office, options.patience, false, false, tell});
+    if (cluster.config.client_named(options.office)->second.role != ClientRole::operator_role)
       throw UserError("--operator " + options.office + ": that client is no operator; see 'breakwater client list'");
   }
-  std::ranges::move(write_routes({server, *mirror_, *desk_, *notary_, office_ ? &*office_ : nullptr, options.token}),
-                    std::back_inserter(routes_));
+  std::ranges::move(
+      write_routes({server, *read_replica_, *desk_, *notary_, office_ ? &*office_ : nullptr, options.token}),
+      std::back_inserter(routes_));
 }
 
-HttpResponse Shop::readiness() {
+HttpResponse BookingApi::readiness() {
   if (!desk_) return unavailable("no_key", "this gateway takes no bookings; its log says why");
   const auto until = std::chrono::steady_clock::now() + probe_patience_;
-  const Teller::Answer answer = desk_->ask(booking::CheckFence{"breakwater-trial", 0}, probe_patience_);
-  if (answer.fate != Teller::Fate::executed)
+  const Client::Answer answer = desk_->ask(booking::CheckFence{"breakwater-trial", 0}, probe_patience_);
+  if (answer.status != Client::Status::executed)
     return unavailable(answer.why, "a command of the gateway's desk was not answered; run 'breakwater doctor'");
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
-    const feed::Follower::Progress now = mirror_->follower().progress();
+    const feed::EmbeddedLearner::Progress now = read_replica_->follower().progress();
     if (now.has_caught_up && now.span.last >= answer.slot.value)
       return HttpResponse{200, "text/plain", "ready\n", {}, answer.slot.value};
-    if (std::chrono::steady_clock::now() > until) return Mirror::too_old();
+    if (std::chrono::steady_clock::now() > until) return ReadReplica::too_old();
   }
 }
 
-void Shop::close_routes(const std::vector<std::string>& methods, const std::string& why) {
+void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
   std::cerr << "breakwater: " + printable(why) + "\n";
   const auto refuse = [](const Call& call) {
     call.respond(unavailable("no_key", "this gateway cannot serve that; its log says why"));
@@ -115,17 +116,17 @@ void Shop::close_routes(const std::vector<std::string>& methods, const std::stri
 }
 
 std::string token_from(const std::filesystem::path& file) {
-  constexpr std::size_t kLeastBytes = 16, kMostBytes = 1024;
+  constexpr std::size_t kMinBytes = 16, kMaxBytes = 1024;
   if (!std::filesystem::exists(file)) {
     const auto written =
         write_new_file(file, as_bytes(to_hex(random_bytes(16)) + "\n"), std::filesystem::absolute(file).parent_path());
     if (!written && !std::filesystem::exists(file)) throw UserError(written.error());  // another gateway may be first
   }
-  const auto bytes = read_proof_file(file, kMostBytes);
+  const auto bytes = read_proof_file(file, kMaxBytes);
   if (!bytes) throw UserError(file.string() + ": " + bytes.error());
   std::string token(as_text(*bytes));
   token.erase(token.find_last_not_of(" \r\n") + 1);
-  if (token.size() < kLeastBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
+  if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
     throw UserError(file.string() +
                     ": a token is one word of at least 16 characters; remove the file to get a new one");
   return token;

@@ -6,34 +6,34 @@
 
 namespace breakwater::gateway {
 
-// A gateway may run only to show the board, with whatever key it has. So a missing key stops only the routes that need
-// it: they answer 503, and the log says why. For the server's thread.
-class Shop {
+// A gateway may run only to show the dashboard, with whatever key it has. So a missing key stops only the routes that
+// need it: they answer 503, and the log says why. For the server's thread.
+class BookingApi {
  public:
   struct Options {
-    Harbor harbor;
+    ClusterDir cluster;
     std::string desk, reader;  // clients; empty: one whose key is here
     std::string office;        // an operator; empty: it may not open or close
     std::optional<std::string> token;
     std::chrono::milliseconds patience, probe_patience;
   };
   // Create it before any other thread. Throws UserError for a client that was named and cannot be used.
-  Shop(HttpServer& server, const Options& options);
+  BookingApi(HttpServer& server, const Options& options);
 
   const std::vector<Route>& routes() const { return routes_; }
   // 200 if its desk can write, and its state then shows that write. It blocks, and any thread may call it.
   HttpResponse readiness();
   void tick() {
-    if (mirror_) mirror_->tick();
+    if (read_replica_) read_replica_->tick();
   }
 
  private:
-  void open_tellers(HttpServer& server, const Options& options);
+  void open_clients(HttpServer& server, const Options& options);
   void close_routes(const std::vector<std::string>& methods, const std::string& why);
 
   std::chrono::milliseconds probe_patience_;
-  std::optional<Mirror> mirror_;
-  std::optional<Teller> desk_, notary_, office_;
+  std::optional<ReadReplica> read_replica_;
+  std::optional<Client> desk_, notary_, office_;
   std::vector<Route> routes_;
 };
 

@@ -1,8 +1,8 @@
 // The change feed over HTTP. A stream holds only its place, and gets the next page when it has taken the last one.
 #include <iostream>
 
-#include "app/gateway/http/shared_bodies.hpp"
 #include "app/gateway/api/reads.hpp"
+#include "app/gateway/http/shared_bodies.hpp"
 #include "core/printable.hpp"
 
 namespace breakwater::gateway {
@@ -12,24 +12,24 @@ namespace {
 constexpr std::size_t kFeedPageBytes = std::size_t{16} * 1024;
 
 struct Feed {
-  Mirror& mirror;
-  feed::Journal journal{mirror.follower().journal_file()};
+  ReadReplica& read_replica;
+  feed::Journal journal{read_replica.follower().journal_file()};
   // All callers share one checkpoint, because it may be large. It is made again only when it is old.
   struct Checkpoint {
-    std::shared_ptr<LongTexts::Text> text;  // its last line is a heartbeat
+    std::shared_ptr<SharedBodies::Text> text;  // its last line is a heartbeat
     std::uint64_t slot, line;
     bool is_connected;  // as its heartbeat says
     std::chrono::steady_clock::time_point until;
   };
   std::optional<Checkpoint> checkpoint = {};
-  LongTexts texts = {};   // also earlier checkpoints, while callers read them
-  std::string told = {};  // the last trouble
+  SharedBodies texts = {};  // also earlier checkpoints, while callers read them
+  std::string told = {};    // the last trouble
 };
 
 // The follower has told of events after that place. Returns nothing if the journal cannot be read, or lacks them.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId place) {
   try {
-    return feed.journal.read(place, feed.mirror.progress().span.line, kFeedPageBytes);
+    return feed.journal.read(place, feed.read_replica.progress().span.line, kFeedPageBytes);
   } catch (const std::runtime_error& trouble) {
     if (std::exchange(feed.told, trouble.what()) != trouble.what())
       std::cerr << "breakwater: " + printable(trouble.what()) + "\n";
@@ -55,7 +55,7 @@ class EventStream {
   }
 
  private:
-  const feed::Follower::Progress& progress() const { return feed_->mirror.progress(); }
+  const feed::EmbeddedLearner::Progress& progress() const { return feed_->read_replica.progress(); }
   bool has_told_all() const { return at_ >= feed::EventId{std::min(end_, progress().last_event_slot)}; }
   std::string framed(const std::string& json) const { return is_sse_ ? "data: " + json + "\n\n" : json + "\n"; }
 
@@ -91,14 +91,14 @@ class EventStream {
 const Feed::Checkpoint& recent_checkpoint(Feed& feed) {
   constexpr std::chrono::seconds kLasts{60};
   const auto now = std::chrono::steady_clock::now();
-  const feed::Journal::Span& span = feed.mirror.progress().span;
+  const feed::Journal::Span& span = feed.read_replica.progress().span;
   std::optional<Feed::Checkpoint>& kept = feed.checkpoint;
-  const bool is_connected = feed.mirror.progress().is_connected;
+  const bool is_connected = feed.read_replica.progress().is_connected;
   if (kept && kept->line == span.line && kept->is_connected == is_connected && kept->slot >= span.gone_to &&
       (kept->slot == span.last || now < kept->until))
     return *kept;
   kept.reset();
-  feed::Follower::Checkpoint made = feed.mirror.follower().checkpoint();
+  feed::EmbeddedLearner::Checkpoint made = feed.read_replica.follower().checkpoint();
   made.lines += feed::heartbeat_json(made.end, is_connected) + "\n";
   return *(kept = {feed.texts.add(std::move(made.lines)), made.end.slot, span.line, is_connected, now + kLasts});
 }
@@ -118,17 +118,17 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
     return call.respond(
         problem(400, "malformed", "ask with ?after=SLOT or ?after=SLOT/INDEX, and perhaps &follow=false"));
   const bool is_sse = call.request.accept.contains("text/event-stream");
-  feed->mirror.await(0, [=, respond = call.respond](bool is_ready) {
-    if (!is_ready) return respond(Mirror::too_old());
-    const feed::Journal::Span& span = feed->mirror.progress().span;
-    if (feed->mirror.progress().restores.is_news(*after))
+  feed->read_replica.await(0, [=, respond = call.respond](bool is_ready) {
+    if (!is_ready) return respond(ReadReplica::too_old());
+    const feed::Journal::Span& span = feed->read_replica.progress().span;
+    if (feed->read_replica.progress().restores.is_news(*after))
       return respond(unavailable("behind", "that id comes from a restore that this gateway has not heard of"));
-    const std::optional<feed::EventId> place = feed->mirror.progress().restores.place_of(*after);
+    const std::optional<feed::EventId> place = feed->read_replica.progress().restores.place_of(*after);
     if (!place) return respond(gone(*feed, "restored", "the group was restored from a backup, and that event is void"));
     if (span.has_lost(*place))
       return respond(
           gone(*feed, "history_gone", "the events up to slot " + std::to_string(span.gone_to) + " are no longer kept"));
-    if (*place < feed::EventId{feed->mirror.progress().last_event_slot} && !page_after(*feed, *place))
+    if (*place < feed::EventId{feed->read_replica.progress().last_event_slot} && !page_after(*feed, *place))
       return respond(unavailable("journal", "this gateway cannot read its events; its log says why"));
     respond({200,
              is_sse ? "text/event-stream" : "application/jsonl",
@@ -141,16 +141,16 @@ void get_changes(const std::shared_ptr<Feed>& feed, const Call& call) {
 
 HttpResponse checkpoint_of(Feed& feed) {
   const Feed::Checkpoint& checkpoint = recent_checkpoint(feed);
-  return LongTexts::response("application/jsonl", checkpoint.text, checkpoint.slot);
+  return SharedBodies::response("application/jsonl", checkpoint.text, checkpoint.slot);
 }
 
 }  // namespace
 
-std::vector<Route> feed_routes(Mirror& mirror) {
-  const auto feed = std::make_shared<Feed>(Feed{mirror});
+std::vector<Route> feed_routes(ReadReplica& read_replica) {
+  const auto feed = std::make_shared<Feed>(Feed{read_replica});
   const auto get_checkpoint = [feed](const Call& call) {
-    feed->mirror.await(0, [feed, respond = call.respond](bool is_ready) {
-      respond(is_ready ? checkpoint_of(*feed) : Mirror::too_old());
+    feed->read_replica.await(0, [feed, respond = call.respond](bool is_ready) {
+      respond(is_ready ? checkpoint_of(*feed) : ReadReplica::too_old());
     });
   };
   return {{"GET", "/v1/changes", [feed](const Call& call) { get_changes(feed, call); }},

@@ -4,20 +4,21 @@
 
 namespace breakwater::gateway {
 
-Mirror::Mirror(HttpServer& server, std::unique_ptr<feed::Follower> follower, std::chrono::milliseconds patience)
+ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> follower,
+                         std::chrono::milliseconds patience)
     : server_(server), patience_(patience), follower_(std::move(follower)) {
   follower_->start([this] {
     if (!has_news_.exchange(true)) server_.post([this] { take_news(); });
   });
 }
 
-bool Mirror::has(std::uint64_t slot) const {
+bool ReadReplica::has(std::uint64_t slot) const {
   return progress_.span.last >= slot && (progress_.has_caught_up || (progress_.is_alone && progress_.span.last > 0)) &&
          has_read_cluster_file();
 }
 
 // The file may tell of a restore. The follower may be busy, or this whole process may have been paused.
-bool Mirror::has_read_cluster_file() const {
+bool ReadReplica::has_read_cluster_file() const {
   constexpr std::chrono::milliseconds kBetweenLooks{10};  // no restored group starts and answers in that time
   const Clock::time_point now = Clock::now();
   if (now >= next_look_ || cluster_file_stamp_ != progress_.cluster_file_stamp) {
@@ -28,17 +29,17 @@ bool Mirror::has_read_cluster_file() const {
 }
 
 // Callers that ask for slots in the far future must not take the places of the others.
-void Mirror::await(std::uint64_t slot, std::function<void(bool)> then) {
+void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
   if (has(slot)) return then(true);
   waiters_.emplace(slot, Waiter{Clock::now() + patience_, std::move(then)});
-  if (waiters_.size() > kMostWaiting) waiters_.extract(std::prev(waiters_.end())).mapped().then(false);
+  if (waiters_.size() > kMaxWaiting) waiters_.extract(std::prev(waiters_.end())).mapped().then(false);
 }
 
-void Mirror::serve_waiters() {
+void ReadReplica::serve_waiters() {
   while (!waiters_.empty() && has(waiters_.begin()->first)) waiters_.extract(waiters_.begin()).mapped().then(true);
 }
 
-void Mirror::tick() {
+void ReadReplica::tick() {
   serve_waiters();  // cluster.toml may be back, which is no news to the follower
   const Clock::time_point now = Clock::now();
   for (auto next = waiters_.begin(); next != waiters_.end();) {
@@ -47,14 +48,16 @@ void Mirror::tick() {
   }
 }
 
-void Mirror::take_news() {
+void ReadReplica::take_news() {
   has_news_ = false;
-  const feed::Follower::Progress before = std::exchange(progress_, follower_->progress());
+  const feed::EmbeddedLearner::Progress before = std::exchange(progress_, follower_->progress());
   server_.set_slot(progress_.span.last);
   serve_waiters();
   if (progress_.last_event_slot != before.last_event_slot) server_.wake_streams();
 }
 
-HttpResponse Mirror::too_old() { return unavailable("behind", "the gateway's state is not that new yet; try again"); }
+HttpResponse ReadReplica::too_old() {
+  return unavailable("behind", "the gateway's state is not that new yet; try again");
+}
 
 }  // namespace breakwater::gateway

@@ -10,14 +10,14 @@ namespace breakwater::gateway {
 
 // It lets requests wait until the state is new enough. For the server's thread. It must end before the server does, and
 // the server must not run after that.
-class Mirror {
+class ReadReplica {
  public:
-  static constexpr std::size_t kMostWaiting = 4 * HttpServer::kMostConnections;  // some have lost their connection
+  static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some have lost their connection
 
-  Mirror(HttpServer& server, std::unique_ptr<feed::Follower> follower, std::chrono::milliseconds patience);
+  ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> follower, std::chrono::milliseconds patience);
 
-  const feed::Follower& follower() const { return *follower_; }
-  const feed::Follower::Progress& progress() const { return progress_; }
+  const feed::EmbeddedLearner& follower() const { return *follower_; }
+  const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
   // A follower that has just started is far behind. Its old state counts only if no member answers.
   bool has(std::uint64_t slot) const;
   // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
@@ -39,12 +39,12 @@ class Mirror {
 
   HttpServer& server_;
   const std::chrono::milliseconds patience_;
-  feed::Follower::Progress progress_;
+  feed::EmbeddedLearner::Progress progress_;
   mutable FileStamp cluster_file_stamp_;
   mutable Clock::time_point next_look_;           // at that file
   std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
   std::atomic<bool> has_news_ = false;
-  std::unique_ptr<feed::Follower> follower_;  // last, so that its thread ends first
+  std::unique_ptr<feed::EmbeddedLearner> follower_;  // last, so that its thread ends first
 };
 
 }  // namespace breakwater::gateway

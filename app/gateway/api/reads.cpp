@@ -9,19 +9,19 @@ namespace {
 
 using Look = std::function<HttpResponse(const booking::BookingMachine&, std::uint64_t slot)>;
 
-void look_when_new(Mirror& mirror, const Call& call, Look look) {
+void look_when_new(ReadReplica& read_replica, const Call& call, Look look) {
   const std::optional<std::string> given = call.parameter("after");
   const std::optional<std::uint64_t> after = given ? feed::parse_number(*given) : 0;
   if (!after) return call.respond(problem(400, "malformed", "ask with ?after=SLOT"));
-  const auto answer = [&mirror, slot = *after](const Look& at_state) {
-    return mirror.follower().ledger().look([&](const booking::BookingMachine& machine, std::uint64_t now) {
+  const auto answer = [&read_replica, slot = *after](const Look& at_state) {
+    return read_replica.follower().ledger().look([&](const booking::BookingMachine& machine, std::uint64_t now) {
       // A follower that has just begun again has less than the mirror has heard of.
-      return now < std::max(slot, mirror.progress().span.last) ? Mirror::too_old() : at_state(machine, now);
+      return now < std::max(slot, read_replica.progress().span.last) ? ReadReplica::too_old() : at_state(machine, now);
     });
   };
-  if (mirror.has(*after)) return call.respond(answer(look));
-  mirror.await(*after, [answer, later = std::move(look), respond = call.respond](bool is_new) {
-    respond(is_new ? answer(later) : Mirror::too_old());
+  if (read_replica.has(*after)) return call.respond(answer(look));
+  read_replica.await(*after, [answer, later = std::move(look), respond = call.respond](bool is_new) {
+    respond(is_new ? answer(later) : ReadReplica::too_old());
   });
 }
 
@@ -33,10 +33,10 @@ class Lists {
                   std::uint64_t line) {
     if (std::exchange(made_for_, {slot, line}) != std::pair(slot, line)) made_.clear();
     const auto made = made_.find(name);
-    if (made != made_.end() && !made->second->bytes.empty()) return LongTexts::response(kType, made->second, slot);
+    if (made != made_.end() && !made->second->bytes.empty()) return SharedBodies::response(kType, made->second, slot);
     HttpResponse response = name.empty() ? all(machine, slot) : one(name, machine, slot);
     if (response.status != 200) return response;
-    return LongTexts::response(kType, made_[name] = texts_.add(std::move(response.body)), slot);
+    return SharedBodies::response(kType, made_[name] = texts_.add(std::move(response.body)), slot);
   }
 
  private:
@@ -56,14 +56,14 @@ class Lists {
   }
 
   std::pair<std::uint64_t, std::uint64_t> made_for_;
-  std::map<std::string, std::shared_ptr<LongTexts::Text>> made_;
-  LongTexts texts_;  // also of earlier slots, while callers read them
+  std::map<std::string, std::shared_ptr<SharedBodies::Text>> made_;
+  SharedBodies texts_;  // also of earlier slots, while callers read them
 };
 
-void get_booking(Mirror& mirror, const Call& call) {
+void get_booking(ReadReplica& read_replica, const Call& call) {
   const auto number = booking_number(call.words[0], call.respond);
   if (!number) return;
-  look_when_new(mirror, call, [number](const booking::BookingMachine& machine, std::uint64_t slot) {
+  look_when_new(read_replica, call, [number](const booking::BookingMachine& machine, std::uint64_t slot) {
     const booking::Result shown = machine.look({{}, {}, number});
     const std::optional<Booked> booked = Booked::of(shown, machine);
     return booked ? json_response(200, booked->json(), slot) : absence_response(shown, slot);
@@ -72,15 +72,15 @@ void get_booking(Mirror& mirror, const Call& call) {
 
 }  // namespace
 
-std::vector<Route> read_routes(Mirror& mirror) {
-  const auto get_list = [&mirror, lists = std::make_shared<Lists>()](const Call& call) {
-    look_when_new(
-        mirror, call,
-        [&mirror, lists, name = call.words.empty() ? "" : call.words[0]](const auto& machine, std::uint64_t slot) {
-          return lists->of(name, machine, slot, mirror.progress().span.line);
-        });
+std::vector<Route> read_routes(ReadReplica& read_replica) {
+  const auto get_list = [&read_replica, lists = std::make_shared<Lists>()](const Call& call) {
+    look_when_new(read_replica, call,
+                  [&read_replica, lists, name = call.words.empty() ? "" : call.words[0]](const auto& machine,
+                                                                                         std::uint64_t slot) {
+                    return lists->of(name, machine, slot, read_replica.progress().span.line);
+                  });
   };
-  return {{"GET", "/v1/bookings/*", [&mirror](const Call& call) { get_booking(mirror, call); }},
+  return {{"GET", "/v1/bookings/*", [&read_replica](const Call& call) { get_booking(read_replica, call); }},
           {"GET", "/v1/voyages", get_list},
           {"GET", "/v1/voyages/*", get_list}};
 }

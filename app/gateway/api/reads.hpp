@@ -1,13 +1,13 @@
 // The routes that need no message to the group: bookings, voyages and the change feed.
 #pragma once
 
-#include "app/gateway/http/call.hpp"
 #include "app/gateway/api/read_replica.hpp"
+#include "app/gateway/http/call.hpp"
 
 namespace breakwater::gateway {
 
 // `mirror` must outlive the use of the routes. They throw nothing. feed_routes() itself may throw UserError.
-std::vector<Route> read_routes(Mirror& mirror);
-std::vector<Route> feed_routes(Mirror& mirror);
+std::vector<Route> read_routes(ReadReplica& read_replica);
+std::vector<Route> feed_routes(ReadReplica& read_replica);
 
 }  // namespace breakwater::gateway

@@ -1,8 +1,8 @@
 // The bodies of the booking API. app/gateway/api/openapi.json describes them.
 #pragma once
 
-#include "booking/booking_machine.hpp"
 #include "app/gateway/http/server.hpp"
+#include "booking/booking_machine.hpp"
 
 namespace breakwater::gateway {
 

@@ -9,11 +9,11 @@ namespace breakwater::gateway {
 
 namespace {
 
-HttpResponse without_outcome(const Teller::Answer& answer) {
-  if (answer.fate != Teller::Fate::not_sent)
+HttpResponse without_outcome(const Client::Answer& answer) {
+  if (answer.status != Client::Status::not_sent)
     return problem(504, "unknown", "it may have happened, or may still happen; repeat the same request");
   const char* const why = answer.why == "overloaded" ? "too many requests wait"
-                          : answer.why == "no_key"   ? "the gateway's key or its harbor cannot be used"
+                          : answer.why == "no_key"   ? "the gateway's key or its cluster cannot be used"
                                                      : "too few replicas answer";
   return unavailable(answer.why, std::string(why) + ", so nothing was sent; try again");
 }
@@ -91,7 +91,7 @@ class Clerk {
     const auto number = booking_number(call.words[0], call.respond);
     if (!number) return;
     parts_.notary.send({booking::encode(show(*number))}, [name = std::to_string(*number),
-                                                          respond = call.respond](const Teller::Answer& answer) {
+                                                          respond = call.respond](const Client::Answer& answer) {
       const std::optional<booking::Result> result = answer.result();
       if (!result) return respond(without_outcome(answer));
       if (!result->accepted) return respond(absence_response(*result, answer.slot.value));
@@ -146,13 +146,13 @@ class Clerk {
   static booking::Command show(booking::BookingNumber number) { return booking::Show{{}, {}, number}; }
 
   // Calls `then` on the server's thread, if the outcome is known. Otherwise it answers.
-  void order(Teller& teller, const std::vector<booking::Command>& commands, const HttpServer::Respond& respond,
+  void order(Client& client, const std::vector<booking::Command>& commands, const HttpServer::Respond& respond,
              Then then) const {
     std::vector<Bytes> encoded;
     encoded.reserve(commands.size());
     for (const booking::Command& command : commands) encoded.push_back(booking::encode(command));
-    teller.send(std::move(encoded),
-                [&server = parts_.server, respond, later = std::move(then)](const Teller::Answer& answer) {
+    client.send(std::move(encoded),
+                [&server = parts_.server, respond, later = std::move(then)](const Client::Answer& answer) {
                   Results results;
                   while (auto result = answer.result(results.size())) results.push_back(std::move(*result));
                   if (results.empty() || results.size() != answer.results.size())
@@ -164,9 +164,9 @@ class Clerk {
   // A result names no class. The mirror knows it, unless the suite is newer than the mirror's state.
   void with_classes(const Results& results, std::uint64_t slot,
                     const std::function<void(const Bookings&, bool has_classes)>& then) const {
-    const auto describe = [&mirror = parts_.mirror, results] {
+    const auto describe = [&read_replica = parts_.read_replica, results] {
       Bookings all;
-      mirror.follower().ledger().look([&](const booking::BookingMachine& machine, std::uint64_t) {
+      read_replica.follower().ledger().look([&](const booking::BookingMachine& machine, std::uint64_t) {
         for (const booking::Result& result : results) all.push_back(Booked::of(result, machine));
       });
       return all;
@@ -175,7 +175,7 @@ class Clerk {
       return std::ranges::none_of(all, [](const auto& booked) { return booked && booked->suite_class.empty(); });
     };
     if (const Bookings all = describe(); has_classes(all)) return then(all, true);
-    parts_.mirror.await(slot, [=](bool) {
+    parts_.read_replica.await(slot, [=](bool) {
       const Bookings all = describe();
       then(all, has_classes(all));
     });
@@ -192,7 +192,7 @@ class Clerk {
         return respond(refusal_response(first, slot));
       with_classes({results.begin() + 1, results.end()}, slot, [=](const Bookings& all, bool has_classes) {
         if (!first.accepted && !has_classes && wanted[0].target.suite_class)
-          return respond(without_outcome({Teller::Fate::unknown}));
+          return respond(without_outcome({Client::Status::unknown}));
         if (!first.accepted && !std::ranges::equal(wanted, all, &Wanted::is))
           return respond(refusal_response(first, slot));
         std::string list = "[";

@@ -1,8 +1,8 @@
 // The routes that send commands to the group.
 #pragma once
 
-#include "app/gateway/http/call.hpp"
 #include "app/gateway/api/read_replica.hpp"
+#include "app/gateway/http/call.hpp"
 #include "sdk/client/client.hpp"
 
 namespace breakwater::gateway {
@@ -11,10 +11,10 @@ namespace breakwater::gateway {
 // two results alone. So any gateway of the same client answers a repeated request alike.
 struct WriteParts {
   HttpServer& server;
-  Mirror& mirror;
-  Teller& desk;
-  Teller& notary;                    // the same client, with receipts
-  Teller* office;                    // an operator; null unless this gateway may open and close
+  ReadReplica& read_replica;
+  Client& desk;
+  Client& notary;                    // the same client, with receipts
+  Client* office;                    // an operator; null unless this gateway may open and close
   std::optional<std::string> token;  // that callers need
 };
 

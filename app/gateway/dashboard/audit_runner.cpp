@@ -8,11 +8,11 @@ namespace breakwater::gateway {
 
 namespace {
 
-constexpr int kRestWhileQuiet = 3, kMostRepeats = 3;
-constexpr std::chrono::seconds kLeastRest{1};
+constexpr int kRestWhileQuiet = 3, kMaxRepeats = 3;
+constexpr std::chrono::seconds kMinRest{1};
 
-bool has_all_stores(const Harbor& harbor) {
-  return std::ranges::all_of(harbor.config.replicas, [&](const auto& r) { return harbor.has_store(r.first); });
+bool has_all_stores(const ClusterDir& cluster) {
+  return std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return cluster.has_store(r.first); });
 }
 
 events::Event contrast_event(const std::string& strategy, const std::string& state, const std::string& detail = "") {
@@ -21,35 +21,35 @@ events::Event contrast_event(const std::string& strategy, const std::string& sta
 
 }  // namespace
 
-void Judge::look(const Harbor& harbor, SequenceNumber executed, const std::set<std::string>& strategies) {
+void AuditRunner::look(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies) {
   const Clock::time_point now = Clock::now();
   if (executed > std::exchange(seen_, executed).plus(kBusySlotsPerLook)) busy_at_ = now;
-  const bool is_quiet = now - busy_at_ >= kLeastRest;
+  const bool is_quiet = now - busy_at_ >= kMinRest;
   if (audit_ && needs_quiet_ && !is_quiet) {
     audit_.reset();
     audited_.reset();
   }
   // The length of the first audit is unknown, so it waits for a quiet moment.
   const bool is_due = is_quiet
-                          ? now - audit_ended_ >= std::max<Clock::duration>(kRestWhileQuiet * audit_took_, kLeastRest)
+                          ? now - audit_ended_ >= std::max<Clock::duration>(kRestWhileQuiet * audit_took_, kMinRest)
                           : audit_took_ > Clock::duration() && now - audit_ended_ >= kRestWhileBusy * audit_took_;
-  if (!audit_ && audited_ != executed && is_due && has_all_stores(harbor)) {
-    const std::string dir = open_again(harbor).dir.string();  // it must not audit another group
+  if (!audit_ && audited_ != executed && is_due && has_all_stores(cluster)) {
+    const std::string dir = open_again(cluster).dir.string();  // it must not audit another group
     audited_ = executed;
     needs_quiet_ = is_quiet;
     audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", dir}).give_way();
   }
   for (const std::string& announced : strategies) {
     const auto strategy = adversary::parse_strategy(announced);
-    if (contrast_ || !harbor.config.fault_injection || !strategy || !contrasted_.insert(strategy->name).second)
+    if (contrast_ || !cluster.config.fault_injection || !strategy || !contrasted_.insert(strategy->name).second)
       continue;
     strategy_ = strategy->name;
-    chronicle_.add(contrast_event(strategy_, "running"));
+    event_buffer_.add(contrast_event(strategy_, "running"));
     contrast_.emplace(std::vector<std::string>{"contrast", "--json", "--lie", strategy_});
   }
 }
 
-void Judge::collect() {
+void AuditRunner::collect() {
   if (const auto end = audit_ ? audit_->end() : std::nullopt) {
     audit_.reset();
     audit_ended_ = Clock::now();
@@ -62,35 +62,35 @@ void Judge::collect() {
   }
 }
 
-void Judge::tell_audit(const Job::End& end) {
+void AuditRunner::tell_audit(const Job::End& end) {
   const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
   events::Event event{"audited", wall_ms(), std::nullopt, {{"verdict", "indeterminate"}}};
   if (!report.contains("verdict")) {
     event.fields["detail"] = "the audit did not work; run 'breakwater audit' to see why";
-    return chronicle_.add(event);
+    return event_buffer_.add(event);
   }
   const auto to = report.at("to").get<std::uint64_t>();
   // A slot reaches the archive a moment after it was executed.
   repeats_ = to < audited_->value ? repeats_ + 1 : 0;
-  if (repeats_ > 0 && repeats_ <= kMostRepeats) audited_.reset();
+  if (repeats_ > 0 && repeats_ <= kMaxRepeats) audited_.reset();
   event.fields = {{"verdict", report.at("verdict").get<std::string>()},
                   {"from", report.at("from").get<std::uint64_t>()},
                   {"to", to},
                   {"sold_twice", std::uint64_t{report.at("double_sold").size()}}};
-  chronicle_.add(event);
+  event_buffer_.add(event);
 }
 
-void Judge::tell_contrast(const Job::End& end) {
+void AuditRunner::tell_contrast(const Job::End& end) {
   const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
   if (!report.contains("rows")) {
     const auto in_raft = adversary::parse_strategy(strategy_, adversary::Group::raft);
-    return chronicle_.add(contrast_event(
+    return event_buffer_.add(contrast_event(
         strategy_, "failed", in_raft ? "a group did not work well enough to sell anything" : "Raft has no such lie"));
   }
   events::Event event = contrast_event(strategy_, "done");
   for (const char* engine : {"raft", "pbft"})
     event.fields[engine] = std::uint64_t{report.at("rows").at(0).at(engine).at("double_sold").size()};
-  chronicle_.add(event);
+  event_buffer_.add(event);
 }
 
 }  // namespace breakwater::gateway

@@ -1,4 +1,4 @@
-// Gets the board its verdicts. The gateway judges nothing itself: it runs `audit` and `contrast`.
+// Gets the dashboard its verdicts. The gateway judges nothing itself: it runs `audit` and `contrast`.
 #pragma once
 
 #include <set>
@@ -9,17 +9,17 @@
 
 namespace breakwater::gateway {
 
-// One thread. `chronicle` must outlive it.
-class Judge {
+// One thread. `event buffer` must outlive it.
+class AuditRunner {
  public:
   // An audit reads the whole log. While the group is busy, audits take at most one part in this many of the time.
   static constexpr int kRestWhileBusy = 200;
   static constexpr std::uint64_t kBusySlotsPerLook = 20;
 
-  explicit Judge(Chronicle& chronicle) : chronicle_(chronicle) {}
+  explicit AuditRunner(EventBuffer& event_buffer) : event_buffer_(event_buffer) {}
 
   // Call it after each look at the group. `strategies` are those that the replicas have announced. Throws UserError.
-  void look(const Harbor& harbor, SequenceNumber executed, const std::set<std::string>& strategies);
+  void look(const ClusterDir& cluster, SequenceNumber executed, const std::set<std::string>& strategies);
   // Tells the results of the commands that have ended.
   void collect();
 
@@ -28,7 +28,7 @@ class Judge {
   void tell_audit(const Job::End& end);
   void tell_contrast(const Job::End& end);
 
-  Chronicle& chronicle_;
+  EventBuffer& event_buffer_;
   std::optional<Job> audit_, contrast_;
   SequenceNumber seen_;
   std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began

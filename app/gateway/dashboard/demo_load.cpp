@@ -7,8 +7,8 @@ namespace breakwater::gateway {
 
 namespace {
 
-constexpr std::size_t kMostDesks = 4, kMostWaiting = 32;
-constexpr std::chrono::seconds kAnswerPatience{120};  // the viewer may break the group meanwhile, and mend it
+constexpr std::size_t kMaxDesks = 4, kMaxWaiting = 32;
+constexpr std::chrono::seconds kAnswerPatience{120};  // the viewer may break the group meanwhile, and fix it
 constexpr std::uint64_t kBookingsPerVoyage = 10'000;
 
 bool is_accepted(const Outcome& outcome) {
@@ -19,17 +19,17 @@ bool is_accepted(const Outcome& outcome) {
 }  // namespace
 
 // The numbers are drawn. If one is in use already, that booking is refused, and no harm is done.
-Sale::Sale(const Harbor& harbor, std::uint32_t suites, std::chrono::milliseconds pause)
+DemoLoad::DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono::milliseconds pause)
     : suites_(suites),
       pause_(pause),
       first_booking_((100 + random_u64() % 900) * kBookingsPerVoyage),
       voyage_("P" + std::to_string(1000 + random_u64() % 9000)) {
   const std::shared_ptr<ClientIo> io = make_client_io();
-  const auto operator_name = client_here(harbor.dir, harbor.config.clients, ClientRole::operator_role);
-  all_.push_back(&clients_.emplace_back(harbor, operator_name.value_or("operator"), io));
-  for (const auto& [id, client] : harbor.config.clients) {
-    if (all_.size() <= kMostDesks && client_here(harbor.dir, {{id, client}}, ClientRole::desk))
-      all_.push_back(&clients_.emplace_back(harbor, client.name, io));
+  const auto operator_name = client_here(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+  all_.push_back(&clients_.emplace_back(cluster, operator_name.value_or("operator"), io));
+  for (const auto& [id, client] : cluster.config.clients) {
+    if (all_.size() <= kMaxDesks && client_here(cluster.dir, {{id, client}}, ClientRole::desk))
+      all_.push_back(&clients_.emplace_back(cluster, client.name, io));
   }
   all_.front()->submit({booking::encode(booking::Open{voyage_, "S", suites, {}})}, kAnswerPatience,
                        [this](const Outcome& outcome) {
@@ -38,11 +38,11 @@ Sale::Sale(const Harbor& harbor, std::uint32_t suites, std::chrono::milliseconds
                        });
 }
 
-void Sale::race() {
+void DemoLoad::race() {
   ++raced_;
   for (std::uint32_t place = 2 * raced_; place < 2 * raced_ + 2; ++place) {
     const booking::Reserve wish{{voyage_, "S-" + std::to_string(raced_), std::nullopt}, first_booking_ + place};
-    HarborClient& desk = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
+    ClusterClient& desk = all_.size() == 1 ? *all_.front() : *all_[1 + place % (all_.size() - 1)];
     ++waiting_;
     desk.submit({booking::encode(wish)}, kAnswerPatience, [this](const Outcome& outcome) {
       --waiting_;
@@ -50,12 +50,12 @@ void Sale::race() {
       unknown_ += outcome.status ? 0 : 1;
     });
   }
-  next_race_ = Client::Clock::now() + pause_;
+  next_race_ = ClientProxy::Clock::now() + pause_;
 }
 
-std::optional<std::string> Sale::go_on() {
+std::optional<std::string> DemoLoad::go_on() {
   const auto has_more = [&] { return is_open_ && unknown_ == 0 && raced_ < suites_; };
-  while (has_more() && waiting_ < kMostWaiting && Client::Clock::now() >= next_race_) race();
+  while (has_more() && waiting_ < kMaxWaiting && ClientProxy::Clock::now() >= next_race_) race();
   pump(all_, std::chrono::milliseconds(20));
   if (waiting_ > 0 || has_more()) return std::nullopt;
   if (!is_open_) return "The group did not confirm that voyage " + voyage_ + " is open, so no booking was sent.";

@@ -1,4 +1,4 @@
-// The bookings that the board sends: it opens a voyage, and two desks race for each of its suites.
+// The bookings that the dashboard sends: it opens a voyage, and two desks race for each of its suites.
 #pragma once
 
 #include <list>
@@ -8,10 +8,10 @@
 namespace breakwater::gateway {
 
 // One thread.
-class Sale {
+class DemoLoad {
  public:
   // `pause` is between two races. Throws UserError, as does go_on().
-  Sale(const Harbor& harbor, std::uint32_t suites, std::chrono::milliseconds pause);
+  DemoLoad(const ClusterDir& cluster, std::uint32_t suites, std::chrono::milliseconds pause);
 
   // Works for some milliseconds. Returns one sentence when it has ended.
   std::optional<std::string> go_on();
@@ -24,11 +24,11 @@ class Sale {
   const std::chrono::milliseconds pause_;
   const std::uint64_t first_booking_;
   const std::string voyage_;
-  std::list<HarborClient> clients_;
-  std::vector<HarborClient*> all_;  // the operator, then the desks
+  std::list<ClusterClient> clients_;
+  std::vector<ClusterClient*> all_;  // the operator, then the desks
   bool is_open_ = false;
   std::uint32_t raced_ = 0, waiting_ = 1, sold_ = 0, unknown_ = 0;
-  Client::Clock::time_point next_race_;
+  ClientProxy::Clock::time_point next_race_;
 };
 
 }  // namespace breakwater::gateway

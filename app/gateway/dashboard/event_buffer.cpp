@@ -8,7 +8,7 @@ namespace breakwater::gateway {
 
 namespace {
 constexpr std::chrono::seconds kWatchedFor{10};
-constexpr std::size_t kMostRecordedBytes = std::size_t{128} << 20;  // a browser holds all of it
+constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser holds all of it
 constexpr const char* kMakeOne = "; 'sim --seed N --trace FILE' and 'log --replica N --trace FILE' write such a file";
 }  // namespace
 
@@ -17,16 +17,17 @@ std::uint64_t wall_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
-Chronicle::Chronicle() : room_{.usual = 4000, .notable = 256, .bytes = std::size_t{2} << 20}, last_(wall_ms() * 1000) {}
+EventBuffer::EventBuffer()
+    : room_{.usual = 4000, .notable = 256, .bytes = std::size_t{2} << 20}, last_(wall_ms() * 1000) {}
 
-Chronicle::Chronicle(const std::filesystem::path& recording) : room_{SIZE_MAX, SIZE_MAX, SIZE_MAX}, last_(0) {
+EventBuffer::EventBuffer(const std::filesystem::path& recording) : room_{SIZE_MAX, SIZE_MAX, SIZE_MAX}, last_(0) {
   const std::string name = "--play " + recording.string();
   std::error_code failure;
   const std::uintmax_t size = std::filesystem::file_size(recording, failure);
   std::ifstream in;
   if (!failure) in.open(recording);
   if (!in.is_open()) throw UserError(name + ": this is no file that can be read" + kMakeOne);
-  if (size > kMostRecordedBytes)
+  if (size > kMaxRecordedBytes)
     throw UserError(name + ": it has more than 128 MiB; record less, with 'log --from' or 'sim --commands'");
   bool has_group = false;
   for (std::string line; std::getline(in, line);) {
@@ -39,29 +40,29 @@ Chronicle::Chronicle(const std::filesystem::path& recording) : room_{SIZE_MAX, S
   if (!has_group) throw UserError(name + ": it describes no group" + kMakeOne);
 }
 
-void Chronicle::add(const events::Event& event) {
+void EventBuffer::add(const events::Event& event) {
   const std::lock_guard lock(mutex_);
   rings_.try_emplace(event.replica, room_).first->second.add(event, ++last_);
 }
 
-std::string Chronicle::lines(std::uint64_t n, std::size_t most, std::size_t bytes) const {
-  std::vector<const events::Ring::Line*> found;
-  for (const auto& [teller, ring] : rings_) ring.collect(n, most, found);
-  return events::joined(std::move(found), most, bytes);
+std::string EventBuffer::lines(std::uint64_t n, std::size_t limit, std::size_t bytes) const {
+  std::vector<const events::RingBuffer::Line*> found;
+  for (const auto& [client, ring] : rings_) ring.collect(n, limit, found);
+  return events::joined(std::move(found), limit, bytes);
 }
 
-std::string Chronicle::after(std::uint64_t n) {
+std::string EventBuffer::after(std::uint64_t n) {
   const std::lock_guard lock(mutex_);
   asked_at_ = std::chrono::steady_clock::now();
-  return lines(n, kMostInAnswer, kMostBytesInAnswer);
+  return lines(n, kMaxInAnswer, kMaxBytesInAnswer);
 }
 
-std::string Chronicle::all() const {
+std::string EventBuffer::all() const {
   const std::lock_guard lock(mutex_);
   return lines(0, SIZE_MAX, SIZE_MAX);
 }
 
-bool Chronicle::is_watched() const {
+bool EventBuffer::is_watched() const {
   const std::lock_guard lock(mutex_);
   return asked_at_ && std::chrono::steady_clock::now() - *asked_at_ < kWatchedFor;
 }

@@ -1,4 +1,4 @@
-// The events that the board can ask for: the latest ones of a live group, or all of a recording.
+// The events that the dashboard can ask for: the latest ones of a live group, or all of a recording.
 #pragma once
 
 #include <chrono>
@@ -12,13 +12,13 @@ namespace breakwater::gateway {
 std::uint64_t wall_ms();
 
 // Each replica has a ring of its own, so a liar pushes out only its own events. Any thread.
-class Chronicle {
+class EventBuffer {
  public:
-  static constexpr std::size_t kMostInAnswer = 2000, kMostBytesInAnswer = 256 * 1024;
+  static constexpr std::size_t kMaxInAnswer = 2000, kMaxBytesInAnswer = 256 * 1024;
 
-  Chronicle();
+  EventBuffer();
   // Reads a whole file of events. Throws UserError.
-  explicit Chronicle(const std::filesystem::path& recording);
+  explicit EventBuffer(const std::filesystem::path& recording);
 
   void add(const events::Event& event);
   void note(const std::string& text) { add({"note", wall_ms(), std::nullopt, {{"text", text.substr(0, 1000)}}}); }
@@ -33,11 +33,11 @@ class Chronicle {
 
  private:
   const std::string run_ = std::to_string(wall_ms());
-  std::string lines(std::uint64_t n, std::size_t most, std::size_t bytes) const;
+  std::string lines(std::uint64_t n, std::size_t limit, std::size_t bytes) const;
 
   mutable std::mutex mutex_;
-  const events::Ring::Room room_;
-  std::map<std::optional<ReplicaId>, events::Ring> rings_;
+  const events::RingBuffer::Room room_;
+  std::map<std::optional<ReplicaId>, events::RingBuffer> rings_;
   std::uint64_t last_;  // a live one begins with the time, so that a link into an earlier run finds no wrong moment
   std::optional<std::chrono::steady_clock::time_point> asked_at_;
 };

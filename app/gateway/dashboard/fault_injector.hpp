@@ -1,4 +1,4 @@
-// Does what a viewer of the board asks for, to the real group. It exists only in a harbor with fault injection.
+// Does what a viewer of the dashboard asks for, to the real group. It exists only in a cluster with fault injection.
 #pragma once
 
 #include <deque>
@@ -22,10 +22,10 @@ std::expected<Wish, std::string> read_wish(const std::string& body);
 // A JSON object with the strategies of each engine.
 std::string strategies_json();
 
-// It works on a thread of its own, and tells what happened as notes. `chronicle` must outlive it.
-class Stage {
+// It works on a thread of its own, and tells what happened as notes. `event buffer` must outlive it.
+class FaultInjector {
  public:
-  Stage(Harbor harbor, Chronicle& chronicle);
+  FaultInjector(ClusterDir cluster, EventBuffer& event_buffer);
 
   // Returns false if too many wishes wait. Any thread.
   bool ask(Wish wish);

@@ -1,4 +1,4 @@
-// One command of this program, run as a child process. So the board does exactly what a user could type.
+// One command of this program, run as a child process. So the dashboard does exactly what a user could type.
 #pragma once
 
 #include <sys/types.h>

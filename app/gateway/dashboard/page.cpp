@@ -1,8 +1,8 @@
 #include "app/gateway/dashboard/page.hpp"
 
-#include "crypto/box.hpp"
 #include "app/feed/event_text.hpp"
 #include "core/assert.hpp"
+#include "crypto/box.hpp"
 
 namespace breakwater::gateway {
 
@@ -41,13 +41,13 @@ std::string filled(std::string_view rest, const std::map<std::string_view, std::
 
 }  // namespace
 
-std::string board_page(const std::string& settings, const std::string& events) {
-  const auto files = board_files();
+std::string dashboard_page(const std::string& settings, const std::string& events) {
+  const auto files = dashboard_files();
   std::string modules;
   for (const auto& [name, text] : files) {
     if (!name.ends_with(".js") || name.starts_with("dygraph")) continue;
-    modules +=
-        std::string(modules.empty() ? "" : ",") + "\"dashboard/" + std::string(name) + "\":\"" + as_address(text) + "\"";
+    modules += std::string(modules.empty() ? "" : ",") + "\"dashboard/" + std::string(name) + "\":\"" +
+               as_address(text) + "\"";
   }
   const std::map<std::string_view, std::string> parts = {
       {"nonce", to_hex(random_bytes(16))},
@@ -60,19 +60,20 @@ std::string board_page(const std::string& settings, const std::string& events) {
 }
 
 std::string receipt_page(const Chain& trusted) {
-  std::string eras = "[";
-  for (const Era& era : trusted.eras()) {
+  std::string entries = "[";
+  for (const ChainEntry& chain_entry : trusted.entries()) {
     feed::JsonObject keys, json;
-    for (const auto& [id, member] : era.configuration.replicas)
+    for (const auto& [id, member] : chain_entry.configuration.replicas)
       keys.text(std::to_string(id.value), to_hex(member.key.view()));
-    json.text("name", to_hex(era.name.view()))
-        .number("number", era.configuration.number)
-        .text("base", std::to_string(era.base.value));
-    feed::add_item(eras, json.text("engine", era.configuration.engine).raw("keys", keys.close()).close());
+    json.text("name", to_hex(chain_entry.name.view()))
+        .number("number", chain_entry.configuration.number)
+        .text("base", std::to_string(chain_entry.base.value));
+    feed::add_item(entries, json.text("engine", chain_entry.configuration.engine).raw("keys", keys.close()).close());
   }
   const std::string trust =
-      feed::JsonObject().number("settings", all_settings().size()).raw("eras", eras + "]").close();
-  return filled(board_files().at("receipt.html"), {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
+      feed::JsonObject().number("settings", all_settings().size()).raw("eras", entries + "]").close();
+  return filled(dashboard_files().at("receipt.html"),
+                {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
 }
 
 }  // namespace breakwater::gateway

@@ -1,4 +1,4 @@
-// Makes the board's page, and the page for receipts. Neither needs any other address.
+// Makes the dashboard's page, and the page for receipts. Neither needs any other address.
 #pragma once
 
 #include <map>
@@ -10,10 +10,10 @@
 namespace breakwater::gateway {
 
 // By name. app/gateway/embed.cmake writes the definition.
-std::map<std::string_view, std::string_view> board_files();
+std::map<std::string_view, std::string_view> dashboard_files();
 
 // `settings` is a JSON object for app/gateway/web/main.js. An exported page has its `events` inside, as lines.
-std::string board_page(const std::string& settings, const std::string& events = "");
+std::string dashboard_page(const std::string& settings, const std::string& events = "");
 
 // app/gateway/web/receipt.html, with the public keys of `trusted` inside.
 std::string receipt_page(const Chain& trusted);

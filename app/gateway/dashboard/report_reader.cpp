@@ -6,7 +6,7 @@
 
 namespace breakwater::gateway {
 
-bool Testimony::is_new(const events::NumberedEvent& read) {
+bool ReportReader::is_new(const events::NumberedEvent& read) {
   if (read.event.type == "suites") return std::exchange(suites_, read.event.fields) != read.event.fields;
   if (read.n <= last_) return false;
   if (last_ != 0) missed_ += read.n - last_ - 1;
@@ -14,14 +14,14 @@ bool Testimony::is_new(const events::NumberedEvent& read) {
   return true;
 }
 
-void Testimony::take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out) {
+void ReportReader::take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out) {
   const std::uint64_t its_clock = counter(report, "clock_ms");
   const std::uint64_t first = counter(report, "first_event");
   if (std::exchange(first_, first) != first) last_ = 0;  // it has restarted
-  credit_ = std::min(kMostEventBytes, credit_ + kBytesPerReport);
+  credit_ = std::min(kMaxEventBytes, credit_ + kBytesPerReport);
   std::istringstream lines(report.events);
   std::string line;
-  for (std::size_t count = 0; count < kMostEventsInReport && std::getline(lines, line); ++count) {
+  for (std::size_t count = 0; count < kMaxEventsInReport && std::getline(lines, line); ++count) {
     auto read = events::read_event(line);
     if (!read || read->event.replica != replica_ || !events::is_told_by_replica(read->event)) {
       ++missed_;
@@ -29,7 +29,7 @@ void Testimony::take(const StatusReport& report, std::uint64_t now_ms, std::vect
     }
     if (!is_new(*read)) continue;
     const std::size_t bytes = events::line_of(read->event, 0).size();  // escapes can make it six times as long
-    if (bytes > std::min(credit_, events::Event::kMostBytes)) {
+    if (bytes > std::min(credit_, events::Event::kMaxBytes)) {
       ++missed_;
       suites_.clear();
       continue;

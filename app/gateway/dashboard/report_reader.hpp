@@ -6,12 +6,12 @@
 
 namespace breakwater::gateway {
 
-class Testimony {
+class ReportReader {
  public:
   // On average. A page must be able to read faster than all liars together can talk.
   static constexpr std::size_t kBytesPerReport = 32 * 1024;
 
-  explicit Testimony(ReplicaId replica) : replica_(replica) {}
+  explicit ReportReader(ReplicaId replica) : replica_(replica) {}
 
   EventQuestion question(bool with_suites) const { return {last_, with_suites}; }
   // Appends the replica's new events, in our own time, and then its status. Takes only what it may say about itself.
@@ -23,7 +23,7 @@ class Testimony {
   const ReplicaId replica_;
   std::uint64_t first_ = 0, last_ = 0;  // numbers of its events
   std::uint64_t missed_ = 0;            // events that its ring dropped before we asked, or that were malformed
-  std::size_t credit_ = kMostEventBytes;
+  std::size_t credit_ = kMaxEventBytes;
   std::map<std::string, events::Value> suites_;
 };
 

@@ -1,4 +1,4 @@
-// Asks the replicas for their events and their status, but only while somebody looks at the board.
+// Asks the replicas for their events and their status, but only while somebody looks at the dashboard.
 #pragma once
 
 #include <thread>
@@ -8,13 +8,13 @@
 
 namespace breakwater::gateway {
 
-// It has a thread of its own. `chronicle` must outlive it.
-class Watcher {
+// It has a thread of its own. `event buffer` must outlive it.
+class StatusPoller {
  public:
   static constexpr std::chrono::milliseconds kBetweenLooks{500};
   static constexpr std::chrono::seconds kSilence{2};  // after this, a replica counts as down
 
-  Watcher(Harbor harbor, Chronicle& chronicle);
+  StatusPoller(ClusterDir cluster, EventBuffer& event_buffer);
 
  private:
   std::jthread thread_;

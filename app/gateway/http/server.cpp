@@ -71,11 +71,11 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail) {
 
 struct HttpServer::Inner {
   explicit Inner(std::size_t files)
-      : most_connections(std::min(kMostConnections, files * 2 / 3)),
-        most_streams(std::min(kMostStreams, files - most_connections)) {}
+      : max_connections(std::min(kMaxConnections, files * 2 / 3)),
+        max_streams(std::min(kMaxStreams, files - max_connections)) {}
 
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
-  const std::size_t most_connections, most_streams;
+  const std::size_t max_connections, max_streams;
   std::uint64_t slot = 0;
   std::size_t unsent_bytes = 0;
   std::list<Connection*> open;     // the oldest first
@@ -102,11 +102,11 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   ~Connection() { let_go(); }
 
-  // A header is parsed only when it is whole, and has at most kMostHeaderBytes.
+  // A header is parsed only when it is whole, and has at most kMaxHeaderBytes.
   void read() {
     wait_for_client();
     asio::async_read_until(
-        socket_, asio::dynamic_buffer(in_, kMostHeaderBytes), "\r\n\r\n",
+        socket_, asio::dynamic_buffer(in_, kMaxHeaderBytes), "\r\n\r\n",
         [self = shared_from_this()](const Failure& failure, std::size_t size) { self->on_header(failure, size); });
   }
   // Without a reset, the kernel would keep what the caller has not read.
@@ -166,7 +166,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   // Callers that do not read their responses lose their connections, the oldest first.
   void bound_unsent() {
-    while (server_.unsent_bytes > kMostUnsentBytes) {
+    while (server_.unsent_bytes > kMaxUnsentBytes) {
       (*std::ranges::find_if(server_.waiting, [](const Connection* c) { return !c->out_.empty(); }))->close();
     }
   }
@@ -180,8 +180,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (unread == asio::error::not_found) return write(problem(431, "oversized", "the headers are too long"));
     if (unread) return linger();
     http::request_parser<http::string_body> parser;
-    parser.header_limit(kMostHeaderBytes);
-    parser.body_limit(kMostBodyBytes);
+    parser.header_limit(kMaxHeaderBytes);
+    parser.body_limit(kMaxBodyBytes);
     Failure failure;
     const std::size_t parsed = parser.put(asio::buffer(in_.data(), size), failure);
     const bool is_plain = has_plain_lines({in_.data(), size});
@@ -240,7 +240,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (!socket_.is_open()) return;
     if (response.headers.contains("Content-Length")) is_chunked_ = false;  // a stream that knows its length
     if (response.more && !is_head_) {
-      if (server_.streams.size() >= server_.most_streams)
+      if (server_.streams.size() >= server_.max_streams)
         return write(unavailable("overloaded", "too many streams are open; try again, or use another gateway"));
       begin_stream(response);
     }
@@ -318,7 +318,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   // To close with unread bytes would reset the connection, and the caller might lose the response.
   void drain() {
-    in_.resize(kMostHeaderBytes);
+    in_.resize(kMaxHeaderBytes);
     socket_.async_read_some(asio::buffer(in_), [self = shared_from_this()](const Failure& failure, std::size_t) {
       if (!failure) return self->drain();
       Failure ignored;
@@ -341,7 +341,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
 void HttpServer::Inner::accept() {
   acceptor.async_accept([this](const Failure& failure, Tcp::socket socket) {
-    const bool is_full = failure || open.size() >= most_connections;  // a failure means that no descriptor is free
+    const bool is_full = failure || open.size() >= max_connections;  // a failure means that no descriptor is free
     if (is_full && !open.empty()) open.front()->close();
     if (!failure) std::make_shared<Connection>(*this, std::move(socket))->read();
     if (!failure) return accept();
@@ -388,7 +388,7 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
     // Connections inherit these.
     inner_->acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
     inner_->acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
-    inner_->acceptor.listen(kMostConnections / 2);  // those that wait here have such buffers too
+    inner_->acceptor.listen(kMaxConnections / 2);  // those that wait here have such buffers too
   } catch (const boost::system::system_error& refusal) {
     throw UserError("--listen " + listen + ": " + refusal.code().message() + "; choose another address or port");
   }

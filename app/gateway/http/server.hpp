@@ -39,12 +39,12 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail);
 class HttpServer {
  public:
   // When there are more connections, the oldest is closed. They get at most two thirds of the callers' files.
-  static constexpr std::size_t kMostConnections = 1024;
+  static constexpr std::size_t kMaxConnections = 1024;
   // Streams do not count there. They get the rest of those files. One more gets 503.
-  static constexpr std::size_t kMostStreams = 16384;
+  static constexpr std::size_t kMaxStreams = 16384;
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
-  static constexpr std::size_t kMostUnsentBytes = std::size_t{32} << 20;  // of all responses
-  static constexpr std::uint32_t kMostHeaderBytes = 8 * 1024, kMostBodyBytes = 16 * 1024;
+  static constexpr std::size_t kMaxUnsentBytes = std::size_t{32} << 20;  // of all responses
+  static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxBodyBytes = 16 * 1024;
   static constexpr std::chrono::seconds kPatience{10};  // for a whole request, and for taking a response
 
   // Call it once, from any thread, while the server exists.

@@ -8,18 +8,18 @@
 namespace breakwater::gateway {
 
 // A text stays while somebody keeps or reads it. For the server's thread.
-class LongTexts {
+class SharedBodies {
  public:
-  static constexpr std::size_t kMostBytes = std::size_t{64} << 20, kPageBytes = std::size_t{16} * 1024;
+  static constexpr std::size_t kMaxBytes = std::size_t{64} << 20, kPageBytes = std::size_t{16} * 1024;
   struct Text {
     std::string bytes;  // empty if it had to make room; its readers then get less than Content-Length has promised
     std::chrono::steady_clock::time_point last_page = {};
     std::shared_ptr<const bool> reading = std::make_shared<const bool>();  // each reader holds a copy
   };
 
-  // While all texts are longer than `most_bytes`, it empties one: first those without a reader, then the one whose
+  // While all texts are longer than `max_bytes`, it empties one: first those without a reader, then the one whose
   // readers have taken no page for the longest time. The new text and one other always stay.
-  std::shared_ptr<Text> add(std::string bytes, std::size_t most_bytes = kMostBytes);
+  std::shared_ptr<Text> add(std::string bytes, std::size_t max_bytes = kMaxBytes);
   static HttpResponse response(const std::string& type, const std::shared_ptr<Text>& text, std::uint64_t slot);
 
  private:

@@ -1,4 +1,4 @@
-// The buttons that act on the real group. They exist only if the harbor allows fault injection.
+// The buttons that act on the real group. They exist only if the cluster allows fault injection.
 import { byId, html, show } from "dashboard/dom.js";
 
 const FIRST = { lie: "Start the attack", kill: "Kill", cut: "Cut its links", book: "Send bookings" };

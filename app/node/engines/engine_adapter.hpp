@@ -3,18 +3,18 @@
 
 #include <memory>
 
-#include "faults/adversary/strategies.hpp"
+#include "app/node/startup/history_probe.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/keys.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "sdk/config/cluster_config.hpp"
-#include "app/node/startup/history_probe.hpp"
 
 namespace breakwater {
 
 // One engine's parts for one replica. One thread, apart from the authenticator, which any thread may use.
-class EngineKit {
+class EngineAdapter {
  public:
-  virtual ~EngineKit() = default;
+  virtual ~EngineAdapter() = default;
 
   virtual EngineFactory& factory() = 0;
   virtual const GateAuthenticator& authenticator() const = 0;
@@ -50,9 +50,9 @@ class EngineKit {
   virtual std::expected<MessagePtr, RejectReason> decode_own(ByteView frame) const = 0;
 };
 
-// Makes the kit for the engine that `era` names. `cluster` and `roster` must outlive the kit.
-std::unique_ptr<EngineKit> make_engine_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self,
-                                           const Seed& seed, const Roster& roster);
+// Makes the adapter for the engine that `configuration` names. `cluster` and `roster` must outlive the adapter.
+std::unique_ptr<EngineAdapter> make_engine_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
+                                                   ReplicaId self, const Seed& seed, const Roster& roster);
 
 // Parses a strategy that the configuration's engine supports. The error is one line.
 std::expected<adversary::Strategy, std::string> parse_strategy(const Configuration& configuration,

@@ -1,13 +1,13 @@
 #include "app/node/engines/engine_config.hpp"
 
-#include "replica/audit/audited_group.hpp"
 #include "crypto/digest.hpp"
+#include "replica/audit/audited_group.hpp"
 
 namespace breakwater {
 
-pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
-  const ProtocolSettings& p = era.configuration.protocol;
-  pbft::Config config = audit::judging_config(group, era);
+pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, ReplicaId self) {
+  const ProtocolSettings& p = chain_entry.configuration.protocol;
+  pbft::Config config = audit::judging_config(group, chain_entry);
   config.self = self;
   config.lowest_request = RequestNumber(p.lowest_request);
   config.archive_retention = p.archive_retention;
@@ -22,11 +22,11 @@ pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self) {
   return config;
 }
 
-raft::Config raft_config(const Era& era, ReplicaId self) {
-  const ProtocolSettings& p = era.configuration.protocol;
+raft::Config raft_config(const ChainEntry& chain_entry, ReplicaId self) {
+  const ProtocolSettings& p = chain_entry.configuration.protocol;
   raft::Config config;
-  config.quorums = era.configuration.quorums();
-  config.base = era.base;
+  config.quorums = chain_entry.configuration.quorums();
+  config.base = chain_entry.base;
   config.self = self;
   config.checkpoint_interval = p.checkpoint_interval;
   config.log_window = p.log_window;
@@ -41,7 +41,7 @@ raft::Config raft_config(const Era& era, ReplicaId self) {
 }
 
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
-  const Configuration& first = cluster.history ? cluster.history->eras().front().configuration : cluster;
+  const Configuration& first = cluster.history ? cluster.history->entries().front().configuration : cluster;
   const ProtocolSettings& p = first.protocol;
   Rules rules = {{"engine", first.engine},
                  {"rules", std::to_string(first.rules)},

@@ -1,16 +1,16 @@
-// Derives an engine's configuration from an era's. Milliseconds become ticks here, rounded up.
+// Derives an engine's configuration from a configuration's. Milliseconds become ticks here, rounded up.
 #pragma once
 
-#include "sdk/config/cluster_config.hpp"
 #include "pbft/config.hpp"
 #include "raft/config.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {
 
-// The caller guarantees that the era has this engine. `group` is the group's id.
-pbft::Config pbft_config(const Digest& group, const Era& era, ReplicaId self);
-raft::Config raft_config(const Era& era, ReplicaId self);
+// The caller guarantees that the configuration has this engine. `group` is the group's id.
+pbft::Config pbft_config(const Digest& group, const ChainEntry& chain_entry, ReplicaId self);
+raft::Config raft_config(const ChainEntry& chain_entry, ReplicaId self);
 
 // The identity includes the rules that the group began with. The chain names all later ones.
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);

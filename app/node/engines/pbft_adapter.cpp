@@ -1,11 +1,11 @@
 // PBFT in a replica process.
 #include <algorithm>
 
+#include "app/node/engines/engine_adapters.hpp"
+#include "app/node/engines/engine_config.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/unsigned.hpp"
 #include "net/codec/codec.hpp"
-#include "app/node/engines/engine_config.hpp"
-#include "app/node/engines/engine_adapters.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/factory.hpp"
 #include "pbft/validation.hpp"
@@ -16,10 +16,11 @@ namespace {
 
 bool waives(const BenchSettings& bench) { return bench.insecure_unsigned_votes || bench.insecure_unsigned_requests; }
 
-class PbftKit final : public EngineKit {
+class PbftAdapter final : public EngineAdapter {
  public:
-  PbftKit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed, const Roster& roster)
-      : config_(pbft_config(cluster.cluster, era, self)),
+  PbftAdapter(const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self, const Seed& seed,
+              const Roster& roster)
+      : config_(pbft_config(cluster.cluster, chain_entry, self)),
         ed25519_signer_(SigningKey::from_seed(seed), config_.signatory(self)),
         ed25519_checker_(roster),
         remembering_signer_(ed25519_signer_, ed25519_checker_),
@@ -85,9 +86,9 @@ class PbftKit final : public EngineKit {
 
 }  // namespace
 
-std::unique_ptr<EngineKit> make_pbft_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed& seed,
-                                         const Roster& roster) {
-  return std::make_unique<PbftKit>(cluster, era, self, seed, roster);
+std::unique_ptr<EngineAdapter> make_pbft_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
+                                                 ReplicaId self, const Seed& seed, const Roster& roster) {
+  return std::make_unique<PbftAdapter>(cluster, chain_entry, self, seed, roster);
 }
 
 }  // namespace breakwater

@@ -1,18 +1,18 @@
 // Raft in a replica process.
+#include "app/node/engines/engine_adapters.hpp"
+#include "app/node/engines/engine_config.hpp"
 #include "crypto/keys.hpp"
 #include "net/codec/codec.hpp"
-#include "app/node/engines/engine_config.hpp"
-#include "app/node/engines/engine_adapters.hpp"
 #include "raft/factory.hpp"
 
 namespace breakwater {
 
 namespace {
 
-class RaftKit final : public EngineKit {
+class RaftAdapter final : public EngineAdapter {
  public:
-  RaftKit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Roster& roster)
-      : config_(raft_config(era, self)),
+  RaftAdapter(const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self, const Roster& roster)
+      : config_(raft_config(chain_entry, self)),
         factory_(config_),
         checker_(roster),
         signed_requests_(checker_, cluster.cluster),
@@ -62,9 +62,9 @@ class RaftKit final : public EngineKit {
 
 }  // namespace
 
-std::unique_ptr<EngineKit> make_raft_kit(const ClusterConfig& cluster, const Era& era, ReplicaId self, const Seed&,
-                                         const Roster& roster) {
-  return std::make_unique<RaftKit>(cluster, era, self, roster);
+std::unique_ptr<EngineAdapter> make_raft_adapter(const ClusterConfig& cluster, const ChainEntry& chain_entry,
+                                                 ReplicaId self, const Seed&, const Roster& roster) {
+  return std::make_unique<RaftAdapter>(cluster, chain_entry, self, roster);
 }
 
 }  // namespace breakwater

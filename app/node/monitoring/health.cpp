@@ -10,7 +10,7 @@ namespace breakwater {
 namespace {
 
 constexpr int kAskersAtOnce = 32;
-constexpr std::size_t kMostHealthBytes = 1024;
+constexpr std::size_t kMaxHealthBytes = 1024;
 
 UnixAddress health_address(pid_t pid) { return UnixAddress("@breakwater-health-" + std::to_string(pid)); }
 
@@ -33,7 +33,7 @@ Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard,
   return health;
 }
 
-HealthDoor::HealthDoor() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
+HealthListener::HealthListener() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {
   const UnixAddress address = health_address(::getpid());
   if (listener_ < 0 ||
       (::bind(listener_, address.get(), address.size()) == 0 && ::listen(listener_, kAskersAtOnce) == 0))
@@ -42,15 +42,15 @@ HealthDoor::HealthDoor() : listener_(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NON
   listener_ = -1;
 }
 
-HealthDoor::~HealthDoor() {
+HealthListener::~HealthListener() {
   if (is_open()) ::close(listener_);
 }
 
-void HealthDoor::answer(const Health& health) const {
+void HealthListener::answer(const Health& health) const {
   for (int i = 0; is_open() && i < kAskersAtOnce; ++i) {
     const int asker = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (asker < 0) return;
-    const std::string packet = (health.is_well ? '+' : '-') + health.line.substr(0, kMostHealthBytes - 1);
+    const std::string packet = (health.is_well ? '+' : '-') + health.line.substr(0, kMaxHealthBytes - 1);
     ::send(asker, packet.data(), packet.size(), MSG_NOSIGNAL);
     ::close(asker);
   }
@@ -67,7 +67,7 @@ std::optional<Health> ask_health(pid_t pid, std::chrono::milliseconds timeout) {
   socklen_t size = sizeof peer;
   const bool is_it = ::connect(fd, address.get(), address.size()) == 0 &&
                      ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid == pid;
-  char packet[kMostHealthBytes];
+  char packet[kMaxHealthBytes];
   const ssize_t got = is_it ? ::recv(fd, packet, sizeof packet, 0) : 0;
   ::close(fd);
   if (got <= 0) return std::nullopt;

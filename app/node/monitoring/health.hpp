@@ -19,12 +19,12 @@ Health health_of(const EngineStatus& status, const std::set<ReplicaId>& unheard,
 
 // Any user of the host may ask, and learns only that line. The event loop answers, so a replica that hangs is silent.
 // One thread; one for each process.
-class HealthDoor {
+class HealthListener {
  public:
-  HealthDoor();
-  ~HealthDoor();
-  HealthDoor(const HealthDoor&) = delete;
-  HealthDoor& operator=(const HealthDoor&) = delete;
+  HealthListener();
+  ~HealthListener();
+  HealthListener(const HealthListener&) = delete;
+  HealthListener& operator=(const HealthListener&) = delete;
 
   bool is_open() const { return listener_ >= 0; }
   // Answers a few of those that wait. It never blocks, and reads nothing from them.

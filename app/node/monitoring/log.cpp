@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <bit>
 
-#include "sdk/config/cluster_config.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "core/printable.hpp"
+#include "sdk/config/cluster_config.hpp"
 
 namespace breakwater {
 

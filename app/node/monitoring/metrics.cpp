@@ -27,7 +27,7 @@ void Histogram::report(std::string_view name, NamedCounts& out) const {
   out.emplace_back(std::string(name) + "_lately_us", sorted[sorted.size() / 2]);
 }
 
-void Vitals::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed) {
+void Metrics::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed) {
   std::erase_if(peers_, [&](const auto& peer) { return std::ranges::count(peers, peer.first) == 0; });
   for (const ReplicaId id : peers) peers_[id].voted = executed;
   executed_ = judged_ = due_ = executed;
@@ -35,30 +35,30 @@ void Vitals::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber ex
   view_.reset();
 }
 
-void Vitals::note_proposal(const Message& message) {
+void Metrics::note_proposal(const Message& message) {
   const std::optional<Step> step = message.step();
-  if (!step || step->kind != Step::Kind::proposal || proposals_.size() >= kMostProposals) return;
+  if (!step || step->kind != Step::Kind::proposal || proposals_.size() >= kMaxProposals) return;
   const SequenceNumber newest = proposals_.empty() ? executed_ : proposals_.back().first;
   if (step->slot > newest) proposals_.emplace_back(step->slot, clocks_.steady());
 }
 
-void Vitals::note_vote(ReplicaId from, const Message& message) {
+void Metrics::note_vote(ReplicaId from, const Message& message) {
   const std::optional<Step> step = message.step();
   if (!step || step->kind != Step::Kind::last_vote) return;
   const auto peer = peers_.find(from);
-  if (peer != peers_.end() && step->slot <= executed_.plus(kMostProposals))
+  if (peer != peers_.end() && step->slot <= executed_.plus(kMaxProposals))
     peer->second.voted = std::max(peer->second.voted, step->slot);
 }
 
 // One proposal may name several slots; the last of them stands for all.
-void Vitals::executed(SequenceNumber slot) {
+void Metrics::executed(SequenceNumber slot) {
   executed_ = slot;
   for (; !proposals_.empty() && proposals_.front().first <= slot; proposals_.pop_front()) {
     if (proposals_.front().first == slot) commits_.add(clocks_.steady() - proposals_.front().second);
   }
 }
 
-void Vitals::observe(const EngineStatus& status) {
+void Metrics::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_) ++view_changes_[status.why_view.empty() ? "others left it" : status.why_view];
   view_ = status.view;
   // A replica that catches up has not seen the votes on those slots.
@@ -70,7 +70,7 @@ void Vitals::observe(const EngineStatus& status) {
   judged_ = std::exchange(due_, std::max(due_, executed_));
 }
 
-void Vitals::report(NamedCounts& out) const {
+void Metrics::report(NamedCounts& out) const {
   commits_.report("commit", out);
   syncs_.report("store_sync", out);
   for (const auto& [id, peer] : peers_) out.emplace_back("missed_votes_of_" + std::to_string(id.value), peer.missed);

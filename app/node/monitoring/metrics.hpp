@@ -33,13 +33,13 @@ class Histogram {
 
 // The figures are for people and alarms. Nothing in the protocol depends on them, and a liar can falsify only what is
 // said about itself. Its memory is bounded. One thread.
-class Vitals {
+class Metrics {
  public:
   // A vote that has not come this long after its slot was executed is missed.
   static constexpr std::chrono::seconds kPatience{1};
-  static constexpr std::size_t kMostProposals = 1024;
+  static constexpr std::size_t kMaxProposals = 1024;
 
-  explicit Vitals(Clocks clocks) : clocks_(clocks) {}
+  explicit Metrics(Clocks clocks) : clocks_(clocks) {}
 
   void begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed);
   // Takes a message that this replica sent, or that its engine admitted.

@@ -76,7 +76,7 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   report.cut_off = sources.host.links().peers(true);
   report.slowed = sources.host.links().peers(false);
   add_replica(report.counters, sources.replica.counters());
-  const EngineKit::SignatureCounts signatures = sources.host.kit().signatures();
+  const EngineAdapter::SignatureCounts signatures = sources.host.adapter().signatures();
   const auto clock = sources.clocks.wall().time_since_epoch();
   report.counters.emplace_back("clock_ms", std::chrono::duration_cast<std::chrono::milliseconds>(clock).count());
   report.counters.emplace_back("agreed_time_ahead_ms", sources.replica.time_ahead_us() / 1000);
@@ -86,7 +86,7 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   add_rejections(report.counters, sources.replica.counters());
   add_links(report.counters, sources.host.transport());
   report.counters.emplace_back("fetches_state", status.fetches_state);
-  sources.vitals.report(report.counters);
+  sources.metrics.report(report.counters);
   return report;
 }
 

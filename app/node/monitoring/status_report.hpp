@@ -4,10 +4,10 @@
 #include <chrono>
 #include <string>
 
-#include "net/codec/codec.hpp"
+#include "app/node/monitoring/metrics.hpp"
 #include "app/node/os/clocks.hpp"
 #include "app/node/process_host.hpp"
-#include "app/node/monitoring/metrics.hpp"
+#include "net/codec/codec.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater {
@@ -19,7 +19,7 @@ struct ReportSources {
   ProcessHost& host;
   std::chrono::steady_clock::time_point started;
   Clocks clocks;
-  const Vitals& vitals;
+  const Metrics& metrics;
 };
 
 // Counters are named for metrics: "frames_in", "slots", "rejected_bad_signature", ... A rejection that never happened

@@ -2,27 +2,27 @@
 
 namespace breakwater {
 
-Diary::Diary(ReplicaId self, Clocks clocks, const StateMachine& machine)
+TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine)
     : self_(self),
       clocks_(clocks),
       bookings_(dynamic_cast<const booking::BookingMachine*>(&machine)),
       first_(now_ms() * 1000),
-      ring_({.usual = kMostEventsInReport * 3 / 4, .notable = kMostEventsInReport / 8, .bytes = kMostEventBytes / 3}),
-      narrator_(
-          self, events::Narrator::Slots::one_a_second, [this] { return now_ms(); },
+      ring_({.usual = kMaxEventsInReport * 3 / 4, .notable = kMaxEventsInReport / 8, .bytes = kMaxEventBytes / 3}),
+      tracer_(
+          self, events::Tracer::Slots::one_a_second, [this] { return now_ms(); },
           [this](const events::Event& event) { ring_.add(event, ++last_); }) {}
 
-std::uint64_t Diary::now_ms() const {
+std::uint64_t TraceBuffer::now_ms() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(clocks_.wall().time_since_epoch()).count();
 }
 
 // The suites are not in the ring, and have the number 0.
-std::string Diary::read(const EventQuestion& question, SequenceNumber executed) const {
-  std::vector<const events::Ring::Line*> lines;
+std::string TraceBuffer::read(const EventQuestion& question, SequenceNumber executed) const {
+  std::vector<const events::RingBuffer::Line*> lines;
   ring_.collect(question.after, SIZE_MAX, lines);
   std::string text = events::joined(std::move(lines));
   if (!question.with_suites || bookings_ == nullptr) return text;
-  auto fields = events::suites_of(*bookings_, narrator_.voyage(), AgreedTime(now_ms() * 1000));
+  auto fields = events::suites_of(*bookings_, tracer_.voyage(), AgreedTime(now_ms() * 1000));
   if (!fields) return text;
   fields->emplace("slot", executed.value);
   return text + events::line_of({"suites", now_ms(), self_, std::move(*fields)}, 0) + "\n";

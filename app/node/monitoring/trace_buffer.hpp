@@ -1,21 +1,21 @@
 // The latest events of a live replica, for a gateway that asks for them with the status.
 #pragma once
 
-#include "app/events/tracer.hpp"
 #include "app/events/ring_buffer.hpp"
-#include "net/codec/codec.hpp"
+#include "app/events/tracer.hpp"
 #include "app/node/os/clocks.hpp"
+#include "net/codec/codec.hpp"
 
 namespace breakwater {
 
 // One thread. `machine` must outlive it.
-class Diary {
+class TraceBuffer {
  public:
-  Diary(ReplicaId self, Clocks clocks, const StateMachine& machine);
-  Diary(const Diary&) = delete;
-  Diary& operator=(const Diary&) = delete;
+  TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine);
+  TraceBuffer(const TraceBuffer&) = delete;
+  TraceBuffer& operator=(const TraceBuffer&) = delete;
 
-  events::Narrator& narrator() { return narrator_; }
+  events::Tracer& tracer() { return tracer_; }
   // The number of the first event. It comes from the clock, so the numbers go on after a restart.
   std::uint64_t first() const { return first_; }
   // Returns lines of events. `executed` is the slot that the machine has reached.
@@ -29,8 +29,8 @@ class Diary {
   const booking::BookingMachine* bookings_;  // null for another service
   const std::uint64_t first_;
   std::uint64_t last_ = first_ - 1;
-  events::Ring ring_;
-  events::Narrator narrator_;
+  events::RingBuffer ring_;
+  events::Tracer tracer_;
 };
 
 }  // namespace breakwater

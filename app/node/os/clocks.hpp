@@ -1,4 +1,5 @@
-// The clocks of a replica process. The caller of run_replica() chooses them; nothing in app/node/ reads a clock directly.
+// The clocks of a replica process. The caller of run_replica() chooses them; nothing in app/node/ reads a clock
+// directly.
 #pragma once
 
 #include <chrono>

@@ -44,12 +44,13 @@ std::optional<Number> decimal(const std::string& text) {
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-// Returns the harbor of a `breakwater replica` process with these arguments.
-fs::path harbor_of(const fs::path& process, const std::vector<std::string>& words) {
-  const std::string variable = option(words_in(process / "environ"), kHarborVariable).value_or("");
+// Returns the cluster of a `breakwater replica` process with these arguments.
+fs::path cluster_of(const fs::path& process, const std::vector<std::string>& words) {
+  const std::string variable = option(words_in(process / "environ"), kDirVariable).value_or("");
   std::error_code unreadable;  // the process belongs to another user, or has exited
   const fs::path home = fs::read_symlink(process / "cwd", unreadable);
-  return fs::weakly_canonical(home / harbor_dir(option(words, "--dir").value_or(""), variable, home), unreadable);
+  return fs::weakly_canonical(home / resolve_cluster_dir(option(words, "--dir").value_or(""), variable, home),
+                              unreadable);
 }
 
 // Checks the first argument that is neither an option nor an option's value; the program's name does not matter. A
@@ -63,19 +64,19 @@ bool is_replica_command(const std::vector<std::string>& words) {
   return false;
 }
 
-bool runs(const fs::path& process, const fs::path& harbor, std::uint32_t id) {
+bool runs(const fs::path& process, const fs::path& cluster, std::uint32_t id) {
   const std::vector<std::string> words = words_in(process / "cmdline");
   const std::string unnamed = std::ranges::count(words, "--learn") > 0 ? std::to_string(kUnnamedLearner) : "";
   if (!is_replica_command(words) || decimal<std::uint32_t>(option(words, "--id").value_or(unnamed)) != id) return false;
   std::string name;
   std::getline(std::ifstream(process / "comm"), name);
   if (name == kStoreCheckName) return false;
-  return harbor_of(process, words) == harbor;
+  return cluster_of(process, words) == cluster;
 }
 
-std::vector<pid_t> processes_of(const fs::path& harbor, std::uint32_t id) {
+std::vector<pid_t> processes_of(const fs::path& cluster, std::uint32_t id) {
   std::error_code unreadable;
-  const fs::path place = fs::weakly_canonical(harbor, unreadable);
+  const fs::path place = fs::weakly_canonical(cluster, unreadable);
   std::vector<pid_t> found;
   fs::directory_iterator entry("/proc", unreadable);
   for (; !unreadable && entry != fs::directory_iterator(); entry.increment(unreadable)) {
@@ -110,8 +111,8 @@ bool is_ending(pid_t pid) {
   return false;
 }
 
-std::optional<pid_t> running_replica(const fs::path& harbor, std::uint32_t id) {
-  for (const pid_t pid : processes_of(harbor, id)) {
+std::optional<pid_t> running_replica(const fs::path& cluster, std::uint32_t id) {
+  for (const pid_t pid : processes_of(cluster, id)) {
     if (!is_ending(pid)) return pid;
   }
   return std::nullopt;
@@ -133,8 +134,8 @@ bool is_suspended(pid_t pid) {
   return false;
 }
 
-void wait_for_predecessor(const fs::path& harbor, std::uint32_t id) {
-  for (const pid_t pid : processes_of(harbor, id)) {
+void wait_for_predecessor(const fs::path& cluster, std::uint32_t id) {
+  for (const pid_t pid : processes_of(cluster, id)) {
     if (!is_ending(pid)) continue;
     const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
     if (fd < 0) continue;  // it is gone

@@ -1,4 +1,4 @@
-// Which processes of this machine run replicas of a harbor, however they were started.
+// Which processes of this machine run replicas of a cluster, however they were started.
 #pragma once
 
 #include <sys/types.h>
@@ -8,16 +8,16 @@
 
 namespace breakwater {
 
-// The name of the short-lived child that checks a replica's store (store/lmdb/store_guard.hpp). The child has the replica's
-// command line, but it is not a replica.
+// The name of the short-lived child that checks a replica's store (store/lmdb/store_guard.hpp). The child has the
+// replica's command line, but it is not a replica.
 inline constexpr const char* kStoreCheckName = "bw-store-check";
 
 inline constexpr std::uint32_t kUnnamedLearner = 100;  // the id of `replica --learn` without --id
 
-// Returns the process that runs replica `id` of `harbor`, unless it was killed. Finds it by its command line and
+// Returns the process that runs replica `id` of `cluster`, unless it was killed. Finds it by its command line and
 // directory, which works from the moment it starts. A pid file would not do: it appears later, may outlive its process,
 // and may then name another process.
-std::optional<pid_t> running_replica(const std::filesystem::path& harbor, std::uint32_t id);
+std::optional<pid_t> running_replica(const std::filesystem::path& cluster, std::uint32_t id);
 
 // Whether the process has this exact file open, not a different file of the same name. True if that is unknown.
 bool has_open(pid_t pid, const std::filesystem::path& file);
@@ -30,6 +30,6 @@ bool is_suspended(pid_t pid);
 
 // Waits up to ten seconds for the kernel to clean up killed processes of this replica. Until then, they hold the store
 // and the ports.
-void wait_for_predecessor(const std::filesystem::path& harbor, std::uint32_t id);
+void wait_for_predecessor(const std::filesystem::path& cluster, std::uint32_t id);
 
 }  // namespace breakwater

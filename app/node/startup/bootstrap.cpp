@@ -6,23 +6,23 @@ namespace {
 
 constexpr std::uint64_t kQuestionMs = 100;
 
-HistoryProbe probe_of(const Beginning::Parts& parts) {
+HistoryProbe probe_of(const Bootstrap::Parts& parts) {
   const auto in_ticks = [&](std::uint64_t ms) { return parts.protocol.ticks(ms); };
-  return {parts.self, parts.quorums, parts.kit.probe_grace_ms().transform(in_ticks), in_ticks(kQuestionMs)};
+  return {parts.self, parts.quorums, parts.adapter.probe_grace_ms().transform(in_ticks), in_ticks(kQuestionMs)};
 }
 
 }  // namespace
 
-Beginning::Beginning(Parts parts, bool has_joined) : parts_(std::move(parts)), probe_(probe_of(parts_)) {
+Bootstrap::Bootstrap(Parts parts, bool has_joined) : parts_(std::move(parts)), probe_(probe_of(parts_)) {
   if (has_joined) probe_.joined();
 }
 
-void Beginning::heard(const Message& message) {
-  const std::optional<PeerReport> report = parts_.kit.report_of(message);
+void Bootstrap::heard(const Message& message) {
+  const std::optional<PeerReport> report = parts_.adapter.report_of(message);
   if (report) probe_.heard(*report);
 }
 
-std::expected<bool, StoreError> Beginning::tick() {
+std::expected<bool, StoreError> Bootstrap::tick() {
   if (probe_.tick()) ask();
   if (probe_.verdict() == HistoryProbe::Verdict::may_join) {
     const auto joined = is_noted(note_joined(parts_.store));
@@ -34,7 +34,7 @@ std::expected<bool, StoreError> Beginning::tick() {
   return is_noted(note_begun(parts_.store));
 }
 
-std::expected<bool, StoreError> Beginning::is_noted(std::expected<void, StoreError> done) {
+std::expected<bool, StoreError> Bootstrap::is_noted(std::expected<void, StoreError> done) {
   shortage_.reset();
   if (done) return true;
   if (!done.error().no_room) return std::unexpected(std::move(done.error()));
@@ -42,14 +42,14 @@ std::expected<bool, StoreError> Beginning::is_noted(std::expected<void, StoreErr
   return false;
 }
 
-std::optional<std::string> Beginning::why_refused() const {
+std::optional<std::string> Bootstrap::why_refused() const {
   if (probe_.verdict() != HistoryProbe::Verdict::has_history) return std::nullopt;
   return parts_.store.where() + " is empty but the group has history (" + std::to_string(probe_.peers_with_history()) +
          " of its replicas report it): a replica that lost its store must not vote again; " +
-         parts_.mend_of_a_lost_store;
+         parts_.fix_of_a_lost_store;
 }
 
-std::string Beginning::waiting_for() const {
+std::string Bootstrap::waiting_for() const {
   if (shortage_) return "room on the disk: " + shortage_->message;
   const std::string peers = std::to_string(parts_.quorums.n - 1);
   if (!probe_.has_joined()) {

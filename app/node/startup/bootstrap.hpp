@@ -9,18 +9,18 @@
 namespace breakwater {
 
 // One thread. The parts must outlive this object.
-class Beginning {
+class Bootstrap {
  public:
   struct Parts {
     ReplicaId self;
     Quorums quorums;
     const ProtocolSettings& protocol;
     Store& store;
-    const EngineKit& kit;
-    Outlet& outlet;
-    std::string mend_of_a_lost_store = {};  // tells the operator how to fix a lost store
+    const EngineAdapter& adapter;
+    MessageSender& message_sender;
+    std::string fix_of_a_lost_store = {};  // tells the operator how to fix a lost store
   };
-  Beginning(Parts parts, bool has_joined);
+  Bootstrap(Parts parts, bool has_joined);
 
   // Handles a peer's message. The caller guarantees that the channel authenticated the sender.
   void heard(const Message& message);
@@ -33,7 +33,7 @@ class Beginning {
   std::string waiting_for() const;
 
  private:
-  void ask() { parts_.outlet.send(std::nullopt, parts_.kit.question(probe_.has_joined())); }
+  void ask() { parts_.message_sender.send(std::nullopt, parts_.adapter.question(probe_.has_joined())); }
   // Returns false if the disk is full.
   std::expected<bool, StoreError> is_noted(std::expected<void, StoreError> done);
 

@@ -39,13 +39,13 @@ FormerStores former_stores(const fs::path& replica_directory) {
   if (error && error != std::errc::no_such_file_or_directory) {
     stores.incomplete = replica_directory.string() + " cannot be read: " + error.message() + "; run this as its owner";
   }
-  if (found.size() > FormerStores::kMost) {
+  if (found.size() > FormerStores::kLimit) {
     stores.incomplete = replica_directory.string() + " has " + std::to_string(found.size()) + " former stores, and " +
-                        std::to_string(FormerStores::kMost) +
+                        std::to_string(FormerStores::kLimit) +
                         " of them were read; move away those that are not real stores";
     const auto number = [](const FormerDirectory& d) { return std::pair(d.path.string().size(), d.path.string()); };
     std::ranges::sort(found, std::greater(), number);
-    found.resize(FormerStores::kMost);
+    found.resize(FormerStores::kLimit);
   }
   return stores;
 }

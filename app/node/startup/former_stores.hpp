@@ -15,9 +15,9 @@ struct FormerDirectory {
   SequenceNumber given_up_at;
 };
 struct FormerStores {
-  std::vector<FormerDirectory> found;  // the latest kMost by name
+  std::vector<FormerDirectory> found;  // the latest kLimit by name
   std::string incomplete;              // why the list may be incomplete; empty if it is complete
-  static constexpr std::size_t kMost = 64;
+  static constexpr std::size_t kLimit = 64;
 };
 FormerStores former_stores(const std::filesystem::path& replica_directory);
 

@@ -8,9 +8,9 @@
 #include <array>
 #include <fstream>
 
-#include "bench/live/attacks/attacks.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/process/process.hpp"
+#include "bench/live/attacks/attacks.hpp"
 
 namespace breakwater {
 
@@ -39,14 +39,14 @@ void say(int fd, std::string_view text) {
 
 }  // namespace
 
-AttackerProcess::AttackerProcess(const Harbor& harbor, const bench::Attack& attack)
-    : log_(harbor.dir / "attacker.log") {
+AttackerProcess::AttackerProcess(const ClusterDir& cluster, const bench::Attack& attack)
+    : log_(cluster.dir / "attacker.log") {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     throw UserError("cannot talk to another process; raise this user's limit of open files (ulimit -n)");
   }
   channel_ = ends[0];
-  pid_ = spawn_program({"bench", "--dir", harbor.dir.string(), "--attacker", std::string(attack.name)}, log_, ends[1]);
+  pid_ = spawn_program({"bench", "--dir", cluster.dir.string(), "--attacker", std::string(attack.name)}, log_, ends[1]);
   ::close(ends[1]);
 }
 
@@ -86,49 +86,49 @@ bench::FloodFigures AttackerProcess::stop() {
 
 namespace {
 
-std::unique_ptr<LiveAttack> make_attack(const Harbor& harbor, const bench::Attack& attack) {
+std::unique_ptr<LiveAttack> make_attack(const ClusterDir& cluster, const bench::Attack& attack) {
   // The last desks attack. The other desks carry the honest load.
   DeskNames names;
-  const std::size_t desks = harbor.config.clients.size() - 1;
+  const std::size_t desks = cluster.config.clients.size() - 1;
   for (std::size_t i = desks - attack.desks + 1; i <= desks; ++i) names.push_back("desk-" + std::to_string(i));
-  if (attack.name == "flood-bad") return make_flood(harbor, names, false);
-  if (attack.name == "flood-good") return make_flood(harbor, names, true);
-  if (attack.name == "questions") return make_questions(harbor, names);
-  if (attack.name == "impatient") return make_full_windows(harbor, names, {.pause = std::chrono::milliseconds(0)});
-  if (attack.name == "greedy-desks") return make_full_windows(harbor, names, {});
+  if (attack.name == "flood-bad") return make_flood(cluster, names, false);
+  if (attack.name == "flood-good") return make_flood(cluster, names, true);
+  if (attack.name == "questions") return make_questions(cluster, names);
+  if (attack.name == "impatient") return make_full_windows(cluster, names, {.pause = std::chrono::milliseconds(0)});
+  if (attack.name == "greedy-desks") return make_full_windows(cluster, names, {});
   if (attack.name == "great-requests") {
     // 60 MB a second. Sending more would take processor time away from the group.
     const FullWindow window{.body = encode_commands(std::vector<Bytes>(60, Bytes(4090))),
                             .repetition = std::chrono::seconds(10),
                             .tells_all = true,
                             .gap = std::chrono::milliseconds(16)};
-    return make_full_windows(harbor, names, window);
+    return make_full_windows(cluster, names, window);
   }
-  if (attack.name == "favour") return make_listings(harbor, names);
-  if (attack.name == "heavy-requests") return make_heavy_requests(harbor, names);
-  if (attack.name == "unread-answers") return make_repeated_request(harbor, names, false);
-  if (attack.name == "long-answers") return make_repeated_request(harbor, names, true);
-  if (attack.name == "connections") return make_connections(harbor, names);
-  if (attack.name == "handshakes") return make_handshakes(harbor);
-  if (attack.name == "far-behind") return make_far_behind(harbor, names);
-  if (attack.name == "stuffed-view-changes") return make_stuffed_view_changes(harbor);
+  if (attack.name == "favour") return make_listings(cluster, names);
+  if (attack.name == "heavy-requests") return make_heavy_requests(cluster, names);
+  if (attack.name == "unread-answers") return make_repeated_request(cluster, names, false);
+  if (attack.name == "long-answers") return make_repeated_request(cluster, names, true);
+  if (attack.name == "connections") return make_connections(cluster, names);
+  if (attack.name == "handshakes") return make_handshakes(cluster);
+  if (attack.name == "far-behind") return make_far_behind(cluster, names);
+  if (attack.name == "stuffed-view-changes") return make_stuffed_view_changes(cluster);
   throw UserError("there is no attacker process for " + std::string(attack.name));
 }
 
 }  // namespace
 
-void play_attacker(const Harbor& harbor, const std::string& name) {
+void play_attacker(const ClusterDir& cluster, const std::string& name) {
   const bench::Attack* attack = bench::find_attack(name);
-  if (attack == nullptr || harbor.config.clients.size() <= attack->desks) {
+  if (attack == nullptr || cluster.config.clients.size() <= attack->desks) {
     throw UserError("--attacker " + name + ": no such attack, or too few desks; use 'bench --attack' instead");
   }
-  const std::unique_ptr<LiveAttack> playing = make_attack(harbor, *attack);
+  const std::unique_ptr<LiveAttack> playing = make_attack(cluster, *attack);
   say(STDIN_FILENO, std::string_view(&kReady, 1));
   while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) playing->lurk();
   if (next_word(STDIN_FILENO) != kGo) return;
-  const auto begun = Client::Clock::now();
+  const auto begun = ClientProxy::Clock::now();
   while (!has_input(STDIN_FILENO, std::chrono::milliseconds(0))) playing->turn();
-  const double seconds = std::chrono::duration<double>(Client::Clock::now() - begun).count();
+  const double seconds = std::chrono::duration<double>(ClientProxy::Clock::now() - begun).count();
   say(STDIN_FILENO,
       std::to_string(playing->requests()) + " " + std::to_string(playing->bytes()) + " " + std::to_string(seconds));
   ::shutdown(STDIN_FILENO, SHUT_WR);  // disconnecting from the group may take longer

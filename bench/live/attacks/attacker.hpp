@@ -12,7 +12,7 @@ namespace breakwater {
 class AttackerProcess {
  public:
   // The attacker starts its preparation, which already affects the group. Throws UserError.
-  AttackerProcess(const Harbor& harbor, const bench::Attack& attack);
+  AttackerProcess(const ClusterDir& cluster, const bench::Attack& attack);
   ~AttackerProcess();
   AttackerProcess(const AttackerProcess&) = delete;
   AttackerProcess& operator=(const AttackerProcess&) = delete;
@@ -33,7 +33,7 @@ class AttackerProcess {
   pid_t pid_ = -1;
 };
 
-// Runs in the child process: attacks the harbor until stdin ends. Throws UserError.
-void play_attacker(const Harbor& harbor, const std::string& attack);
+// Runs in the child process: attacks the cluster until stdin ends. Throws UserError.
+void play_attacker(const ClusterDir& cluster, const std::string& attack);
 
 }  // namespace breakwater

@@ -11,22 +11,22 @@ namespace {
 constexpr booking::BookingNumber kNobodys = 1ULL << 62U;  // no workload uses this booking number
 }
 
-LiveAttack::LiveAttack(const Harbor& harbor) {
-  for (const auto& [id, replica] : harbor.config.replicas) replicas_.push_back(id);
+LiveAttack::LiveAttack(const ClusterDir& cluster) {
+  for (const auto& [id, replica] : cluster.config.replicas) replicas_.push_back(id);
 }
 
 void LiveAttack::lurk() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
 
-void LiveAttack::send(HarborClient& desk, ReplicaId to, ByteView frame) {
+void LiveAttack::send(ClusterClient& desk, ReplicaId to, ByteView frame) {
   bytes_ += frame.size();
   desk.transport().send(to, frame);
 }
 
-void LiveAttack::send_to_all(HarborClient& desk, ByteView frame) {
+void LiveAttack::send_to_all(ClusterClient& desk, ByteView frame) {
   for (const ReplicaId id : replicas_) send(desk, id, frame);
 }
 
-void LiveAttack::flush(HarborClient& desk) {
+void LiveAttack::flush(ClusterClient& desk) {
   ClientTransport::wait_any({&desk.transport()}, std::chrono::milliseconds(0));
 }
 
@@ -42,16 +42,16 @@ std::uint64_t Cadence::await() {
   return whole;
 }
 
-ClientIdentity identity_of(const Harbor& harbor, const std::string& name) {
-  const auto* entry = harbor.config.client_named(name);
-  if (entry == nullptr) throw UserError("no client '" + name + "' in " + harbor.cluster_file().string());
-  return {entry->first, harbor.config.cluster};
+ClientIdentity identity_of(const ClusterDir& cluster, const std::string& name) {
+  const auto* entry = cluster.config.client_named(name);
+  if (entry == nullptr) throw UserError("no client '" + name + "' in " + cluster.cluster_file().string());
+  return {entry->first, cluster.config.cluster};
 }
 
-Ed25519Signer signer_of(const Harbor& harbor, const std::string& name) {
-  const auto keys = load_secret_keys(harbor.client_dir(name) / "key");
+Ed25519Signer signer_of(const ClusterDir& cluster, const std::string& name) {
+  const auto keys = load_secret_keys(cluster.client_dir(name) / "key");
   if (!keys) throw UserError(keys.error().message);
-  return {SigningKey::from_seed(keys->seed), Signatory{SignerRole::client, identity_of(harbor, name).id.value, {}}};
+  return {SigningKey::from_seed(keys->seed), Signatory{SignerRole::client, identity_of(cluster, name).id.value, {}}};
 }
 
 Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNumber number, const Bytes& body) {
@@ -62,9 +62,9 @@ Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNu
 
 Bytes refused_commands() { return encode_commands({booking::encode(booking::Cancel{kNobodys, {}})}); }
 
-Harbor deaf(Harbor harbor) {
-  harbor.config.limits.high_water_mark = 4;  // messages, in both directions
-  return harbor;
+ClusterDir deaf(ClusterDir cluster) {
+  cluster.config.limits.high_water_mark = 4;  // messages, in both directions
+  return cluster;
 }
 
 }  // namespace breakwater

@@ -5,15 +5,15 @@
 #include <optional>
 
 #include "bench/attack.hpp"
-#include "sdk/config/cluster_dir.hpp"
 #include "core/sessions.hpp"
+#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
 // One thread.
 class LiveAttack {
  public:
-  explicit LiveAttack(const Harbor& harbor);
+  explicit LiveAttack(const ClusterDir& cluster);
   virtual ~LiveAttack() = default;
   // Called repeatedly until the attack starts. Takes a few milliseconds.
   virtual void lurk();
@@ -26,9 +26,9 @@ class LiveAttack {
  protected:
   const std::vector<ReplicaId>& replicas() const { return replicas_; }
   // The next flush() sends the frame.
-  void send(HarborClient& desk, ReplicaId to, ByteView frame);
-  void send_to_all(HarborClient& desk, ByteView frame);
-  static void flush(HarborClient& desk);
+  void send(ClusterClient& desk, ReplicaId to, ByteView frame);
+  void send_to_all(ClusterClient& desk, ByteView frame);
+  static void flush(ClusterClient& desk);
   void count_request(std::size_t bytes_besides = 0) {
     ++requests_;
     bytes_ += bytes_besides;
@@ -48,28 +48,28 @@ class Cadence {
   std::uint64_t await();
 
  private:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
   const double per_s_;
   double due_ = 0;
   std::optional<Clock::time_point> last_;
 };
 
 // Returns a signer with the key of the client `name`.
-Ed25519Signer signer_of(const Harbor& harbor, const std::string& name);
+Ed25519Signer signer_of(const ClusterDir& cluster, const std::string& name);
 // Signs a request with any number and body, even one that others would refuse.
 Request signed_request(const ClientIdentity& identity, Signer& signer, RequestNumber number, const Bytes& body);
-ClientIdentity identity_of(const Harbor& harbor, const std::string& name);
+ClientIdentity identity_of(const ClusterDir& cluster, const std::string& name);
 
 // The body of a request that is ordered and executed like any other, and refused: it changes nothing.
 Bytes refused_commands();
-// Returns a harbor whose clients buffer almost no input. Unread messages stay with the sender.
-Harbor deaf(Harbor harbor);
+// Returns a cluster whose clients buffer almost no input. Unread messages stay with the sender.
+ClusterDir deaf(ClusterDir cluster);
 
 // The factories below take the names of the attacking desks. They may use the operator to prepare the state. They throw
 // UserError.
 using DeskNames = std::vector<std::string>;
-std::unique_ptr<LiveAttack> make_flood(const Harbor&, const DeskNames&, bool well_signed);
-std::unique_ptr<LiveAttack> make_questions(const Harbor&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_flood(const ClusterDir&, const DeskNames&, bool well_signed);
+std::unique_ptr<LiveAttack> make_questions(const ClusterDir&, const DeskNames&);
 // Desks that always have a fixed number of requests in flight, all with the same body.
 struct FullWindow {
   Bytes body = refused_commands();
@@ -79,15 +79,15 @@ struct FullWindow {
   bool tells_all = false;                      // send to all replicas, not only to the primary
   std::chrono::milliseconds gap{0};            // between two requests
 };
-std::unique_ptr<LiveAttack> make_full_windows(const Harbor&, const DeskNames&, const FullWindow&);
-std::unique_ptr<LiveAttack> make_heavy_requests(const Harbor&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_full_windows(const ClusterDir&, const DeskNames&, const FullWindow&);
+std::unique_ptr<LiveAttack> make_heavy_requests(const ClusterDir&, const DeskNames&);
 // A desk that reads its answers, and keeps asking for a few more listings.
-std::unique_ptr<LiveAttack> make_listings(const Harbor&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_repeated_request(const Harbor&, const DeskNames&, bool reads);
-std::unique_ptr<LiveAttack> make_connections(const Harbor&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_handshakes(const Harbor&);
+std::unique_ptr<LiveAttack> make_listings(const ClusterDir&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_repeated_request(const ClusterDir&, const DeskNames&, bool reads);
+std::unique_ptr<LiveAttack> make_connections(const ClusterDir&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_handshakes(const ClusterDir&);
 // These attackers take the place of the last replica, which does not run.
-std::unique_ptr<LiveAttack> make_far_behind(const Harbor&, const DeskNames&);
-std::unique_ptr<LiveAttack> make_stuffed_view_changes(const Harbor&);
+std::unique_ptr<LiveAttack> make_far_behind(const ClusterDir&, const DeskNames&);
+std::unique_ptr<LiveAttack> make_stuffed_view_changes(const ClusterDir&);
 
 }  // namespace breakwater

@@ -14,16 +14,17 @@ namespace {
 
 // Keeps opening connections to each replica, and closes none. If a replica closes a connection, the desk waits a while
 // before it reconnects, because another attack measures the cost of many handshakes.
-class Connections final : public LiveAttack {
+class ConnectionFlood final : public LiveAttack {
  public:
-  Connections(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), harbor_(harbor), name_(desk) {
-    harbor_.config.limits.reconnect_ms = kReconnectMs;
+  ConnectionFlood(const ClusterDir& cluster, const std::string& desk)
+      : LiveAttack(cluster), cluster_(cluster), name_(desk) {
+    cluster_.config.limits.reconnect_ms = kReconnectMs;
   }
 
   void turn() override {
-    for (std::uint64_t due = pace_.await(); due > 0 && open_.size() < kMost; --due) {
+    for (std::uint64_t due = pace_.await(); due > 0 && open_.size() < kLimit; --due) {
       if (open_.size() % kPerThread == 0) io_ = make_client_io();
-      open_.push_back(std::make_unique<HarborClient>(harbor_, name_, io_));
+      open_.push_back(std::make_unique<ClusterClient>(cluster_, name_, io_));
       count_request();
       send_to_all(*open_.back(), question_);
     }
@@ -41,14 +42,14 @@ class Connections final : public LiveAttack {
   static constexpr double kPerS = 500;  // to each replica
   static constexpr std::uint64_t kTurnsPerRound = 10;
   static constexpr int kReconnectMs = 10000;
-  static constexpr std::size_t kMost = 600;       // more than the replicas may open (bench/live/attacks/run_attack.cpp)
+  static constexpr std::size_t kLimit = 600;      // more than the replicas may open (bench/live/attacks/run_attack.cpp)
   static constexpr std::size_t kPerThread = 200;  // ZeroMQ allows at most 1023 sockets per context
 
-  Harbor harbor_;
+  ClusterDir cluster_;
   const std::string name_;
   const Bytes question_ = encode_frame(StatusQuery{false});
   std::shared_ptr<ClientIo> io_;
-  std::vector<std::unique_ptr<HarborClient>> open_;
+  std::vector<std::unique_ptr<ClusterClient>> open_;
   std::uint64_t turns_ = 0;
   Cadence pace_{kPerS};
 };
@@ -57,8 +58,8 @@ class Connections final : public LiveAttack {
 // exchange. The replica needs a decryption to detect that. The latest connections stay open and silent.
 class Handshakes final : public LiveAttack {
  public:
-  explicit Handshakes(const Harbor& harbor) : LiveAttack(harbor) {
-    for (const auto& [id, replica] : harbor.config.replicas) {
+  explicit Handshakes(const ClusterDir& cluster) : LiveAttack(cluster) {
+    for (const auto& [id, replica] : cluster.config.replicas) {
       for (const std::uint16_t port : {replica.replica_port, replica.client_port}) {
         sockaddr_in place{};
         place.sin_family = AF_INET;
@@ -74,12 +75,12 @@ class Handshakes final : public LiveAttack {
 
   void turn() override {
     for (std::uint64_t due = pace_.await(); due > 0; --due) shake_hands(places_[next_++ % places_.size()]);
-    for (; open_.size() > kMostOpen; open_.pop_front()) ::close(open_.front());
+    for (; open_.size() > kMaxOpen; open_.pop_front()) ::close(open_.front());
   }
 
  private:
   static constexpr double kPerS = 4000;
-  static constexpr std::size_t kMostOpen = 10000;
+  static constexpr std::size_t kMaxOpen = 10000;
 
   // ZMTP 3.1: a greeting of 64 bytes, then the command HELLO of CURVE with 200 bytes (RFC 26).
   static Bytes opening() {
@@ -116,10 +117,10 @@ class Handshakes final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_connections(const Harbor& harbor, const DeskNames& desks) {
-  return std::make_unique<Connections>(harbor, desks.front());
+std::unique_ptr<LiveAttack> make_connections(const ClusterDir& cluster, const DeskNames& desks) {
+  return std::make_unique<ConnectionFlood>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_handshakes(const Harbor& harbor) { return std::make_unique<Handshakes>(harbor); }
+std::unique_ptr<LiveAttack> make_handshakes(const ClusterDir& cluster) { return std::make_unique<Handshakes>(cluster); }
 
 }  // namespace breakwater

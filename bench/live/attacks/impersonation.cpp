@@ -1,11 +1,11 @@
 // Attackers that take a replica's place and use its keys.
 #include <set>
 
+#include "app/node/engines/engine_config.hpp"
 #include "bench/live/attacks/attacks.hpp"
 #include "bench/workload.hpp"
 #include "crypto/randomized_signature.hpp"
 #include "net/codec/codec.hpp"
-#include "app/node/engines/engine_config.hpp"
 
 namespace breakwater {
 
@@ -14,20 +14,20 @@ namespace {
 // The base of both attackers. It holds the connections of the last replica.
 class StandIn : public LiveAttack {
  public:
-  explicit StandIn(const Harbor& harbor)
-      : LiveAttack(harbor), self_(harbor.config.replicas.rbegin()->second), keys_(keys_of(harbor)) {
+  explicit StandIn(const ClusterDir& cluster)
+      : LiveAttack(cluster), self_(cluster.config.replicas.rbegin()->second), keys_(keys_of(cluster)) {
     ReplicaTransportConfig config;
     config.self = self_.id;
     config.keys = {self_.curve_key, keys_.curve};
     config.bind_replicas = endpoint(self_.host, self_.replica_port);
     config.bind_clients = endpoint(self_.host, self_.client_port);
-    for (const auto& [id, peer] : harbor.config.replicas) {
+    for (const auto& [id, peer] : cluster.config.replicas) {
       if (id == self_.id) continue;
       config.peers[id] = {endpoint(peer.host, peer.replica_port), peer.curve_key};
       peers_.push_back(id);
     }
-    config.limits = deaf(harbor).config.limits;
-    config.rules = mark_of(store_identity(harbor.config, self_.id).rules);
+    config.limits = deaf(cluster).config.limits;
+    config.rules = mark_of(store_identity(cluster.config, self_.id).rules);
     auto opened = ReplicaTransport::open(std::move(config));
     if (!opened) throw UserError(opened.error().message);
     transport_ = std::move(*opened);
@@ -53,16 +53,16 @@ class StandIn : public LiveAttack {
   static std::string endpoint(const std::string& host, std::uint16_t port) {
     return "tcp://" + host + ":" + std::to_string(port);
   }
-  static SecretKeys keys_of(const Harbor& harbor) {
-    const auto keys = load_secret_keys(harbor.replica_dir(harbor.config.replicas.rbegin()->first) / "key");
+  static SecretKeys keys_of(const ClusterDir& cluster) {
+    const auto keys = load_secret_keys(cluster.replica_dir(cluster.config.replicas.rbegin()->first) / "key");
     if (!keys) throw UserError(keys.error().message);
     return *keys;
   }
   void let_peers_in() {
     constexpr auto kPatience = std::chrono::seconds(5);
-    const auto deadline = Client::Clock::now() + kPatience;
+    const auto deadline = ClientProxy::Clock::now() + kPatience;
     std::set<ReplicaId> heard;
-    while (heard.size() < peers_.size() && Client::Clock::now() < deadline) {
+    while (heard.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
       listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { heard.insert(from.replica); });
     }
     if (heard.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
@@ -78,10 +78,10 @@ class StandIn : public LiveAttack {
 // because a desk filled them earlier. The attacker never reads them, so they stay in the peers' memory.
 class FarBehind final : public StandIn {
  public:
-  FarBehind(const Harbor& harbor, const std::string& desk)
-      : StandIn(harbor), pace_(1000.0 / harbor.config.protocol.tick_ms) {
+  FarBehind(const ClusterDir& cluster, const std::string& desk)
+      : StandIn(cluster), pace_(1000.0 / cluster.config.protocol.tick_ms) {
     pbft::Status status(self().id);  // of view 0
-    status.decided = SequenceNumber(fill_slots(harbor, desk).value - 1);
+    status.decided = SequenceNumber(fill_slots(cluster, desk).value - 1);
     status_ = encode_frame(status);
   }
 
@@ -95,14 +95,14 @@ class FarBehind final : public StandIn {
   static constexpr std::size_t kCommands = 80;
 
   // Each request has the maximum size and changes nothing. Returns the slot of the first request.
-  static SequenceNumber fill_slots(const Harbor& harbor, const std::string& name) {
-    HarborClient desk(harbor, name);
+  static SequenceNumber fill_slots(const ClusterDir& cluster, const std::string& name) {
+    ClusterClient desk(cluster, name);
     desk.client().greet();
     bench::Workload workload(kCommandBytes, 1);
     const std::vector<Bytes> commands(kCommands, workload.next().command);
     SequenceNumber first(UINT64_MAX);
     for (std::uint64_t i = 1; i <= kLarge; ++i) {
-      desk.client().submit(RequestNumber(i), commands, Client::Clock::now(), std::chrono::seconds(10),
+      desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), std::chrono::seconds(10),
                            [&](const Outcome& outcome) {
                              if (outcome.status) first = std::min(first, outcome.sequence);
                            });
@@ -120,8 +120,8 @@ class FarBehind final : public StandIn {
 // heard of. The attacker's own signature in them differs each time, so a cache of verified signatures does not help.
 class StuffedViewChanges final : public StandIn {
  public:
-  explicit StuffedViewChanges(const Harbor& harbor)
-      : StandIn(harbor), cluster_(harbor.config.cluster), log_window_(harbor.config.protocol.log_window) {}
+  explicit StuffedViewChanges(const ClusterDir& cluster)
+      : StandIn(cluster), cluster_(cluster.config.cluster), log_window_(cluster.config.protocol.log_window) {}
 
   void lurk() override {
     listen(std::chrono::milliseconds(10), 128, [this](FromReplica, ByteView frame) { hear(frame); });
@@ -195,12 +195,12 @@ class StuffedViewChanges final : public StandIn {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_far_behind(const Harbor& harbor, const DeskNames& desks) {
-  return std::make_unique<FarBehind>(harbor, desks.front());
+std::unique_ptr<LiveAttack> make_far_behind(const ClusterDir& cluster, const DeskNames& desks) {
+  return std::make_unique<FarBehind>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_stuffed_view_changes(const Harbor& harbor) {
-  return std::make_unique<StuffedViewChanges>(harbor);
+std::unique_ptr<LiveAttack> make_stuffed_view_changes(const ClusterDir& cluster) {
+  return std::make_unique<StuffedViewChanges>(cluster);
 }
 
 }  // namespace breakwater

@@ -1,7 +1,7 @@
 // Desks whose requests are small and whose answers are large.
+#include "app/admin/process/live_group.hpp"
 #include "bench/live/attacks/attacks.hpp"
 #include "booking/commands.hpp"
-#include "app/admin/process/live_group.hpp"
 
 namespace breakwater {
 
@@ -10,8 +10,8 @@ namespace {
 const std::string kListedVoyage = "Leviathan";
 
 // Opens a voyage with so many suites that its listing is slow and has 260 KB.
-void open_large_voyage(const Harbor& harbor) {
-  HarborClient client(harbor, "operator");
+void open_large_voyage(const ClusterDir& cluster) {
+  ClusterClient client(cluster, "operator");
   client.client().greet();
   const booking::Open open{kListedVoyage, "C", booking::kMaxSuitesPerClass, {}};
   bool is_open = false;
@@ -31,12 +31,12 @@ Bytes many_lists() { return lists_of_it(kMaxCommandsPerRequest); }
 // Sends 64 requests full of listings at once, and then kPerS per second. Reads no answer.
 class HeavyRequests final : public LiveAttack {
  public:
-  HeavyRequests(const Harbor& harbor, const std::string& desk)
-      : LiveAttack(harbor),
-        identity_(identity_of(harbor, desk)),
-        signer_(signer_of(harbor, desk)),
-        desk_(deaf(harbor), desk) {
-    open_large_voyage(harbor);
+  HeavyRequests(const ClusterDir& cluster, const std::string& desk)
+      : LiveAttack(cluster),
+        identity_(identity_of(cluster, desk)),
+        signer_(signer_of(cluster, desk)),
+        desk_(deaf(cluster), desk) {
+    open_large_voyage(cluster);
   }
 
   void turn() override {
@@ -53,7 +53,7 @@ class HeavyRequests final : public LiveAttack {
 
   const ClientIdentity identity_;
   Ed25519Signer signer_;
-  HarborClient desk_;
+  ClusterClient desk_;
   const Bytes body_ = many_lists();
   RequestNumber next_{1};  // the number of the opening request
   std::uint64_t at_once_ = 64;
@@ -63,11 +63,11 @@ class HeavyRequests final : public LiveAttack {
 // Repeats one request again and again. The request executes once, and its cached answer has 520 KB.
 class RepeatedRequest final : public LiveAttack {
  public:
-  RepeatedRequest(const Harbor& harbor, const std::string& desk, bool reads)
-      : LiveAttack(harbor), desk_(reads ? harbor : deaf(harbor), desk), reads_(reads), pace_(reads ? 1000 : 100) {
-    open_large_voyage(harbor);
-    Ed25519Signer signer = signer_of(harbor, desk);
-    request_ = encode_frame(signed_request(identity_of(harbor, desk), signer, RequestNumber(2), many_lists()));
+  RepeatedRequest(const ClusterDir& cluster, const std::string& desk, bool reads)
+      : LiveAttack(cluster), desk_(reads ? cluster : deaf(cluster), desk), reads_(reads), pace_(reads ? 1000 : 100) {
+    open_large_voyage(cluster);
+    Ed25519Signer signer = signer_of(cluster, desk);
+    request_ = encode_frame(signed_request(identity_of(cluster, desk), signer, RequestNumber(2), many_lists()));
   }
 
   void turn() override {
@@ -80,7 +80,7 @@ class RepeatedRequest final : public LiveAttack {
   }
 
  private:
-  HarborClient desk_;
+  ClusterClient desk_;
   const bool reads_;  // whether the desk reads its answers
   Bytes request_;
   Cadence pace_;
@@ -88,17 +88,17 @@ class RepeatedRequest final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_listings(const Harbor& harbor, const DeskNames& desks) {
-  open_large_voyage(harbor);
-  return make_full_windows(harbor, desks, {.body = lists_of_it(1), .requests = 8, .tells_all = true});
+std::unique_ptr<LiveAttack> make_listings(const ClusterDir& cluster, const DeskNames& desks) {
+  open_large_voyage(cluster);
+  return make_full_windows(cluster, desks, {.body = lists_of_it(1), .requests = 8, .tells_all = true});
 }
 
-std::unique_ptr<LiveAttack> make_heavy_requests(const Harbor& harbor, const DeskNames& desks) {
-  return std::make_unique<HeavyRequests>(harbor, desks.front());
+std::unique_ptr<LiveAttack> make_heavy_requests(const ClusterDir& cluster, const DeskNames& desks) {
+  return std::make_unique<HeavyRequests>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_repeated_request(const Harbor& harbor, const DeskNames& desks, bool reads) {
-  return std::make_unique<RepeatedRequest>(harbor, desks.front(), reads);
+std::unique_ptr<LiveAttack> make_repeated_request(const ClusterDir& cluster, const DeskNames& desks, bool reads) {
+  return std::make_unique<RepeatedRequest>(cluster, desks.front(), reads);
 }
 
 }  // namespace breakwater

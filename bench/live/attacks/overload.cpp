@@ -10,7 +10,7 @@ namespace {
 // Sends so many unsigned questions that a replica always has another to read (docs/threat-model.md).
 class Questions final : public LiveAttack {
  public:
-  Questions(const Harbor& harbor, const std::string& desk) : LiveAttack(harbor), desk_(deaf(harbor), desk) {}
+  Questions(const ClusterDir& cluster, const std::string& desk) : LiveAttack(cluster), desk_(deaf(cluster), desk) {}
 
   void turn() override {
     for (std::uint64_t due = pace_.await(); due > 0; --due) {
@@ -23,7 +23,7 @@ class Questions final : public LiveAttack {
  private:
   static constexpr double kBytesPerS = 1.5e6;  // to each replica
 
-  HarborClient desk_;
+  ClusterClient desk_;
   const Bytes question_ = encode_frame(StatusQuery{false});
   Cadence pace_{kBytesPerS / static_cast<double>(question_.size())};
 };
@@ -31,10 +31,10 @@ class Questions final : public LiveAttack {
 // Each desk has as many requests in flight as its window holds.
 class FullWindows final : public LiveAttack {
  public:
-  FullWindows(const Harbor& harbor, const DeskNames& names, const FullWindow& window)
-      : LiveAttack(harbor), window_(window), io_(make_client_io()) {
+  FullWindows(const ClusterDir& cluster, const DeskNames& names, const FullWindow& window)
+      : LiveAttack(cluster), window_(window), io_(make_client_io()) {
     for (const std::string& name : names) {
-      desks_.push_back(std::make_unique<Desk>(harbor, name, io_));
+      desks_.push_back(std::make_unique<Desk>(cluster, name, io_));
       transports_.push_back(&desks_.back()->client.transport());
     }
   }
@@ -43,8 +43,8 @@ class FullWindows final : public LiveAttack {
     for (const auto& desk : desks_) {
       while (desk->asked.size() < window_.requests) ask_anew(*desk);
     }
-    if (Client::Clock::now() >= next_repetition_) repeat_all();
-    for (; !waiting_.empty() && waiting_.front().due <= Client::Clock::now(); waiting_.pop_front()) {
+    if (ClientProxy::Clock::now() >= next_repetition_) repeat_all();
+    for (; !waiting_.empty() && waiting_.front().due <= ClientProxy::Clock::now(); waiting_.pop_front()) {
       ask(*waiting_.front().desk, waiting_.front().number);
     }
     ClientTransport::wait_any(transports_, std::chrono::milliseconds(1));
@@ -56,9 +56,9 @@ class FullWindows final : public LiveAttack {
 
  private:
   struct Desk {
-    Desk(const Harbor& harbor, const std::string& name, const std::shared_ptr<ClientIo>& io)
-        : client(harbor, name, io), identity(identity_of(harbor, name)), signer(signer_of(harbor, name)) {}
-    HarborClient client;
+    Desk(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io)
+        : client(cluster, name, io), identity(identity_of(cluster, name)), signer(signer_of(cluster, name)) {}
+    ClusterClient client;
     ClientIdentity identity;
     Ed25519Signer signer;
     RequestNumber next{1};
@@ -66,7 +66,7 @@ class FullWindows final : public LiveAttack {
   };
 
   struct Waiting {
-    Client::Clock::time_point due;
+    ClientProxy::Clock::time_point due;
     Desk* desk;
     RequestNumber number;
   };
@@ -80,7 +80,7 @@ class FullWindows final : public LiveAttack {
 
   void ask_in_turn(Desk& desk, RequestNumber number) {
     if (window_.gap.count() == 0) return ask(desk, number);
-    next_turn_ = std::max(next_turn_, Client::Clock::now()) + window_.gap;
+    next_turn_ = std::max(next_turn_, ClientProxy::Clock::now()) + window_.gap;
     waiting_.push_back({next_turn_, &desk, number});
   }
 
@@ -94,7 +94,7 @@ class FullWindows final : public LiveAttack {
 
   // Repeats requests as any client does. Otherwise a lost request would occupy the window forever.
   void repeat_all() {
-    next_repetition_ = Client::Clock::now() + window_.repetition;
+    next_repetition_ = ClientProxy::Clock::now() + window_.repetition;
     for (const auto& desk : desks_) {
       for (const auto& [number, frame] : desk->asked) ask_in_turn(*desk, number);
     }
@@ -106,7 +106,7 @@ class FullWindows final : public LiveAttack {
     if (reply == nullptr) return;
     if (reply->status == ReplyStatus::overloaded) {
       if (window_.tells_all) return;  // another replica may have room
-      waiting_.push_back({Client::Clock::now() + window_.pause, &desk, reply->number});
+      waiting_.push_back({ClientProxy::Clock::now() + window_.pause, &desk, reply->number});
     } else {
       desk.asked.erase(reply->number);
     }
@@ -117,18 +117,19 @@ class FullWindows final : public LiveAttack {
   std::vector<std::unique_ptr<Desk>> desks_;
   std::vector<ClientTransport*> transports_;
   std::deque<Waiting> waiting_;
-  Client::Clock::time_point next_turn_;
-  Client::Clock::time_point next_repetition_ = Client::Clock::now() + window_.repetition;
+  ClientProxy::Clock::time_point next_turn_;
+  ClientProxy::Clock::time_point next_repetition_ = ClientProxy::Clock::now() + window_.repetition;
 };
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_questions(const Harbor& harbor, const DeskNames& desks) {
-  return std::make_unique<Questions>(harbor, desks.front());
+std::unique_ptr<LiveAttack> make_questions(const ClusterDir& cluster, const DeskNames& desks) {
+  return std::make_unique<Questions>(cluster, desks.front());
 }
 
-std::unique_ptr<LiveAttack> make_full_windows(const Harbor& harbor, const DeskNames& desks, const FullWindow& window) {
-  return std::make_unique<FullWindows>(harbor, desks, window);
+std::unique_ptr<LiveAttack> make_full_windows(const ClusterDir& cluster, const DeskNames& desks,
+                                              const FullWindow& window) {
+  return std::make_unique<FullWindows>(cluster, desks, window);
 }
 
 }  // namespace breakwater

@@ -12,20 +12,20 @@ namespace {
 constexpr auto kFloodWait = std::chrono::milliseconds(2);  // the length of one wait for an answer
 constexpr auto kLost = std::chrono::milliseconds(1000);    // after this long without any answer, assume a loss
 constexpr std::uint32_t kRound = 64;                       // requests
-constexpr std::uint32_t kMostOwed = 16;
+constexpr std::uint32_t kMaxOwed = 16;
 
 // Each request is new and goes to all replicas. It has a valid signature, or the signature of another request, which
 // takes a full verification to reject. To set the pace, the desk asks every replica for its status after each round of
-// requests. A replica may owe answers for at most kMostOwed rounds, which is enough to keep it busy. So, except for
+// requests. A replica may owe answers for at most kMaxOwed rounds, which is enough to keep it busy. So, except for
 // these rounds, even the slowest replica has read every request that is counted as sent.
 class Flood final : public LiveAttack {
  public:
   // The command is ordered and executed like any other, and refused: it leaves the honest load's suites alone.
-  Flood(const Harbor& harbor, const std::string& desk, bool well_signed)
-      : LiveAttack(harbor),
-        desk_(harbor, desk),
-        identity_(identity_of(harbor, desk)),
-        signer_(signer_of(harbor, desk)),
+  Flood(const ClusterDir& cluster, const std::string& desk, bool well_signed)
+      : LiveAttack(cluster),
+        desk_(cluster, desk),
+        identity_(identity_of(cluster, desk)),
+        signer_(signer_of(cluster, desk)),
         well_signed_(well_signed),
         body_(refused_commands()),
         first_(signed_request(identity_, signer_, next_, body_)) {
@@ -39,10 +39,10 @@ class Flood final : public LiveAttack {
   }
 
  private:
-  using Clock = Client::Clock;
+  using Clock = ClientProxy::Clock;
 
   bool has_room() const {
-    return std::ranges::all_of(owed_, [](const auto& replica) { return replica.second < kMostOwed; });
+    return std::ranges::all_of(owed_, [](const auto& replica) { return replica.second < kMaxOwed; });
   }
 
   void send_round() {
@@ -75,7 +75,7 @@ class Flood final : public LiveAttack {
     heard_ = Clock::now();
   }
 
-  HarborClient desk_;
+  ClusterClient desk_;
   const ClientIdentity identity_;
   Ed25519Signer signer_;
   const bool well_signed_;
@@ -88,8 +88,8 @@ class Flood final : public LiveAttack {
 
 }  // namespace
 
-std::unique_ptr<LiveAttack> make_flood(const Harbor& harbor, const DeskNames& desks, bool well_signed) {
-  return std::make_unique<Flood>(harbor, desks.front(), well_signed);
+std::unique_ptr<LiveAttack> make_flood(const ClusterDir& cluster, const DeskNames& desks, bool well_signed) {
+  return std::make_unique<Flood>(cluster, desks.front(), well_signed);
 }
 
 }  // namespace breakwater

@@ -3,20 +3,20 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bench/live/attacks/attacker.hpp"
-#include "bench/live/resource_usage.hpp"
-#include "bench/live/load.hpp"
-#include "bench/live/case_cluster.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/temporary_directory.hpp"
+#include "bench/live/attacks/attacker.hpp"
+#include "bench/live/case_cluster.hpp"
+#include "bench/live/load.hpp"
+#include "bench/live/resource_usage.hpp"
 #include "pbft/liveness/back_off.hpp"
 
 namespace breakwater {
 
 namespace {
 
-using Clock = Client::Clock;
+using Clock = ClientProxy::Clock;
 using std::chrono::milliseconds;
 
 constexpr ReplicaId kFirstPrimary{0};                         // of view 0
@@ -33,10 +33,13 @@ constexpr std::size_t kFewFiles = 640;
 class Course {
  public:
   // `liars` gives the strategy of each lying replica.
-  Course(const Harbor& harbor, const bench::Rung& rung, const BenchTiming& timing,
-         const std::map<ReplicaId, std::string>& liars = {}, std::size_t most_files = 0)
-      : rung_(rung), group_(harbor, liars, most_files), load_(harbor, rung, timing.open_loop_per_s), watch_(harbor) {
-    slow_down_links(harbor, rung);
+  Course(const ClusterDir& cluster, const bench::BenchCase& bench_case, const BenchTiming& timing,
+         const std::map<ReplicaId, std::string>& liars = {}, std::size_t max_files = 0)
+      : case_(bench_case),
+        group_(cluster, liars, max_files),
+        load_(cluster, bench_case, timing.open_loop_per_s),
+        watch_(cluster) {
+    slow_down_links(cluster, bench_case);
     begun_ = Clock::now();
     load_.observe([this](const BenchLoad::Answer& answer) {
       timeline_.add(since_begin(answer.at), static_cast<std::uint64_t>(answer.latency.count()), answer.commands);
@@ -50,9 +53,9 @@ class Course {
   void restart(ReplicaId id) {
     group_.kill(id);
     group_.start(id);
-    slow_down_links(group_.harbor(), rung_);
+    slow_down_links(group_.cluster(), case_);
   }
-  milliseconds round_trip() const { return milliseconds(rung_.round_trip_ms); }
+  milliseconds round_trip() const { return milliseconds(case_.round_trip_ms); }
   SequenceNumber reached() const { return reached_; }
   std::size_t bucket_at(Clock::time_point at) const { return bench::Timeline::bucket_at(since_begin(at)); }
 
@@ -70,9 +73,9 @@ class Course {
   }
   // Asks for reports without waiting for them. A slow link may lose some.
   void ask_in_passing() { watch_.ask(); }
-  const BenchWatch::Reports& latest_reports() const { return watch_.latest(); }
+  const StatusSampler::Reports& latest_reports() const { return watch_.latest(); }
   // Runs the load until all replicas have reported, or until the timeout. Returns the reports that arrived.
-  BenchWatch::Reports ask() {
+  StatusSampler::Reports ask() {
     const std::size_t question = watch_.ask();
     const Clock::time_point deadline = Clock::now() + kStatusPatience;
     while (!watch_.has_all(question) && Clock::now() < deadline) run_for(milliseconds(10));
@@ -90,10 +93,10 @@ class Course {
     return std::chrono::duration_cast<std::chrono::microseconds>(at - begun_);
   }
 
-  const bench::Rung rung_;
+  const bench::BenchCase case_;
   LiveGroup group_;
   BenchLoad load_;
-  BenchWatch watch_;
+  StatusSampler watch_;
   Clock::time_point begun_;
   bench::Timeline timeline_;
   SequenceNumber reached_;
@@ -101,24 +104,24 @@ class Course {
   std::optional<Clock::time_point> awaited_at_;
 };
 
-std::uint64_t latest_view(const BenchWatch::Reports& reports) {
+std::uint64_t latest_view(const StatusSampler::Reports& reports) {
   std::uint64_t latest = 0;
   for (const auto& [id, report] : reports) latest = std::max(latest, report.view.value);
   return latest;
 }
 
 // Whether another replica accuses the attacker.
-bool is_accused(const BenchWatch::Reports& reports, ReplicaId attacker) {
+bool is_accused(const StatusSampler::Reports& reports, ReplicaId attacker) {
   return std::ranges::any_of(
       reports, [&](const auto& r) { return r.first != attacker && r.second.suspects.contains(attacker); });
 }
 
-ReplicaId last_replica(const Harbor& harbor) { return harbor.config.replicas.rbegin()->first; }
+ReplicaId last_replica(const ClusterDir& cluster) { return cluster.config.replicas.rbegin()->first; }
 
 // Returns the lying replica, or nothing if the attacker is not a replica.
-std::optional<ReplicaId> liar_of(const bench::Attack& attack, const Harbor& harbor) {
+std::optional<ReplicaId> liar_of(const bench::Attack& attack, const ClusterDir& cluster) {
   if (!attack.is_replica()) return std::nullopt;
-  return attack.attacker == bench::Attacker::primary ? kFirstPrimary : last_replica(harbor);
+  return attack.attacker == bench::Attacker::primary ? kFirstPrimary : last_replica(cluster);
 }
 
 // The slot at which the liar starts. At the fault-free rate, the load reaches it kLeadWindows after the warm-up.
@@ -170,12 +173,12 @@ Clock::time_point await_attack(Course& course, AttackerProcess* attacker, const 
 }
 
 // During the attack, a new client asks every replica, and one replica is restarted.
-void let_newcomers_in(bench::AttackResult& result, Course& course, const Harbor& harbor, milliseconds time) {
+void let_newcomers_in(bench::AttackResult& result, Course& course, const ClusterDir& cluster, milliseconds time) {
   constexpr int kStepsPerQuestion = 5;
   const Clock::time_point end = Clock::now() + time;
-  const ReplicaId restarted = last_replica(harbor);
+  const ReplicaId restarted = last_replica(cluster);
   course.restart(restarted);
-  BenchWatch newcomer(harbor);
+  StatusSampler newcomer(cluster);
   std::set<ReplicaId> heard;
   result.replica_got_in = false;
   for (int step = 0; Clock::now() < end; ++step) {
@@ -188,26 +191,27 @@ void let_newcomers_in(bench::AttackResult& result, Course& course, const Harbor&
       if (id == restarted && report.role == "backup" && is_level) result.replica_got_in = true;
     }
   }
-  result.client_got_in = heard.size() >= harbor.quorums().quorum;
+  result.client_got_in = heard.size() >= cluster.quorums().quorum;
 }
 
-void attack_under_load(bench::AttackResult& result, Course& course, const Harbor& harbor, const BenchTiming& timing) {
-  const ProtocolSettings& protocol = harbor.config.protocol;
-  const std::optional<ReplicaId> liar = liar_of(result.attack, harbor);
+void attack_under_load(bench::AttackResult& result, Course& course, const ClusterDir& cluster,
+                       const BenchTiming& timing) {
+  const ProtocolSettings& protocol = cluster.config.protocol;
+  const std::optional<ReplicaId> liar = liar_of(result.attack, cluster);
   if (result.attack.attacker == bench::Attacker::stand_in) course.kill(*liar);
   std::optional<AttackerProcess> attacker;
-  if (result.attack.has_process()) attacker.emplace(harbor, result.attack);
+  if (result.attack.has_process()) attacker.emplace(cluster, result.attack);
   const Clock::time_point attacked = await_attack(course, attacker ? &*attacker : nullptr, result.attack,
                                                   first_lie(timing, result.fault_free), timing, protocol);
-  const Consumption consumption(course.group(), attacker ? attacker->pid() : course.group().processes().at(*liar));
+  const ResourceUsage consumption(course.group(), attacker ? attacker->pid() : course.group().processes().at(*liar));
   const milliseconds timeout =
       std::max(milliseconds(protocol.view_change_timeout_ms), pbft::kRoundTripsOfTimeout * course.round_trip());
   const milliseconds time = timing.window * timing.windows + 2 * timeout;
   course.run_for(result.attack.needs_newcomers ? time / 2 : time);
-  if (result.attack.needs_newcomers) let_newcomers_in(result, course, harbor, time / 2);
+  if (result.attack.needs_newcomers) let_newcomers_in(result, course, cluster, time / 2);
   const Clock::time_point end = Clock::now();
   const bench::Histogram waiting_us = course.waiting_us(end);
-  const Consumption::Figures consumed = consumption.until_now();
+  const ResourceUsage::Figures consumed = consumption.until_now();
   result.replica_cpus = consumed.replica_cpus;
   result.attacker_cpus = consumed.attacker_cpus;
   result.others_share = consumed.others_share;
@@ -216,7 +220,7 @@ void attack_under_load(bench::AttackResult& result, Course& course, const Harbor
   const bench::Window sums = course.take_window();
   result.refused = sums.refused;
   result.unanswered = sums.unanswered;
-  const BenchWatch::Reports reports = course.ask();
+  const StatusSampler::Reports reports = course.ask();
   result.last_view = latest_view(reports);
   result.is_accused = liar && is_accused(reports, *liar);
   result.attacked_at = course.bucket_at(attacked);
@@ -234,21 +238,22 @@ void attack_under_load(bench::AttackResult& result, Course& course, const Harbor
 
 }  // namespace
 
-bench::FaultFree measure_fault_free(const bench::Rung& rung, const BenchTiming& timing,
+bench::FaultFree measure_fault_free(const bench::BenchCase& bench_case, const BenchTiming& timing,
                                     const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
-  const Harbor harbor = make_bench_harbor(rung, {BenchLoad::clients_of(rung, timing.open_loop_per_s)}, dir);
-  Course course(harbor, rung, timing);
+  const ClusterDir cluster =
+      make_bench_cluster(bench_case, {BenchLoad::clients_of(bench_case, timing.open_loop_per_s)}, dir);
+  Course course(cluster, bench_case, timing);
   course.run_for(timing.warm_up);
   const Clock::time_point begun = Clock::now();
   const SequenceNumber first = course.reached();
-  const Consumption consumption(course.group());
+  const ResourceUsage consumption(course.group());
   course.run_for(timing.window * timing.windows);
   const Clock::time_point end = Clock::now();
   const bench::Histogram waiting_us = course.waiting_us(end);
   const double seconds = std::chrono::duration<double>(end - begun).count();
   bench::FaultFree figures;
-  const Consumption::Figures consumed = consumption.until_now();
+  const ResourceUsage::Figures consumed = consumption.until_now();
   figures.replica_cpus = consumed.replica_cpus;
   figures.others_share = consumed.others_share;
   figures.memory_growth_bytes = consumed.memory_growth_bytes;
@@ -263,20 +268,21 @@ bench::FaultFree measure_fault_free(const bench::Rung& rung, const BenchTiming& 
   return figures;
 }
 
-bench::AttackResult measure_attack(const bench::Attack& attack, const bench::Rung& rung, const BenchTiming& timing,
-                                   const bench::FaultFree& fault_free, const std::filesystem::path& dir) {
+bench::AttackResult measure_attack(const bench::Attack& attack, const bench::BenchCase& bench_case,
+                                   const BenchTiming& timing, const bench::FaultFree& fault_free,
+                                   const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
-  const std::uint32_t desks = BenchLoad::clients_of(rung, timing.open_loop_per_s) + attack.desks;
-  const Harbor harbor = make_bench_harbor(rung, {desks, attack.is_replica(), attack.desks}, dir);
+  const std::uint32_t desks = BenchLoad::clients_of(bench_case, timing.open_loop_per_s) + attack.desks;
+  const ClusterDir cluster = make_bench_cluster(bench_case, {desks, attack.is_replica(), attack.desks}, dir);
   bench::AttackResult result;
   result.attack = attack;
   result.fault_free = fault_free;
-  result.strategy = strategy_text(attack, first_lie(timing, fault_free), harbor.config);
+  result.strategy = strategy_text(attack, first_lie(timing, fault_free), cluster.config);
   try {
     std::map<ReplicaId, std::string> liars;
-    if (attack.is_told_strategy()) liars.emplace(*liar_of(attack, harbor), result.strategy);
-    Course course(harbor, rung, timing, liars, attack.needs_newcomers ? kFewFiles : 0);
-    attack_under_load(result, course, harbor, timing);
+    if (attack.is_told_strategy()) liars.emplace(*liar_of(attack, cluster), result.strategy);
+    Course course(cluster, bench_case, timing, liars, attack.needs_newcomers ? kFewFiles : 0);
+    attack_under_load(result, course, cluster, timing);
   } catch (const ExperimentFailed& failed) {
     if (was_interrupted()) throw;
     result.failure = failed.what();

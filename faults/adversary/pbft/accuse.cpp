@@ -6,15 +6,15 @@ namespace breakwater::adversary {
 
 namespace {
 
-class Accuser final : public AdversaryEngine {
+class Accuser final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
   // Ignores the primary's status messages, so that the primary gets no retransmissions either.
   void step(Verified<MessagePtr> message) override {
     const bool asks = dynamic_cast<const pbft::Status*>(message->get()) != nullptr;
     if (asks && accuses((*message)->sender())) return;
-    AdversaryEngine::step(std::move(message));
+    PbftAdversary::step(std::move(message));
   }
 
  protected:

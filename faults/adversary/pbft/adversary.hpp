@@ -7,10 +7,10 @@
 
 namespace breakwater::adversary {
 
-class AdversaryEngine : public LyingEngine {
+class PbftAdversary : public ByzantineEngine {
  public:
-  AdversaryEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, pbft::Config config, Signer& signer)
-      : LyingEngine(std::move(correct), strategy, config.self, config.quorums),
+  PbftAdversary(std::unique_ptr<Engine> correct, const Strategy& strategy, pbft::Config config, Signer& signer)
+      : ByzantineEngine(std::move(correct), strategy, config.self, config.quorums),
         config_(config),
         pen_(config_, signer) {}
 
@@ -26,7 +26,7 @@ class AdversaryEngine : public LyingEngine {
   }
 
   const pbft::Config config_;
-  const Pen pen_;
+  const ByzantineSigner pen_;
 };
 
 }  // namespace breakwater::adversary

@@ -6,13 +6,13 @@ namespace breakwater::adversary {
 
 namespace {
 
-class Aloof final : public AdversaryEngine {
+class Aloof final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
     const bool leads = config_.primary_of(status().view) == config_.self;
-    if (relayed || !leads || !lies_now()) AdversaryEngine::submit(std::move(request), relayed);
+    if (relayed || !leads || !lies_now()) PbftAdversary::submit(std::move(request), relayed);
   }
 
  protected:

@@ -1,14 +1,14 @@
 // A replica that signs a state it does not have. Some peers get the true root, others a false one (hazard 16).
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/digest.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class BadCheckpointer final : public AdversaryEngine {
+class BadCheckpointer final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
  protected:
   // Each recipient in turn gets the true root, the false root, or both. The two together prove the lie.

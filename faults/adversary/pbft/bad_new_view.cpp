@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/digest.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 #include "pbft/validation.hpp"
 
 namespace breakwater::adversary {
@@ -14,13 +14,13 @@ namespace {
 enum class NewViewLie { omits_batch, too_few_view_changes, edits_batch, two_new_views };
 constexpr std::uint64_t kNewViewLies = 4;
 
-class BadNewViewer final : public AdversaryEngine {
+class BadNewViewer final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
   void tick(AgreedTime wall_clock) override {
     asks_ = ++ticks_ % config_.view_change_timeout_ticks == 0;
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:

@@ -1,8 +1,8 @@
 // A replica whose view-changes lie about what it prepared and what is stable (hazard 11).
 #include <utility>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/digest.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
@@ -13,13 +13,13 @@ namespace {
 enum class Lie { unproved_checkpoint, forged_certificate, edited_certificate, forged_checkpoint, hides_prepared };
 constexpr std::uint64_t kLies = 5;
 
-class BadViewChanger final : public AdversaryEngine {
+class BadViewChanger final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
   void tick(AgreedTime wall_clock) override {
     asks_ = ++ticks_ % config_.view_change_timeout_ticks == 0;
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:
@@ -65,7 +65,7 @@ class BadViewChanger final : public AdversaryEngine {
     const ReplicaId primary = config_.primary_of(ViewNumber(0));
     Statement s{StatementKind::pre_prepare, config_.cluster, config_.signatory(primary), ViewNumber(0), low.next(),
                 hash("made up", {})};
-    pbft::PreparedCertificate forged{{s, Pen::scribble()}, {}};
+    pbft::PreparedCertificate forged{{s, ByzantineSigner::scribble()}, {}};
     s.kind = StatementKind::prepare;
     forged.prepares = {without_signer(s), scribbled_entries(config_.quorums.quorum - 1, primary)};
     std::erase_if(body.prepared, [&](const auto& certificate) { return certificate.sequence() == low.next(); });
@@ -86,7 +86,7 @@ class BadViewChanger final : public AdversaryEngine {
   std::vector<Certificate::Entry> scribbled_entries(std::size_t count, std::optional<ReplicaId> except) const {
     std::vector<Certificate::Entry> entries;
     for (const ReplicaId id : config_.quorums.ids()) {
-      if (id != except && entries.size() < count) entries.push_back({id, Pen::scribble()});
+      if (id != except && entries.size() < count) entries.push_back({id, ByzantineSigner::scribble()});
     }
     return entries;
   }

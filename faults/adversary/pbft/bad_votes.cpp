@@ -1,25 +1,24 @@
 // A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
 // of them (protocol-rules, row 43).
-#include "faults/adversary/pbft/adversary.hpp"
-#include "faults/adversary/options.hpp"
 #include "crypto/digest.hpp"
+#include "faults/adversary/options.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class BadVoter final : public AdversaryEngine {
+class BadVoter final : public PbftAdversary {
  public:
   BadVoter(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : AdversaryEngine(std::move(correct), strategy, config, signer), kb_per_s_(kb_per_s_of(strategy)) {}
+      : PbftAdversary(std::move(correct), strategy, config, signer), kb_per_s_(kb_per_s_of(strategy)) {}
 
   // The rate follows the clock, because a busy machine skips ticks.
   void tick(AgreedTime wall_clock) override {
-    constexpr std::uint64_t kMostUs = 100'000;
-    if (wall_clock > last_tick_)
-      due_bytes_ += kb_per_s_ * std::min(wall_clock.value - last_tick_.value, kMostUs) / 1000;
+    constexpr std::uint64_t kMaxUs = 100'000;
+    if (wall_clock > last_tick_) due_bytes_ += kb_per_s_ * std::min(wall_clock.value - last_tick_.value, kMaxUs) / 1000;
     last_tick_ = wall_clock;
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:

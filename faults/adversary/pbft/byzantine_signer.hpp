@@ -10,9 +10,9 @@
 namespace breakwater::adversary {
 
 // The constructor's two arguments must outlive the pen. One thread.
-class Pen {
+class ByzantineSigner {
  public:
-  Pen(const pbft::Config& config, Signer& signer) : config_(config), signer_(signer) {}
+  ByzantineSigner(const pbft::Config& config, Signer& signer) : config_(config), signer_(signer) {}
 
   SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest) const {
     const Statement s{kind, config_.cluster, config_.signatory(config_.self), view, n, digest};

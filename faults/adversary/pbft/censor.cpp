@@ -2,28 +2,28 @@
 // requests (hazard 5).
 #include <algorithm>
 
-#include "faults/adversary/pbft/adversary.hpp"
-#include "faults/adversary/options.hpp"
 #include "crypto/batch.hpp"
+#include "faults/adversary/options.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class Censor final : public AdversaryEngine {
+class Censor final : public PbftAdversary {
  public:
   Censor(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : AdversaryEngine(std::move(correct), strategy, config, signer) {
+      : PbftAdversary(std::move(correct), strategy, config, signer) {
     if (strategy.name == "leave-out") left_out_numbers_ = left_out_numbers(strategy);
     else victim_ = chosen_client(strategy);
   }
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
-    if (!unheard(**request)) AdversaryEngine::submit(std::move(request), relayed);
+    if (!unheard(**request)) PbftAdversary::submit(std::move(request), relayed);
   }
   void step(Verified<MessagePtr> message) override {
     const RequestPtr request = (*message)->passed_on();
-    if (request == nullptr || !unheard(*request)) AdversaryEngine::step(std::move(message));
+    if (request == nullptr || !unheard(*request)) PbftAdversary::step(std::move(message));
   }
 
  protected:

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/batch.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
@@ -17,17 +17,17 @@ namespace {
 // A slot has two "stories": a batch, and the same batch in reverse. So a liar that knows one story knows both. The
 // order of the two digests tells all liars which half gets which story. The correct engine inside each liar follows the
 // story that arrives first. It never sees messages of the other story, or proofs against an accomplice.
-class Colluder final : public AdversaryEngine {
+class Colluder final : public PbftAdversary {
  public:
   Colluder(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : AdversaryEngine(std::move(correct), strategy, config, signer), accomplices_(strategy.own_option.value_or(0)) {
+      : PbftAdversary(std::move(correct), strategy, config, signer), accomplices_(strategy.own_option.value_or(0)) {
     for (const ReplicaId id : config_.quorums.ids()) {
       if (!is_accomplice(id)) victims_.push_back(id);
     }
   }
 
   void step(Verified<MessagePtr> message) override {
-    if (!is_of_the_other_story(**message)) AdversaryEngine::step(std::move(message));
+    if (!is_of_the_other_story(**message)) PbftAdversary::step(std::move(message));
   }
   // A batch needs two requests to have two orders. So a primary waits briefly for a second request.
   void submit(Verified<RequestPtr> request, bool relayed) override {
@@ -38,7 +38,7 @@ class Colluder final : public AdversaryEngine {
   }
   void tick(AgreedTime wall_clock) override {
     if (!waiting_.empty() && ++waited_ticks_ >= config_.view_change_timeout_ticks / 4) hand_over();
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:
@@ -93,7 +93,7 @@ class Colluder final : public AdversaryEngine {
   void hand_over() {
     waited_ticks_ = 0;
     for (Waiting& waiting : std::exchange(waiting_, {})) {
-      AdversaryEngine::submit(std::move(waiting.request), waiting.relayed);
+      PbftAdversary::submit(std::move(waiting.request), waiting.relayed);
     }
   }
 

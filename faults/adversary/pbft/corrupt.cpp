@@ -1,6 +1,6 @@
 // A replica that flips bits in every third message after signing it.
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/batch.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
@@ -19,9 +19,9 @@ BatchPtr damaged(const BatchPtr& batch, std::size_t byte) {
   return make_batch(batch->time, std::move(requests));
 }
 
-class Corrupter final : public AdversaryEngine {
+class Corrupter final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {

@@ -1,14 +1,14 @@
 // A voter that votes for two digests: the proposed one, and one that it made up (hazard 10).
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/digest.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class DoubleVoter final : public AdversaryEngine {
+class DoubleVoter final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {

@@ -1,16 +1,16 @@
 // A primary that tells one half of the backups one thing, and the other half another (hazard 1).
 #include <algorithm>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "crypto/batch.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class Equivocator final : public AdversaryEngine {
+class Equivocator final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
  protected:
   // Each half gets its proposal together with a commit. If a quorum were one vote smaller, both would be decided.

@@ -8,13 +8,13 @@ namespace breakwater::adversary {
 
 namespace {
 
-class FarBehind final : public AdversaryEngine {
+class FarBehind final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
   void tick(AgreedTime wall_clock) override {
     is_due_ = true;
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:

@@ -3,28 +3,28 @@
 #include <map>
 #include <variant>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/options.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class Favour final : public AdversaryEngine {
+class Favour final : public PbftAdversary {
  public:
   Favour(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : AdversaryEngine(std::move(correct), strategy, config, signer),
+      : PbftAdversary(std::move(correct), strategy, config, signer),
         accomplice_(chosen_client(strategy)),
         pause_ticks_(kPauseMs / strategy.tick_ms) {}
 
   void submit(Verified<RequestPtr> request, bool relayed) override {
     const RequestPtr heard = *request;
-    if (!is_held(*heard)) return AdversaryEngine::submit(std::move(request), relayed);
+    if (!is_held(*heard)) return PbftAdversary::submit(std::move(request), relayed);
     hold(heard->client, std::move(request));
   }
   void step(Verified<MessagePtr> message) override {
     const RequestPtr request = (*message)->passed_on();
-    if (request == nullptr || !is_held(*request)) return AdversaryEngine::step(std::move(message));
+    if (request == nullptr || !is_held(*request)) return PbftAdversary::step(std::move(message));
     hold(request->client, std::move(message));
   }
   void tick(AgreedTime wall_clock) override {
@@ -36,7 +36,7 @@ class Favour final : public AdversaryEngine {
       std::visit([this](auto& next) { pass_on(std::move(next)); }, held.waiting.front());
       held.waiting.pop_front();
     }
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:
@@ -49,16 +49,16 @@ class Favour final : public AdversaryEngine {
     std::uint64_t next_turn = 0;
   };
   static constexpr std::uint64_t kPauseMs = 1000;
-  static constexpr std::size_t kMostHeld = 1024;  // per client; a dropped request can be repeated later
+  static constexpr std::size_t kMaxHeld = 1024;  // per client; a dropped request can be repeated later
 
   bool leads() const { return lies_now() && config_.primary_of(status().view) == config_.self; }
   bool is_held(const Request& request) const { return leads() && request.client != accomplice_; }
   void hold(ClientId client, Heard heard) {
     std::deque<Heard>& waiting = held_[client].waiting;
-    if (waiting.size() < kMostHeld) waiting.push_back(std::move(heard));
+    if (waiting.size() < kMaxHeld) waiting.push_back(std::move(heard));
   }
-  void pass_on(Verified<RequestPtr> request) { AdversaryEngine::submit(std::move(request), false); }
-  void pass_on(Verified<MessagePtr> message) { AdversaryEngine::step(std::move(message)); }
+  void pass_on(Verified<RequestPtr> request) { PbftAdversary::submit(std::move(request), false); }
+  void pass_on(Verified<MessagePtr> message) { PbftAdversary::step(std::move(message)); }
 
   const ClientId accomplice_;
   const std::uint64_t pause_ticks_;

@@ -1,14 +1,14 @@
 // A primary that edits a client's command inside the batch, or invents one, and signs the proposal (hazard 6).
-#include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/batch_variants.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class Forger final : public AdversaryEngine {
+class Forger final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {

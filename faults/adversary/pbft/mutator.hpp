@@ -32,7 +32,7 @@ class Mutator final : public MessageMutator {
   MessagePtr mutated_proof(const pbft::Proof& m, Scope scope);
 
   const pbft::Config& config_;
-  const Pen pen_;
+  const ByzantineSigner pen_;
   Seen<std::uint64_t> views_, sequences_;
   Seen<Digest> digests_;
   Seen<SignedStatement> statements_, proposals_;

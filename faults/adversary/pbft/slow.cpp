@@ -2,21 +2,21 @@
 #include <algorithm>
 #include <deque>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/options.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class Slow final : public AdversaryEngine {
+class Slow final : public PbftAdversary {
  public:
   Slow(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : AdversaryEngine(std::move(correct), strategy, config, signer), delay_ticks_(delay_ticks_of(strategy)) {}
+      : PbftAdversary(std::move(correct), strategy, config, signer), delay_ticks_(delay_ticks_of(strategy)) {}
 
   void tick(AgreedTime wall_clock) override {
     ++ticks_;
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:

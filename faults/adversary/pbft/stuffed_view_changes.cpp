@@ -2,22 +2,22 @@
 // as fit. The certificates are genuine, and checking them takes thousands of verifications (protocol-rules, row 44).
 #include <algorithm>
 
-#include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/options.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class ViewChangeStuffer final : public AdversaryEngine {
+class ViewChangeStuffer final : public PbftAdversary {
  public:
   ViewChangeStuffer(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
                     Signer& signer)
-      : AdversaryEngine(std::move(correct), strategy, config, signer), pause_ticks_(pause_ticks_of(strategy)) {}
+      : PbftAdversary(std::move(correct), strategy, config, signer), pause_ticks_(pause_ticks_of(strategy)) {}
 
   void tick(AgreedTime wall_clock) override {
     ++ticks_;
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:

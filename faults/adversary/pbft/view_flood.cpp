@@ -1,18 +1,18 @@
 // A replica that asks for ever higher views, many in each tick (hazard 12).
-#include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/flood.hpp"
+#include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-class ViewFlooder final : public AdversaryEngine {
+class ViewFlooder final : public PbftAdversary {
  public:
-  using AdversaryEngine::AdversaryEngine;
+  using PbftAdversary::PbftAdversary;
 
   void tick(AgreedTime wall_clock) override {
     flood_.tick();
-    AdversaryEngine::tick(wall_clock);
+    PbftAdversary::tick(wall_clock);
   }
 
  protected:

@@ -9,10 +9,10 @@
 
 namespace breakwater::adversary {
 
-class RaftAdversary : public LyingEngine {
+class RaftAdversary : public ByzantineEngine {
  public:
   RaftAdversary(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
-      : LyingEngine(std::move(correct), strategy, config.self, config.quorums), config_(config) {}
+      : ByzantineEngine(std::move(correct), strategy, config.self, config.quorums), config_(config) {}
 
  protected:
   bool leads() const { return status().role == "leader"; }

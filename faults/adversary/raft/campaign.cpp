@@ -7,9 +7,9 @@ namespace {
 
 // Its clock runs fast while no leader is known, so that its election timeout expires first. It asks for pre-votes like
 // any other replica, and does not depose a leader.
-class Campaigner final : public LyingEngine {
+class Campaigner final : public ByzantineEngine {
  public:
-  using LyingEngine::LyingEngine;
+  using ByzantineEngine::ByzantineEngine;
 
   void tick(AgreedTime wall_clock) override {
     const int ticks = redirect() ? 1 : kTicksPerTick;

@@ -1,6 +1,6 @@
 // A replica that flips bits in every third message. The channel protects against third parties, not against the sender.
-#include "faults/adversary/raft/adversary.hpp"
 #include "crypto/batch.hpp"
+#include "faults/adversary/raft/adversary.hpp"
 
 namespace breakwater::adversary {
 

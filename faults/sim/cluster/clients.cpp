@@ -1,8 +1,8 @@
 // The clients of a simulated world. Each holds a chain of its own, and talks to the latest configuration in it.
 #include <algorithm>
 
-#include "crypto/batch.hpp"
 #include "core/mutant.hpp"
+#include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::sim {
@@ -14,7 +14,7 @@ std::size_t replies_needed(const Quorums& quorums) { return quorums.weak - (muta
 Cluster::Client& Cluster::client_of(ClientId id) {
   const auto known = clients_.find(id);
   if (known != clients_.end()) return known->second;
-  return clients_.emplace(id, Client{history_.up_to(history_.eras().front())}).first->second;
+  return clients_.emplace(id, Client{history_.up_to(history_.entries().front())}).first->second;
 }
 
 bool Cluster::connects(ClientId client, const Node& node) {
@@ -32,16 +32,17 @@ void Cluster::ask_for_chain(std::uint32_t client) {
   Client& asker = client_of(id);
   const Node& node = nodes_[(client + asker.questions++) % nodes_.size()];
   if (node.replica == nullptr || now_ms_ < node.paused_until_ms) return;
-  const ChainAnswer answer = falsify(node, node.succession->answer(ChainQuestion{asker.chain.latest().name}));
-  if (!answer.borders.empty()) at(now_ms_ + options_.max_delay_ms, [this, id, answer] { tell_client(id, answer); });
+  const ChainAnswer answer = falsify(node, node.reconfigurator->answer(ChainQuestion{asker.chain.latest().name}));
+  if (!answer.reconfigurations.empty())
+    at(now_ms_ + options_.max_delay_ms, [this, id, answer] { tell_client(id, answer); });
 }
 
 // Replies of an earlier configuration no longer count.
 void Cluster::tell_client(ClientId id, const ChainAnswer& answer) {
   Chain& chain = client_of(id).chain;
-  const std::size_t before = chain.borders().size();
-  (void)chain.follow(answer.borders);  // the borders before a false one stay
-  if (chain.borders().size() == before) return;
+  const std::size_t before = chain.reconfigurations().size();
+  (void)chain.follow(answer.reconfigurations);  // the reconfigurations before a false one stay
+  if (chain.reconfigurations().size() == before) return;
   if (observer_ != nullptr) observer_->client_follows(id, chain);
   for (const auto& [key, call] : open_calls_) {
     if (call->client != id) continue;
@@ -89,10 +90,10 @@ std::size_t Cluster::submit(std::uint32_t client, booking::Command command, cons
 }
 
 ReplicaId Cluster::believed_primary(ClientId client) {
-  const Era& era = client_of(client).chain.latest();
-  const Hearsay& heard = hearsay_[era.name];
-  if (era.configuration.kind().needs_a_leader) return heard.leader.value_or(era.configuration.first);
-  const Quorums& quorums = protocol_of(era).quorums();
+  const ChainEntry& chain_entry = client_of(client).chain.latest();
+  const Hearsay& heard = hearsay_[chain_entry.name];
+  if (chain_entry.configuration.kind().needs_a_leader) return heard.leader.value_or(chain_entry.configuration.first);
+  const Quorums& quorums = protocol_of(chain_entry).quorums();
   std::vector<ViewNumber> claims(quorums.n, ViewNumber(0));
   for (const auto& [replica, view] : heard.views) claims[quorums.place_of(replica)] = view;
   std::ranges::sort(claims, std::greater{});
@@ -118,7 +119,7 @@ void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, cons
     const bool is_accomplice = from.value > kDesks && options_.byzantine.contains(place);
     if (!verified && is_accomplice) verified = ChannelAuthenticator().authenticate(request);
     if (!verified) {
-      note_fault(node, Payer::of(from), verified.error());
+      note_fault(node, Principal::of(from), verified.error());
       return node.replica->count_rejected(verified.error());
     }
     node.replica->request(std::move(*verified));
@@ -130,7 +131,7 @@ void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from, cons
   };
   at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms),
      [this, input, from, bytes = request->body.size(), place = to.value] {
-       arrive(place, Payer::of(from), bytes, input);
+       arrive(place, Principal::of(from), bytes, input);
      });
 }
 
@@ -158,9 +159,9 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   if (it == open_calls_.end()) return;
   Call& call = *it->second;
   Client& client = client_of(call.client);
-  const Era& era = client.chain.latest();
+  const ChainEntry& chain_entry = client.chain.latest();
   if (reply.status == ReplyStatus::redirected && reply.leader &&
-      *reply.leader != heard.leader.value_or(era.configuration.first)) {
+      *reply.leader != heard.leader.value_or(chain_entry.configuration.first)) {
     heard.leader = reply.leader;
     return send_request(call.request, *reply.leader);
   }
@@ -173,7 +174,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   for (const auto& [replica, other] : call.replies) {
     agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
   }
-  const std::size_t needed = replies_needed(protocol_of(era).quorums());
+  const std::size_t needed = replies_needed(protocol_of(chain_entry).quorums());
   if (agreeing < needed) return;
   if (reply.status == ReplyStatus::number_reused) return ask_again(call, RequestNumber(++next_number_[call.client]));
   if (reply.status == ReplyStatus::key_refused) {

@@ -22,9 +22,9 @@ Roster roster_of(const ClusterOptions& options, const Digest& cluster) {
 }  // namespace
 
 // Sits between a replica and the network. It simulates a crash between persisting and sending.
-class Cluster::NodeOutlet final : public Outlet {
+class Cluster::NodeSender final : public MessageSender {
  public:
-  NodeOutlet(Cluster& world, std::uint32_t place) : world_(world), place_(place) {}
+  NodeSender(Cluster& world, std::uint32_t place) : world_(world), place_(place) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     Node& node = world_.nodes_[place_];
     ++node.sends;
@@ -152,7 +152,7 @@ Cluster::Cluster(ClusterOptions options)
   }
   for (Node& node : nodes_) revive(node);
   if (options_.costly_liar) {
-    costly_liar_ = std::make_unique<CostlyLiar>(*this, ReplicaId(*options_.costly_liar), options_.seed);
+    costly_liar_ = std::make_unique<SearchAdversary>(*this, ReplicaId(*options_.costly_liar), options_.seed);
   }
   at(kTickMs, [this] { tick_all(); });
 }
@@ -166,7 +166,7 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
   node.gate = std::make_unique<NodeDisk>(*this, place);
   if (options_.has_processor) {
     node.processor = std::make_unique<Processor>();
-    node.priced_checker = std::make_unique<PricedChecker>(crypto_);
+    node.priced_checker = std::make_unique<MeteredChecker>(crypto_);
   }
   node.host = make_host(node);
   node.protocol = protocol_;
@@ -180,7 +180,7 @@ void Cluster::make_node(Node& node, std::uint32_t place, ReplicaId id) {
     }
     return !node.dying;
   });
-  node.signer = std::make_unique<StandInSigner>(crypto_, Signatory{SignerRole::replica, id.value});
+  node.signer = std::make_unique<FakeSigner>(crypto_, Signatory{SignerRole::replica, id.value});
   if (const auto strategy = options_.byzantine.find(id.value); strategy != options_.byzantine.end()) {
     const bool raft = options_.engine == Engines::raft;
     node.strategy =
@@ -196,7 +196,7 @@ bool Cluster::start(Node& node) {
   node.commits_left.reset();
   const auto make = options_.own_service.make;
   node.machine = make != nullptr ? make(node.place) : std::make_unique<booking::BookingMachine>();
-  node.outlet = std::make_unique<NodeOutlet>(*this, node.place);
+  node.message_sender = std::make_unique<NodeSender>(*this, node.place);
   std::expected<Store, StoreError> store = open_checked(node);
   if (!store) {
     note("  " + store.error().message);
@@ -205,24 +205,24 @@ bool Cluster::start(Node& node) {
   if (store->was_empty() && node.keys->current()) BW_ASSERT(store->claim());
   node.store = std::make_unique<Store>(*store);
   node.roster = roster_of(options_, cluster_id_);
-  if (node.strategy) node.adversary_outlet = adversary::decorate_outlet(*node.outlet, *node.strategy);
-  Outlet& outlet = node.adversary_outlet ? *node.adversary_outlet : *node.outlet;
-  Succession::Parts parts{node.id, *node.store, *node.machine, outlet, *node.keys, *node.host};
+  if (node.strategy) node.adversary_sender = adversary::decorate_sender(*node.message_sender, *node.strategy);
+  MessageSender& message_sender = node.adversary_sender ? *node.adversary_sender : *node.message_sender;
+  Reconfigurator::Parts parts{node.id, *node.store, *node.machine, message_sender, *node.keys, *node.host};
   parts.far_behind = options_.far_behind;
   if (observer_ != nullptr && !is_byzantine(node.id.value)) {
     parts.on_replay = [this, &node](const Committed& slot, const std::vector<Application::Answer>& answers) {
       observer_->replayed(node.id, slot, answers);
     };
   }
-  auto succession = Succession::recover(std::move(parts), *node.known);
-  if (!succession) {
-    note("  " + succession.error().message);
+  auto reconfigurator = Reconfigurator::recover(std::move(parts), *node.known);
+  if (!reconfigurator) {
+    note("  " + reconfigurator.error().message);
     node.store = nullptr;
-    node.refusal = succession.error().message;
+    node.refusal = reconfigurator.error().message;
     return false;
   }
-  node.succession = std::move(*succession);
-  node.replica = &node.succession->replica();
+  node.reconfigurator = std::move(*reconfigurator);
+  node.replica = &node.reconfigurator->replica();
   watch(node);
   return true;
 }
@@ -252,8 +252,8 @@ void Cluster::observe(Observer& observer) {
   observer_ = &observer;
   for (Node& node : nodes_) {
     if (node.replica != nullptr && !is_byzantine(node.id.value)) {
-      const Succession& at = *node.succession;
-      observer.stationed(node.id, {at.chain(), at.era(), at.duty(), {}}, node.keys->signing_keys());
+      const Reconfigurator& at = *node.reconfigurator;
+      observer.stationed(node.id, {at.chain(), at.chain_entry(), at.duty(), {}}, node.keys->signing_keys());
     }
     watch(node);
   }
@@ -289,13 +289,13 @@ void Cluster::settle(Node& node) {
   if (options_.measures_distance) {
     constexpr std::uint64_t kSlotGapUs = 4000;
     const std::uint64_t round_trip = 1000 * (options_.min_delay_ms + options_.max_delay_ms);
-    node.replica->keep_pace({1000 * now_ms_, std::min(round_trip, RoundTrips::kLongest), kSlotGapUs});
+    node.replica->keep_pace({1000 * now_ms_, std::min(round_trip, RoundTripEstimator::kLongest), kSlotGapUs});
   }
-  const auto done = node.succession->run();
+  const auto done = node.reconfigurator->run();
   BW_ASSERT(done || node.dying || options_.may_change);
   if (node.dying) crash(node.place);
   else if (!done) stop(node, done.error().message);
-  else if (node.succession->is_released()) stop(node, "it is released");
+  else if (node.reconfigurator->is_released()) stop(node, "it is released");
 }
 
 void Cluster::transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message) {
@@ -332,7 +332,7 @@ void Cluster::schedule(const Sent& sent, std::uint64_t when_ms, const OnCost& on
       const std::uint64_t cost = cost_of([&] { deliver(sent); });
       if (on_cost) on_cost(cost);
     };
-    arrive(sent.to, Payer::of(nodes_[sent.from].id), bytes, input, sent.message);
+    arrive(sent.to, Principal::of(nodes_[sent.from].id), bytes, input, sent.message);
   });
 }
 
@@ -351,13 +351,14 @@ void Cluster::inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint
 }
 
 // Delivers an input to a process now, or at the end of its pause.
-void Cluster::arrive(std::uint32_t place, const Payer& payer, std::size_t bytes, std::function<void()> input,
+void Cluster::arrive(std::uint32_t place, const Principal& principal, std::size_t bytes, std::function<void()> input,
                      MessagePtr message) {
   Node& node = nodes_[place];
   if (node.replica == nullptr) return;
-  if (now_ms_ >= node.paused_until_ms) return take_in(node, payer, bytes, std::move(input));
+  if (now_ms_ >= node.paused_until_ms) return take_in(node, principal, bytes, std::move(input));
   if (node.held.size() >= kHeldInputs) return;
-  node.held.push_back({[this, &node, payer, bytes, input] { take_in(node, payer, bytes, input); }, std::move(message)});
+  node.held.push_back(
+      {[this, &node, principal, bytes, input] { take_in(node, principal, bytes, input); }, std::move(message)});
 }
 
 void Cluster::deliver(const Sent& sent) {
@@ -366,17 +367,17 @@ void Cluster::deliver(const Sent& sent) {
   const ReplicaId from = nodes_[sent.from].id;
   const MessagePtr& message = sent.message;
   if (node.processor) charge(costs::kMessage + costs::kByte * message_bytes(*message));
-  if (deliver_to_succession(sent)) return took_input(node);
+  if (deliver_to_reconfigurator(sent)) return took_input(node);
   const std::expected<MessagePtr, RejectReason> admitted = node.replica->admit(message, from);
   if (!admitted) return node.replica->count_rejected(admitted.error());
   Authenticated result = node.authenticator->authenticate(*admitted, from);
-  if (result.dropped) note_fault(node, Payer::of(from), *result.dropped);
+  if (result.dropped) note_fault(node, Principal::of(from), *result.dropped);
   node.replica->step(std::move(result));
   took_input(node);
 }
 
-void Cluster::note_fault(Node& node, const Payer& payer, RejectReason reason) {
-  if (node.processor && proves_fault(reason)) node.processor->fault(payer, now_ns());
+void Cluster::note_fault(Node& node, const Principal& principal, RejectReason reason) {
+  if (node.processor && proves_fault(reason)) node.processor->fault(principal, now_ns());
 }
 
 void Cluster::took_input(Node& node) {
@@ -456,7 +457,7 @@ void Cluster::crash(std::uint32_t id) {
   note("crash " + std::to_string(id));
   Node& node = nodes_[id];
   node.replica = nullptr;
-  node.succession = nullptr;
+  node.reconfigurator = nullptr;
   node.store = nullptr;
   node.machine = nullptr;
   node.held.clear();
@@ -484,8 +485,8 @@ std::vector<pbft::Conviction> Cluster::convictions(std::uint32_t id) const {
   const auto scanned = nodes_[id].store->scan(Table::evidence, {}, [&](ByteView, ByteView value) {
     const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(value);
     BW_ASSERT(evidence);
-    const auto of_era = protocols_.find(evidence->first.statement.cluster);
-    const Protocol& protocol = of_era == protocols_.end() ? *protocol_ : *of_era->second;
+    const auto of_chain_entry = protocols_.find(evidence->first.statement.cluster);
+    const Protocol& protocol = of_chain_entry == protocols_.end() ? *protocol_ : *of_chain_entry->second;
     const auto conviction = pbft::judge(*evidence, crypto_, protocol.pbft_config(nodes_[id].id));
     if (conviction) out.push_back(*conviction);
     return true;

@@ -12,24 +12,24 @@
 #include <tuple>
 #include <vector>
 
-#include "faults/adversary/strategies.hpp"
 #include "booking/booking_machine.hpp"
 #include "booking/commands.hpp"
-#include "pbft/evidence/evidence.hpp"
-#include "replica/membership/reconfigurator.hpp"
-#include "faults/sim/cluster/search_adversary.hpp"
-#include "faults/sim/plan/faults.hpp"
-#include "faults/sim/crypto/member_checker.hpp"
-#include "faults/sim/crypto/memory_key_ring.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "faults/sim/cluster/network.hpp"
 #include "faults/sim/cluster/observer.hpp"
 #include "faults/sim/cluster/operator.hpp"
 #include "faults/sim/cluster/options.hpp"
-#include "faults/sim/crypto/metered_checker.hpp"
 #include "faults/sim/cluster/processor.hpp"
 #include "faults/sim/cluster/protocol.hpp"
-#include "faults/sim/random.hpp"
+#include "faults/sim/cluster/search_adversary.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
+#include "faults/sim/crypto/member_checker.hpp"
+#include "faults/sim/crypto/memory_key_ring.hpp"
+#include "faults/sim/crypto/metered_checker.hpp"
+#include "faults/sim/plan/faults.hpp"
+#include "faults/sim/random.hpp"
+#include "pbft/evidence/evidence.hpp"
+#include "replica/membership/reconfigurator.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::sim {
@@ -113,7 +113,7 @@ class Cluster {
   bool reserve_budget(const PlannedChange& plan);
   // The longest chain that a correct replica has had.
   const Chain& history() const { return history_; }
-  const Succession& succession(std::uint32_t host) const { return *nodes_[host].succession; }
+  const Reconfigurator& reconfigurator(std::uint32_t host) const { return *nodes_[host].reconfigurator; }
   const MemoryKeyRing& key_ring(std::uint32_t host) const { return *nodes_[host].keys; }
   // Whether the member lies, is vacant, or has lost its store or its keys.
   bool is_faulty(const Member& member) const;
@@ -165,8 +165,8 @@ class Cluster {
   EngineStatus status(std::uint32_t id) const { return nodes_[id].replica->status(); }
   Store& store(std::uint32_t id) { return *nodes_[id].store; }
   MemoryDisk& disk(std::uint32_t id) { return *nodes_[id].disk; }
-  StandInSigner& signer(std::uint32_t id) { return *nodes_[id].signer; }
-  const StandInCrypto& crypto() const { return crypto_; }
+  FakeSigner& signer(std::uint32_t id) { return *nodes_[id].signer; }
+  const FakeCrypto& crypto() const { return crypto_; }
   // These four describe the first configuration. config() is for PBFT groups only.
   const pbft::Config& config(std::uint32_t id) const { return protocol_->pbft_config(ReplicaId(id)); }
   const Quorums& quorums() const { return protocol_->quorums(); }
@@ -201,7 +201,7 @@ class Cluster {
     return options_.byzantine.contains(id) || options_.twins.contains(id) || options_.costly_liar == id;
   }
   // Null in most worlds.
-  const CostlyLiar* costly_liar() const { return costly_liar_.get(); }
+  const SearchAdversary* costly_liar() const { return costly_liar_.get(); }
   std::uint32_t replicas() const { return options_.replicas; }  // the founders
   const ClusterOptions& options() const { return options_; }
 
@@ -213,7 +213,7 @@ class Cluster {
     std::function<void()> act;
     bool operator>(const Event& other) const { return std::pair(at_ms, order) > std::pair(other.at_ms, other.order); }
   };
-  class NodeOutlet;
+  class NodeSender;
   class NodeDisk;
   class NodeHost;
   // What the transport knows about one end of a connection.
@@ -243,23 +243,23 @@ class Cluster {
     std::uint32_t place = 0;
     std::unique_ptr<MemoryDisk> disk;
     std::unique_ptr<NodeDisk> gate;
-    std::unique_ptr<StandInSigner> signer;
+    std::unique_ptr<FakeSigner> signer;
     std::unique_ptr<StateMachine> machine;
-    std::unique_ptr<NodeOutlet> outlet;
-    std::unique_ptr<Outlet> adversary_outlet;
+    std::unique_ptr<NodeSender> message_sender;
+    std::unique_ptr<MessageSender> adversary_sender;
     std::unique_ptr<Store> store;
     std::unique_ptr<EngineFactory> factory;
     std::unique_ptr<MemoryKeyRing> keys;
     std::optional<Chain> known;  // as in its cluster.toml
     std::uint32_t latest_rules = kOldestRules;
-    Roster roster;                                  // with the clients' keys that this process has learned
-    const Protocol* protocol = nullptr;             // of its era
-    std::unique_ptr<PricedChecker> priced_checker;  // used if checks cost processor time
+    Roster roster;                                   // with the clients' keys that this process has learned
+    const Protocol* protocol = nullptr;              // of its configuration
+    std::unique_ptr<MeteredChecker> priced_checker;  // used if checks cost processor time
     std::unique_ptr<MemberChecker> checker;
     std::unique_ptr<GateAuthenticator> authenticator;
     std::unique_ptr<Host> host;
-    std::unique_ptr<Succession> succession;
-    Replica* replica = nullptr;  // of the succession; null while it is down
+    std::unique_ptr<Reconfigurator> reconfigurator;
+    Replica* replica = nullptr;  // of the reconfigurator; null while it is down
     Channel channel;
     std::uint32_t questions = 0;  // that it asked as a guest
     std::string refusal;          // why it last did not start
@@ -292,12 +292,12 @@ class Cluster {
   void tell_observer(Node& node);
   // cluster_chain.cpp
   Chain found_group();
-  const Protocol& protocol_of(const Era& era);
+  const Protocol& protocol_of(const ChainEntry& chain_entry);
   std::unique_ptr<Host> make_host(Node& node);
   Equipment equip(Node& node, const Station& station);
   void say_farewell(const Node& node, const Chain& chain, const Digest& ended);
   bool connects(const Sent& sent) const;
-  bool deliver_to_succession(const Sent& sent);
+  bool deliver_to_reconfigurator(const Sent& sent);
   void ask_around(Node& node);
   bool reaches_quorum(const Node& node) const;
   void stop(Node& node, const std::string& why);
@@ -307,7 +307,7 @@ class Cluster {
   MessagePtr falsify(const Node& liar, const MessagePtr& message);
   MessagePtr falsify(const Node& liar, Followed answer);
   ChainAnswer falsify(const Node& liar, ChainAnswer answer);
-  Border forge_border(const Era& era, const std::vector<SecretKeys>& keys) const;
+  Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys) const;
   void leak_keys();
   // cluster_clients.cpp
   Client& client_of(ClientId id);
@@ -318,12 +318,12 @@ class Cluster {
   void send_to_all(const Call& call);
 
   void took_input(Node& node);
-  void note_fault(Node& node, const Payer& payer, RejectReason reason);
+  void note_fault(Node& node, const Principal& principal, RejectReason reason);
   void end_round();
   void settle(Node& node);  // runs the replica's effects; removes the replica if it died meanwhile
-  void arrive(std::uint32_t place, const Payer& payer, std::size_t bytes, std::function<void()> input,
+  void arrive(std::uint32_t place, const Principal& principal, std::size_t bytes, std::function<void()> input,
               MessagePtr message = nullptr);
-  void take_in(Node& node, const Payer& payer, std::size_t bytes, std::function<void()> input);
+  void take_in(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input);
   void serve(Node& node);
   void tick(Node& node);
   std::uint64_t now_ns() const { return now_ms_ * 1'000'000; }
@@ -361,7 +361,7 @@ class Cluster {
   ClusterOptions options_;
   Random random_;
   Digest cluster_id_;
-  StandInCrypto crypto_;
+  FakeCrypto crypto_;
   Roster roster_;
   Chain history_;
   std::map<Digest, std::unique_ptr<Protocol>> protocols_;  // by the name of the configuration
@@ -389,7 +389,7 @@ class Cluster {
   std::map<Digest, Hearsay> hearsay_;  // by the name of the configuration
   std::vector<PlannedChange> plans_;   // all that operators have made
   std::vector<std::unique_ptr<Operator>> operators_;
-  std::unique_ptr<CostlyLiar> costly_liar_;
+  std::unique_ptr<SearchAdversary> costly_liar_;
 };
 
 }  // namespace breakwater::sim

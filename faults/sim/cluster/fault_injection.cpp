@@ -1,8 +1,8 @@
 // Applies the faults of a plan to a simulated world.
 #include <algorithm>
 
-#include "crypto/batch.hpp"
 #include "core/assert.hpp"
+#include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "faults/sim/cluster/rosters.hpp"
 #include "store/content_check.hpp"
@@ -180,7 +180,8 @@ void Cluster::swizzle(std::uint32_t place, std::uint64_t within_ms) {
 void Cluster::replay_old(std::uint64_t how_many) {
   for (std::size_t i = 0; i < std::min<std::size_t>(how_many, old_.size()); ++i) {
     Sent sent = old_[i];
-    if (is_byzantine(sent.from)) sent.channel = nodes_[sent.from].channel;  // a liar takes them across a border
+    if (is_byzantine(sent.from))
+      sent.channel = nodes_[sent.from].channel;  // a liar takes them across a reconfiguration
     schedule(sent, now_ms_ + 1 + i % 5);
     took_effect(FaultKind::replay_old);
   }
@@ -247,7 +248,7 @@ void Cluster::impersonate(std::uint64_t how) {
   for (const Node& node : nodes_) {
     if (node.replica == nullptr || is_byzantine(node.id.value)) continue;
     const EngineStatus status = node.replica->status();
-    if (node.succession->duty() != Duty::votes) continue;
+    if (node.reconfigurator->duty() != Duty::votes) continue;
     const pbft::Config& config = node.protocol->pbft_config(node.id);
     const Signatory primary = config.signatory(config.primary_of(status.view));
     if (how % 3 == 0) {

@@ -2,8 +2,8 @@
 #include <map>
 #include <set>
 
-#include "replica/past_history.hpp"
 #include "faults/sim/cluster/cluster.hpp"
+#include "replica/past_history.hpp"
 
 namespace breakwater::sim {
 

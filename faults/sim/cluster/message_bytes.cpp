@@ -1,9 +1,9 @@
 #include "faults/sim/cluster/message_bytes.hpp"
 
+#include "core/transfer_messages.hpp"
 #include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"
-#include "core/transfer_messages.hpp"
 
 namespace breakwater::sim {
 

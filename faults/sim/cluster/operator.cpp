@@ -64,11 +64,11 @@ void Operator::act() {
     case Step::readiness: return polls ? collect_readiness() : void();
     case Step::order:
       if (const auto result = result_of(order(), change_.by)) {
-        if (result->reason == GroupReason::none) return go_to(Step::border);
+        if (result->reason == GroupReason::none) return go_to(Step::reconfiguration);
         fail("the order is refused: " + std::string(name_of(result->reason)));
       }
       return;
-    case Step::border:
+    case Step::reconfiguration:
     case Step::over: return;
   }
 }
@@ -79,20 +79,21 @@ std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std:
 }
 
 // A newcomer has the keys of its request. A member makes keys for each challenge.
-GroupQuestion Operator::question_for_keys(const Era& era, ReplicaId id) const {
-  const bool is_member = era.configuration.member(id) != nullptr && world_.key_ring(id.value).current() &&
-                         world_.key_ring(id.value).current()->public_keys() == era.configuration.member(id)->keys();
+GroupQuestion Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
+  const bool is_member =
+      chain_entry.configuration.member(id) != nullptr && world_.key_ring(id.value).current() &&
+      world_.key_ring(id.value).current()->public_keys() == chain_entry.configuration.member(id)->keys();
   if (!is_member) return {.with_next_keys = true};
   const Digest attempt = hash("simulated challenge", Writer().u32(change_.by).u64(since_ms_).bytes());
   return {.with_next_keys = true, .challenge = CurvePublicKey{attempt.bytes}};
 }
 
 void Operator::collect_keys() {
-  const Era& era = world_.chain_of(change_.by).latest();
+  const ChainEntry& chain_entry = world_.chain_of(change_.by).latest();
   if (keys_.empty()) {
     since_ms_ = world_.now_ms();
-    if (std::exchange(ends_, era.name) != era.name) unready_.clear();
-    for (const auto& [id, member] : era.configuration.replicas) keys_[id];
+    if (std::exchange(ends_, chain_entry.name) != chain_entry.name) unready_.clear();
+    for (const auto& [id, member] : chain_entry.configuration.replicas) keys_[id];
     for (const std::uint32_t id : change_.add) keys_[ReplicaId(id)];
     for (const std::uint32_t id : change_.remove) keys_.erase(ReplicaId(id));
     if (keys_.empty()) return fail("no member is left");
@@ -104,11 +105,12 @@ void Operator::collect_keys() {
       if (!change_.replaces_lost && !change_.add.contains(id.value)) continue;
       world_.add_newcomer(change_.by, id.value);
     }
-    if (const auto report = world_.ask(change_.by, id.value, question_for_keys(era, id))) keys = report->next_keys;
+    if (const auto report = world_.ask(change_.by, id.value, question_for_keys(chain_entry, id)))
+      keys = report->next_keys;
     has_all = has_all && keys;
   }
   if (!has_all && world_.now_ms() - since_ms_ < kAnswerMs) return;
-  const PlannedChange planned = make_plan(era);
+  const PlannedChange planned = make_plan(chain_entry);
   if (const auto fault = fault_in(planned.next)) return fail(*fault);
   if (!world_.reserve_budget(planned)) {
     unready_.clear();
@@ -118,8 +120,8 @@ void Operator::collect_keys() {
   go_to(Step::approval);
 }
 
-PlannedChange Operator::make_plan(const Era& era) const {
-  PlannedChange planned{era.name, era.configuration, {}};
+PlannedChange Operator::make_plan(const ChainEntry& chain_entry) const {
+  PlannedChange planned{chain_entry.name, chain_entry.configuration, {}};
   Configuration& next = planned.next;
   ++next.number;
   next.engine = change_.engine.value_or(next.engine);
@@ -230,12 +232,12 @@ Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
   Change change{.by = client};
   // Raft promises nothing if a member lies.
   if (world.options().byzantine.empty() && random.percent(35)) change.engine = now.engine == "raft" ? "pbft" : "raft";
-  const std::size_t least = engine_kind(change.engine.value_or(now.engine))->least_replicas;
+  const std::size_t minimum = engine_kind(change.engine.value_or(now.engine))->min_replicas;
   constexpr std::pair<std::size_t, std::size_t> kComeAndGo[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1},
                                                                 {3, 0}, {0, 3}, {2, 2}, {4, 4}};
   const auto [come, go] = kComeAndGo[random.below(std::size(kComeAndGo))];
-  take(outside, std::max(come, least - std::min(least, inside.size())), change.add);
-  take(inside, std::min(go, inside.size() + change.add.size() - least), change.remove);
+  take(outside, std::max(come, minimum - std::min(minimum, inside.size())), change.add);
+  take(inside, std::min(go, inside.size() + change.add.size() - minimum), change.remove);
   if (random.percent(15)) take(random.percent(50) ? inside : outside, 1, change.absent);
   change.replaces_lost = random.percent(80);
   if (random.percent(50)) change.first = static_cast<std::uint32_t>(random.below(world.options().hosts()));

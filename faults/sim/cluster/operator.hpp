@@ -9,7 +9,7 @@ class Cluster;
 
 // What an operator wants. All else stays as it is, but every member gets new keys.
 struct Change {
-  enum class Step : std::uint8_t { keys, approval, roll_call, readiness, order, border, over };
+  enum class Step : std::uint8_t { keys, approval, roll_call, readiness, order, reconfiguration, over };
 
   std::uint32_t by = 0;  // the operator's client
   std::set<std::uint32_t> add = {}, remove = {};
@@ -43,9 +43,9 @@ class Operator {
   void go_to(Step step);
   void fail(std::string why);
   bool changes_group() const { return !proposal_ || std::holds_alternative<PlannedChange>(*proposal_); }
-  GroupQuestion question_for_keys(const Era& era, ReplicaId id) const;
+  GroupQuestion question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const;
   void collect_keys();
-  PlannedChange make_plan(const Era& era) const;
+  PlannedChange make_plan(const ChainEntry& chain_entry) const;
   void approve();
   void keep_client_busy();
   void tell_client();

@@ -35,7 +35,8 @@ struct ClusterOptions {
   // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
   // under load. If false, it performs the effects after each message.
   bool whole_rounds = false;
-  // Gives each replica one processor and bounded input memory. Every message costs processor time (faults/sim/cluster/costs.hpp).
+  // Gives each replica one processor and bounded input memory. Every message costs processor time
+  // (faults/sim/cluster/costs.hpp).
   bool has_processor = false;
   bool real_crypto = false;                        // Ed25519 instead of the stand-in
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
@@ -43,7 +44,8 @@ struct ClusterOptions {
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceRules service;
   OwnService own_service;
-  // This replica, which is otherwise correct, and one client search for the costliest attack (faults/sim/cluster/search_adversary.hpp).
+  // This replica, which is otherwise correct, and one client search for the costliest attack
+  // (faults/sim/cluster/search_adversary.hpp).
   std::optional<std::uint32_t> costly_liar;
   // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
   std::uint64_t quorum_delay_ms = 0;
@@ -55,7 +57,7 @@ struct ClusterOptions {
   std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
   std::uint32_t operators_needed = 1;
   std::uint64_t far_behind = 2048;  // see Learner::Parts
-  bool lies_about_chain = false;    // the liars also lie about borders, and to learners
+  bool lies_about_chain = false;    // the liars also lie about reconfigurations, and to learners
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;
 

@@ -1,27 +1,28 @@
 // A world of PBFT replicas.
+#include "faults/sim/cluster/protocol.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "pbft/factory.hpp"
 #include "pbft/validation.hpp"
-#include "faults/sim/cluster/protocol.hpp"
 
 namespace breakwater::sim {
 
 namespace {
 
-pbft::Config make_config(const ClusterOptions& options, const Digest& group, const Era& era, ReplicaId self) {
+pbft::Config make_config(const ClusterOptions& options, const Digest& group, const ChainEntry& chain_entry,
+                         ReplicaId self) {
   pbft::Config config;
-  config.quorums = era.configuration.quorums();
+  config.quorums = chain_entry.configuration.quorums();
   if (options.weakened_quorum) {
     config.quorums.quorum = *options.weakened_quorum;
     config.quorums.weak = std::min(config.quorums.weak, *options.weakened_quorum);
   }
   config.self = self;
   config.checks_all_invariants = options.checks_all_invariants;
-  config.cluster = era.name;
-  if (era.name != group) config.group = group;
-  config.base = era.base;
-  config.checkpoint_interval = era.configuration.protocol.checkpoint_interval;
-  config.log_window = era.configuration.protocol.log_window;
+  config.cluster = chain_entry.name;
+  if (chain_entry.name != group) config.group = group;
+  config.base = chain_entry.base;
+  config.checkpoint_interval = chain_entry.configuration.protocol.checkpoint_interval;
+  config.log_window = chain_entry.configuration.protocol.log_window;
   config.archive_retention = options.archive_retention.value_or(config.archive_retention);
   config.max_batch_requests = options.max_batch_requests;
   config.view_change_timeout_ticks = options.view_change_timeout_ticks;
@@ -32,10 +33,11 @@ pbft::Config make_config(const ClusterOptions& options, const Digest& group, con
 
 class PbftProtocol final : public Protocol {
  public:
-  PbftProtocol(const ClusterOptions& options, const Digest& group, const Era& era, const StandInCrypto& crypto)
-      : quorums_(era.configuration.quorums()), crypto_(crypto) {
+  PbftProtocol(const ClusterOptions& options, const Digest& group, const ChainEntry& chain_entry,
+               const FakeCrypto& crypto)
+      : quorums_(chain_entry.configuration.quorums()), crypto_(crypto) {
     for (std::uint32_t id = 0; id < options.hosts(); ++id) {
-      configs_.push_back(make_config(options, group, era, ReplicaId(id)));
+      configs_.push_back(make_config(options, group, chain_entry, ReplicaId(id)));
     }
   }
 
@@ -88,15 +90,15 @@ class PbftProtocol final : public Protocol {
 
  private:
   const Quorums quorums_;  // for clients and oracles; never weakened
-  const StandInCrypto& crypto_;
+  const FakeCrypto& crypto_;
   std::vector<pbft::Config> configs_;
 };
 
 }  // namespace
 
-std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& group, const Era& era,
-                                             const StandInCrypto& crypto) {
-  return std::make_unique<PbftProtocol>(options, group, era, crypto);
+std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& group,
+                                             const ChainEntry& chain_entry, const FakeCrypto& crypto) {
+  return std::make_unique<PbftProtocol>(options, group, chain_entry, crypto);
 }
 
 }  // namespace breakwater::sim

@@ -8,30 +8,30 @@
 
 namespace breakwater::sim {
 
-// Inputs wait in the production loop's intake, and are served one by one as the simulated time allows. The caller
-// measures the cost of each input. One thread.
+// Inputs wait in the production loop's admission queue, and are served one by one as the simulated time allows. The
+// caller measures the cost of each input. One thread.
 class Processor {
  public:
   using Input = std::function<void()>;
-  using Entry = Intake<Input>::Entry;
+  using Entry = AdmissionQueue<Input>::Entry;
 
   // Returns the reason if an input was refused.
-  std::optional<RejectReason> accept(const Payer& payer, std::size_t bytes, Input input, std::uint64_t now_ns) {
-    return intake_.push(payer, std::move(input), bytes, now_ns);
+  std::optional<RejectReason> accept(const Principal& principal, std::size_t bytes, Input input, std::uint64_t now_ns) {
+    return admission_queue_.push(principal, std::move(input), bytes, now_ns);
   }
-  // Call this when an input from the payer's own channel proves that the payer is faulty.
-  void fault(const Payer& payer, std::uint64_t now_ns) { intake_.fault(payer, now_ns); }
+  // Call this when an input from the principal's own channel proves that the principal is faulty.
+  void fault(const Principal& principal, std::uint64_t now_ns) { admission_queue_.fault(principal, now_ns); }
 
   // Serves as many inputs as fit into the millisecond that begins at `now_ns`. The last input may finish later.
   // `measure(input)` runs the input and returns its cost.
   template <class Measure>
   void run(std::uint64_t now_ns, const Measure& measure) {
     while (!is_busy(now_ns)) {
-      std::optional<Entry> entry = intake_.take();
+      std::optional<Entry> entry = admission_queue_.take();
       if (!entry) return;
       const std::uint64_t cost = measure(*entry);
       spend(now_ns, cost);
-      intake_.charge(entry->key, cost);
+      admission_queue_.charge(entry->key, cost);
     }
   }
 
@@ -41,12 +41,12 @@ class Processor {
   // Whether the processor is busy for the whole millisecond that begins at `now_ns`.
   bool is_busy(std::uint64_t now_ns) const { return busy_until_ns_ >= now_ns + kMillisecond; }
   std::uint64_t busy_until_ns() const { return busy_until_ns_; }
-  bool has_input() const { return !intake_.empty(); }
+  bool has_input() const { return !admission_queue_.empty(); }
 
  private:
   static constexpr std::uint64_t kMillisecond = 1'000'000;
 
-  Intake<Input> intake_;
+  AdmissionQueue<Input> admission_queue_;
   std::uint64_t busy_until_ns_ = 0;
 };
 

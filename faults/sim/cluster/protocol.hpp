@@ -5,12 +5,12 @@
 #include <memory>
 #include <tuple>
 
-#include "faults/adversary/strategies.hpp"
 #include "crypto/authenticator.hpp"
-#include "replica/application.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "faults/sim/cluster/observer.hpp"
 #include "faults/sim/cluster/options.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
+#include "replica/application.hpp"
 
 namespace breakwater::sim {
 
@@ -40,11 +40,11 @@ class Protocol {
   virtual const pbft::Config& pbft_config(ReplicaId id) const;
 };
 
-// The era gives the members, the checkpoint interval and the window. The options give the other settings.
-std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& group, const Era& era,
-                                             const StandInCrypto& crypto);
-std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options, const Era& era);
-std::unique_ptr<Protocol> make_protocol(const ClusterOptions& options, const Digest& group, const Era& era,
-                                        const StandInCrypto& crypto);
+// The configuration gives the members, the checkpoint interval and the window. The options give the other settings.
+std::unique_ptr<Protocol> make_pbft_protocol(const ClusterOptions& options, const Digest& group,
+                                             const ChainEntry& chain_entry, const FakeCrypto& crypto);
+std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options, const ChainEntry& chain_entry);
+std::unique_ptr<Protocol> make_protocol(const ClusterOptions& options, const Digest& group,
+                                        const ChainEntry& chain_entry, const FakeCrypto& crypto);
 
 }  // namespace breakwater::sim

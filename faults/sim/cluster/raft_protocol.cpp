@@ -1,20 +1,20 @@
 // A world of Raft replicas.
-#include "raft/factory.hpp"
 #include "faults/sim/cluster/protocol.hpp"
+#include "raft/factory.hpp"
 
 namespace breakwater::sim {
 
 namespace {
 
-raft::Config make_raft_config(const ClusterOptions& options, const Era& era, ReplicaId self) {
+raft::Config make_raft_config(const ClusterOptions& options, const ChainEntry& chain_entry, ReplicaId self) {
   raft::Config config;
-  config.quorums = era.configuration.quorums();
+  config.quorums = chain_entry.configuration.quorums();
   if (options.weakened_quorum) config.quorums.quorum = *options.weakened_quorum;
   config.self = self;
-  config.base = era.base;
+  config.base = chain_entry.base;
   config.checks_all_invariants = options.checks_all_invariants;
-  config.checkpoint_interval = era.configuration.protocol.checkpoint_interval;
-  config.log_window = era.configuration.protocol.log_window;
+  config.checkpoint_interval = chain_entry.configuration.protocol.checkpoint_interval;
+  config.log_window = chain_entry.configuration.protocol.log_window;
   config.snapshot_lag = options.snapshot_lag;
   config.archive_retention = options.archive_retention.value_or(config.archive_retention);
   config.max_batch_requests = options.max_batch_requests;
@@ -26,9 +26,10 @@ raft::Config make_raft_config(const ClusterOptions& options, const Era& era, Rep
 
 class RaftProtocol final : public Protocol {
  public:
-  RaftProtocol(const ClusterOptions& options, const Era& era) : quorums_(era.configuration.quorums()) {
+  RaftProtocol(const ClusterOptions& options, const ChainEntry& chain_entry)
+      : quorums_(chain_entry.configuration.quorums()) {
     for (std::uint32_t id = 0; id < options.hosts(); ++id)
-      configs_.push_back(make_raft_config(options, era, ReplicaId(id)));
+      configs_.push_back(make_raft_config(options, chain_entry, ReplicaId(id)));
   }
 
   const Quorums& quorums() const override { return quorums_; }
@@ -86,8 +87,8 @@ class RaftProtocol final : public Protocol {
 
 }  // namespace
 
-std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options, const Era& era) {
-  return std::make_unique<RaftProtocol>(options, era);
+std::unique_ptr<Protocol> make_raft_protocol(const ClusterOptions& options, const ChainEntry& chain_entry) {
+  return std::make_unique<RaftProtocol>(options, chain_entry);
 }
 
 }  // namespace breakwater::sim

@@ -1,4 +1,4 @@
-// What a simulated world does around each Succession: the equipment, the transport's rules, and the fault budget.
+// What a simulated world does around each Reconfigurator: the equipment, the transport's rules, and the fault budget.
 #include <algorithm>
 
 #include "core/assert.hpp"
@@ -48,33 +48,34 @@ Chain Cluster::found_group() {
   return {cluster_id_, std::move(first)};
 }
 
-const Protocol& Cluster::protocol_of(const Era& era) {
-  std::unique_ptr<Protocol>& protocol = protocols_[era.name];
+const Protocol& Cluster::protocol_of(const ChainEntry& chain_entry) {
+  std::unique_ptr<Protocol>& protocol = protocols_[chain_entry.name];
   if (protocol == nullptr) {
-    protocol = make_protocol(options_, cluster_id_, era, crypto_);
-    crypto_.admit(era.name);
+    protocol = make_protocol(options_, cluster_id_, chain_entry, crypto_);
+    crypto_.admit(chain_entry.name);
   }
   return *protocol;
 }
 
 Equipment Cluster::equip(Node& node, const Station& station) {
-  const Era& latest = station.chain.latest();
-  for (const Era& era : station.chain.eras()) protocol_of(era);
+  const ChainEntry& latest = station.chain.latest();
+  for (const ChainEntry& chain_entry : station.chain.entries()) protocol_of(chain_entry);
   if (!is_byzantine(node.id.value)) {
-    (void)history_.follow(station.chain.borders());  // the oracles report a fork
+    (void)history_.follow(station.chain.reconfigurations());  // the oracles report a fork
     if (observer_ != nullptr) observer_->stationed(node.id, station, node.keys->signing_keys());
   }
   if (node.replica != nullptr) {
     note("  " + std::to_string(node.place) + " moves: configuration " +
-         std::to_string(station.era.configuration.number) + " of " + std::to_string(latest.configuration.number));
+         std::to_string(station.chain_entry.configuration.number) + " of " +
+         std::to_string(latest.configuration.number));
     if (node.channel.latest != latest.name) say_farewell(node, station.chain, node.channel.latest);
   }
   const CurvePublicKey key = curve_public_key(station.keys.curve);
   node.channel = {latest.name, key, names_channel(latest.configuration, node.id, key), station.duty == Duty::leaves};
 
-  const Protocol& protocol = protocol_of(station.era);
+  const Protocol& protocol = protocol_of(station.chain_entry);
   node.protocol = &protocol;
-  node.roster = station.era.roster(node.roster);
+  node.roster = station.chain_entry.roster(node.roster);
   node.factory = protocol.factory(node.id, *node.signer);
   const SignatureChecker& crypto =
       node.priced_checker ? static_cast<const SignatureChecker&>(*node.priced_checker) : crypto_;
@@ -123,19 +124,19 @@ bool Cluster::connects(const Sent& sent) const {
 }
 
 // Returns false if the message is for the replica.
-bool Cluster::deliver_to_succession(const Sent& sent) {
+bool Cluster::deliver_to_reconfigurator(const Sent& sent) {
   const auto* const message = dynamic_cast<const ChainMessage*>(sent.message.get());
   if (message == nullptr) return false;
   const Node& node = nodes_[sent.to];
   const ReplicaId from = nodes_[sent.from].id;
   if (const auto* vote = std::get_if<EndVote>(&message->body)) {
-    node.succession->take(from, *vote);
+    node.reconfigurator->take(from, *vote);
   } else if (const auto* question = std::get_if<ChainQuestion>(&message->body)) {
     transmit(sent.to, sent.from,
-             std::make_shared<ChainMessage>(node.id, falsify(node, node.succession->answer(*question))));
+             std::make_shared<ChainMessage>(node.id, falsify(node, node.reconfigurator->answer(*question))));
   } else if (const auto* answer = std::get_if<ChainAnswer>(&message->body)) {
     const bool is_members = sent.channel.is_member && sent.channel.latest == node.channel.latest;
-    node.succession->take(*answer, is_members ? std::optional(from) : std::nullopt);
+    node.reconfigurator->take(*answer, is_members ? std::optional(from) : std::nullopt);
   } else {
     return false;
   }
@@ -149,7 +150,8 @@ bool Cluster::reaches_quorum(const Node& node) const {
   return std::ranges::count_if(nodes_, is_reached) >= protocols_.at(node.channel.latest)->quorums().quorum;
 }
 
-// Reaching a quorum is not enough at a border. A liar may give its end vote to one member only, whose farewell is lost.
+// Reaching a quorum is not enough at a reconfiguration. A liar may give its end vote to one member only, whose farewell
+// is lost.
 void Cluster::ask_around(Node& node) {
   if (now_ms_ % kGuestPauseMs != 0) return;
   if (!node.channel.leaves && !node.replica->group().end() && reaches_quorum(node)) return;
@@ -187,7 +189,7 @@ std::optional<GroupReport> Cluster::ask(std::uint32_t client, std::uint32_t host
   if (node.replica == nullptr || now_ms_ < node.paused_until_ms ||
       node.channel.latest != chain_of(client).latest().name)
     return std::nullopt;
-  GroupReport report = node.succession->answer(question);
+  GroupReport report = node.reconfigurator->answer(question);
   if (!node.dying) return report;
   crash(host);
   return std::nullopt;
@@ -216,7 +218,7 @@ bool Cluster::is_faulty(const Member& member) const {
 bool Cluster::has_begun() const {
   return std::ranges::all_of(history_.latest().configuration.replicas, [&](const auto& entry) {
     const Node& node = nodes_[entry.first.value];
-    return is_faulty(entry.second) || (node.replica != nullptr && node.succession->duty() == Duty::votes &&
+    return is_faulty(entry.second) || (node.replica != nullptr && node.reconfigurator->duty() == Duty::votes &&
                                        node.channel.latest == history_.latest().name);
   });
 }
@@ -236,12 +238,13 @@ bool Cluster::reserve_budget(const PlannedChange& plan) {
 bool Cluster::may_lose(const Node& node) const {
   if (!options_.may_change) return true;  // the plan keeps to the budget
   if (node.is_off || node.lost) return false;
-  const std::deque<Era>& eras = history_.eras();
-  if (eras.size() > 1 && !has_begun() && !is_within_budget(eras[eras.size() - 2].configuration, {node.id}))
+  const std::deque<ChainEntry>& entries = history_.entries();
+  if (entries.size() > 1 && !has_begun() && !is_within_budget(entries[entries.size() - 2].configuration, {node.id}))
     return false;
-  return is_within_budget(eras.back().configuration, {node.id}) && std::ranges::all_of(plans_, [&](PlannedChange plan) {
+  return is_within_budget(entries.back().configuration, {node.id}) &&
+         std::ranges::all_of(plans_, [&](PlannedChange plan) {
            plan.absent.insert(node.id);
-           return plan.ends != eras.back().name || is_within_budget(plan.next, plan.absent);
+           return plan.ends != entries.back().name || is_within_budget(plan.next, plan.absent);
          });
 }
 

@@ -1,7 +1,7 @@
-// Lies about borders, lies to learners, and what a thief does with old keys.
+// Lies about reconfigurations, lies to learners, and what a thief does with old keys.
 #include "crypto/batch.hpp"
-#include "pbft/messages.hpp"
 #include "faults/sim/cluster/cluster.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::sim {
 
@@ -14,14 +14,14 @@ std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring) {
 }
 
 // A slot with a sale that no client asked for. Its certificate holds only if `crypto` signs it.
-Bytes invented_slot(const Era& era, SequenceNumber n, const StandInCrypto* crypto) {
+Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeCrypto* crypto) {
   const Bytes sale = booking::encode(booking::Reserve{{"V", std::nullopt, "A"}, 960'000});
   const Request request =
       make_request(ClientId(Cluster::kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
-  Certificate commits{without_signer({StatementKind::commit, era.name, {}, {}, n, batch->digest}), {}};
-  for (const auto& [id, member] : era.configuration.replicas) {
-    if (commits.entries.size() == era.configuration.quorums().quorum) break;
+  Certificate commits{without_signer({StatementKind::commit, chain_entry.name, {}, {}, n, batch->digest}), {}};
+  for (const auto& [id, member] : chain_entry.configuration.replicas) {
+    if (commits.entries.size() == chain_entry.configuration.quorums().quorum) break;
     Certificate::Entry& entry = commits.entries.emplace_back(id, Signature{});
     if (crypto != nullptr) entry.signature = crypto->sign(commits.signed_by(entry).statement);
   }
@@ -36,7 +36,7 @@ MessagePtr Cluster::falsify(const Node& liar, const MessagePtr& message) {
   if (const auto* answer = chain_body<Followed>(*message)) return falsify(liar, *answer);
   const auto* const vote = chain_body<EndVote>(*message);
   if (vote == nullptr) return message;
-  // Its choice lasts for the whole border, or a later copy of the vote would undo it.
+  // Its choice lasts for the whole reconfiguration, or a later copy of the vote would undo it.
   Random choice(options_.seed + vote->slot.value * 131 + liar.place);
   const std::uint64_t how = choice.below(4);
   if (how == 0) return nullptr;
@@ -52,17 +52,18 @@ MessagePtr Cluster::falsify(const Node& liar, const MessagePtr& message) {
 }
 
 MessagePtr Cluster::falsify(const Node& liar, Followed answer) {
-  const Chain& chain = liar.succession->chain();
-  const Era& era = chain.of_slot(answer.after.next());
-  const Border* const border = chain.end_of(era);
-  const std::optional<SequenceNumber> end = border != nullptr ? border->slot : liar.replica->group().end();
+  const Chain& chain = liar.reconfigurator->chain();
+  const ChainEntry& chain_entry = chain.of_slot(answer.after.next());
+  const Reconfiguration* const reconfiguration = chain.end_of(chain_entry);
+  const std::optional<SequenceNumber> end =
+      reconfiguration != nullptr ? reconfiguration->slot : liar.replica->group().end();
   if (answer.slots && end && answer.after <= *end && answer.after.plus(answer.slots->size()) >= *end) {
     // The pipeline may have certified slots after the last one. The liar gets one for free.
     answer.slots->resize(end->value - answer.after.value);
-    answer.slots->push_back(invented_slot(era, end->next(), &crypto_));
+    answer.slots->push_back(invented_slot(chain_entry, end->next(), &crypto_));
     ++counts_["void-slot-offered"];
   } else if (random_.percent(60)) {
-    if (answer.slots) answer.slots = {invented_slot(era, answer.after.next(), nullptr)};
+    if (answer.slots) answer.slots = {invented_slot(chain_entry, answer.after.next(), nullptr)};
     if (answer.checkpoint) answer.checkpoint = Snapshot{answer.executed.plus(4096), {}, hash("another state", {})};
     answer.executed = answer.executed.plus(5000);
     answer.leads = true;
@@ -73,50 +74,54 @@ MessagePtr Cluster::falsify(const Node& liar, Followed answer) {
 
 ChainAnswer Cluster::falsify(const Node& liar, ChainAnswer answer) {
   if (!options_.lies_about_chain || !is_byzantine(liar.id.value)) return answer;
-  if ((options_.seed + liar.place) % 3 == 0) return {};  // this liar never helps anybody across a border
+  if ((options_.seed + liar.place) % 3 == 0) return {};  // this liar never helps anybody across a reconfiguration
   if (random_.percent(40)) return answer;
   ++counts_["false-chain"];
   answer.votes_in = history_.latest().configuration.number;
-  if (answer.borders.empty()) return answer;
-  Border& border = answer.borders.front();
-  const Era* const era = history_.named(border.previous);
+  if (answer.reconfigurations.empty()) return answer;
+  Reconfiguration& reconfiguration = answer.reconfigurations.front();
+  const ChainEntry* const chain_entry = history_.named(reconfiguration.previous);
   switch (random_.below(4)) {
-    case 0: ++border.next.protocol.pipeline; break;  // under the genuine certificate
-    case 1: border.is_break = true; break;
-    case 2: answer.borders.clear(); break;
+    case 0: ++reconfiguration.next.protocol.pipeline; break;  // under the genuine certificate
+    case 1: reconfiguration.is_break = true; break;
+    case 2: answer.reconfigurations.clear(); break;
     default:
-      if (era != nullptr) answer.borders = {forge_border(*era, all_keys_of(*liar.keys))};
+      if (chain_entry != nullptr)
+        answer.reconfigurations = {forge_reconfiguration(*chain_entry, all_keys_of(*liar.keys))};
   }
   return answer;
 }
 
-// Another end of `era`, with the votes of all its members whose keys are among `keys`.
-Border Cluster::forge_border(const Era& era, const std::vector<SecretKeys>& keys) const {
-  Border border{era.name, era.base.next(), hash("another state", {}), era.configuration};
-  ++border.next.number;
-  border.next.protocol = {};
+// Another end of `configuration`, with the votes of all its members whose keys are among `keys`.
+Reconfiguration Cluster::forge_reconfiguration(const ChainEntry& chain_entry,
+                                               const std::vector<SecretKeys>& keys) const {
+  Reconfiguration reconfiguration{chain_entry.name, chain_entry.base.next(), hash("another state", {}),
+                                  chain_entry.configuration};
+  ++reconfiguration.next.number;
+  reconfiguration.next.protocol = {};
   for (const SecretKeys& secret : keys) {
     const SigningKey key = SigningKey::from_seed(secret.seed);
-    for (const auto& [id, member] : era.configuration.replicas) {
-      if (member.key == key.public_key()) border.votes[id.value] = key.sign(border.statement(id.value).encode());
+    for (const auto& [id, member] : chain_entry.configuration.replicas) {
+      if (member.key == key.public_key())
+        reconfiguration.votes[id.value] = key.sign(reconfiguration.statement(id.value).encode());
     }
   }
-  return border;
+  return reconfiguration;
 }
 
 // The thief has all that liars ever had, and breaks into every host that runs and knows that a configuration has ended.
 void Cluster::leak_keys() {
-  for (const Border& genuine : history_.borders()) {
+  for (const Reconfiguration& genuine : history_.reconfigurations()) {
     std::vector<SecretKeys> loot;
     for (const Node& node : nodes_) {
       if (is_byzantine(node.id.value)) {
         std::ranges::copy(all_keys_of(*node.keys), std::back_inserter(loot));
-      } else if (node.replica != nullptr && node.succession->chain().named(genuine.name()) != nullptr) {
+      } else if (node.replica != nullptr && node.reconfigurator->chain().named(genuine.name()) != nullptr) {
         std::ranges::copy(node.keys->spares(), std::back_inserter(loot));
         if (node.keys->current()) loot.push_back(*node.keys->current());
       }
     }
-    const ChainAnswer forged{{forge_border(*history_.named(genuine.previous), loot)}};
+    const ChainAnswer forged{{forge_reconfiguration(*history_.named(genuine.previous), loot)}};
     for (const Node& node : nodes_) {
       schedule({node.place, node.place, std::make_shared<ChainMessage>(node.id, forged), {}}, now_ms_ + 1);
     }

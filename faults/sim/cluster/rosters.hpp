@@ -1,9 +1,9 @@
 // The members of a simulated group.
 #pragma once
 
-#include "replica/reconfig/chain.hpp"
 #include "crypto/keys.hpp"
 #include "faults/sim/cluster/options.hpp"
+#include "replica/reconfig/chain.hpp"
 
 namespace breakwater::sim {
 

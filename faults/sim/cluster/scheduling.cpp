@@ -3,9 +3,9 @@
 
 namespace breakwater::sim {
 
-void Cluster::take_in(Node& node, const Payer& payer, std::size_t bytes, std::function<void()> input) {
+void Cluster::take_in(Node& node, const Principal& principal, std::size_t bytes, std::function<void()> input) {
   if (!node.processor) return input();
-  const auto refused = node.processor->accept(payer, bytes, std::move(input), now_ns());
+  const auto refused = node.processor->accept(principal, bytes, std::move(input), now_ns());
   if (refused) node.replica->count_rejected(*refused);
   serve(node);
 }
@@ -30,7 +30,7 @@ void Cluster::tick(Node& node) {
   if (observer_ != nullptr && !is_byzantine(node.id.value)) observer_->reads_clock(wall_clock);
   const std::uint64_t cost = cost_of([&] {
     node.replica->check_late(*node.authenticator);
-    node.succession->tick(wall_clock);
+    node.reconfigurator->tick(wall_clock);
     if (options_.may_change) ask_around(node);
     settle(node);
   });

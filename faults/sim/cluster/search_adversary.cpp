@@ -14,7 +14,7 @@ namespace {
 using pbft::MessageKind;
 
 constexpr std::size_t kBytesPerTick = 40'000;  // 4 MB a second, to each replica
-constexpr std::size_t kMostPerTick = 400;      // messages to each replica; the liar has to build them
+constexpr std::size_t kMaxPerTick = 400;       // messages to each replica; the liar has to build them
 constexpr std::uint32_t kTriesPercent = 20;    // random choices; the rest use the costliest attack
 constexpr std::uint32_t kClient = Cluster::kDesks + 2;
 constexpr std::size_t kSizes[] = {1, 16, 256};
@@ -30,7 +30,7 @@ booking::Command command_of(std::size_t kind, std::index_sequence<I...>) {
 
 }  // namespace
 
-CostlyLiar::CostlyLiar(Cluster& world, ReplicaId self, std::uint64_t seed)
+SearchAdversary::SearchAdversary(Cluster& world, ReplicaId self, std::uint64_t seed)
     : world_(world), self_(self), random_(seed ^ 0xc057), pen_(world.config(self.value), world.signer(self.value)) {
   for (const std::size_t size : kSizes) {
     for (std::size_t kind = 1; kind <= pbft::kMessageKinds; ++kind) {
@@ -40,7 +40,7 @@ CostlyLiar::CostlyLiar(Cluster& world, ReplicaId self, std::uint64_t seed)
   }
 }
 
-void CostlyLiar::hear(const MessagePtr& message) {
+void SearchAdversary::hear(const MessagePtr& message) {
   const auto* m = dynamic_cast<const pbft::PbftMessage*>(message.get());
   if (m == nullptr) return;
   heard_[m->kind()] = message;
@@ -59,7 +59,7 @@ void CostlyLiar::hear(const MessagePtr& message) {
 }
 
 // Builds genuine certificates from the votes of others. A replica cannot reject them without reading them.
-void CostlyLiar::gather(const pbft::Prepare& vote) {
+void SearchAdversary::gather(const pbft::Prepare& vote) {
   pbft::PreparedCertificate& certificate = certificates_[vote.sequence()];
   if (certificate.prepares.entries.empty() || certificate.digest() != vote.digest() ||
       certificate.view() != vote.view()) {
@@ -73,14 +73,14 @@ void CostlyLiar::gather(const pbft::Prepare& vote) {
   while (certificates_.size() > 64) certificates_.erase(certificates_.begin());
 }
 
-std::size_t CostlyLiar::choose() {
+std::size_t SearchAdversary::choose() {
   if (random_.percent(kTriesPercent)) return random_.below(arms_.size());
   return static_cast<std::size_t>(std::ranges::max_element(arms_, {}, &Arm::worth) - arms_.begin());
 }
 
-void CostlyLiar::act() {
+void SearchAdversary::act() {
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < kMostPerTick && bytes < kBytesPerTick; ++i) {
+  for (std::size_t i = 0; i < kMaxPerTick && bytes < kBytesPerTick; ++i) {
     Arm& arm = arms_[choose()];
     const std::uint64_t before = arm.bytes;
     if (arm.is_command) ask(arm);
@@ -89,7 +89,7 @@ void CostlyLiar::act() {
   }
 }
 
-void CostlyLiar::say(Arm& arm) {
+void SearchAdversary::say(Arm& arm) {
   const MessagePtr message = make(arm);
   ++arm.said;
   arm.bytes += message == nullptr ? 1000 : message_bytes(*message);  // a message that it cannot build yet scores low
@@ -101,7 +101,7 @@ void CostlyLiar::say(Arm& arm) {
   }
 }
 
-void CostlyLiar::ask(Arm& arm) {
+void SearchAdversary::ask(Arm& arm) {
   const RequestPtr request = make_request_of(arm.size, arm.kind);
   ++arm.said;
   arm.bytes += request->body.size() + 100;
@@ -110,27 +110,27 @@ void CostlyLiar::ask(Arm& arm) {
   }
 }
 
-SignedStatement CostlyLiar::sign(const Arm& arm, StatementKind kind, ViewNumber view, SequenceNumber n,
-                                 const Digest& digest) {
+SignedStatement SearchAdversary::sign(const Arm& arm, StatementKind kind, ViewNumber view, SequenceNumber n,
+                                      const Digest& digest) {
   SignedStatement out = pen_.sign(kind, view, n, digest);
-  if (!arm.signed_well) out.signature = adversary::Pen::scribble();
+  if (!arm.signed_well) out.signature = adversary::ByzantineSigner::scribble();
   return out;
 }
 
-RequestPtr CostlyLiar::make_request_of(std::size_t commands, std::size_t kind) {
+RequestPtr SearchAdversary::make_request_of(std::size_t commands, std::size_t kind) {
   booking::Command command = command_of(kind, std::make_index_sequence<kCommandKinds>());
   if (auto* show = std::get_if<booking::Show>(&command)) show->voyage = "V";
   return world_.make_signed_request(kClient, next_number_++, std::vector<Bytes>(commands, booking::encode(command)));
 }
 
-BatchPtr CostlyLiar::make_batch_of(std::size_t requests) {
+BatchPtr SearchAdversary::make_batch_of(std::size_t requests) {
   std::vector<RequestPtr> chosen;
   for (std::size_t i = 0; i < std::min(requests, requests_.size()); ++i) chosen.push_back(requests_[i]);
   if (chosen.empty()) return nullptr;
   return make_batch(AgreedTime(Cluster::kEpochUs + world_.now_ms() * 1000), std::move(chosen));
 }
 
-MessagePtr CostlyLiar::make_view_change(const Arm& arm) {
+MessagePtr SearchAdversary::make_view_change(const Arm& arm) {
   pbft::ViewChange::Body body;
   for (const auto& [n, certificate] : certificates_) {
     if (body.prepared.size() == arm.size) break;
@@ -142,7 +142,7 @@ MessagePtr CostlyLiar::make_view_change(const Arm& arm) {
   return std::make_shared<pbft::ViewChange>(header, std::move(body), std::move(encoded));
 }
 
-MessagePtr CostlyLiar::make_status(const Arm& arm) {
+MessagePtr SearchAdversary::make_status(const Arm& arm) {
   auto status = std::make_shared<pbft::Status>(self_);
   status->view = random_.percent(50) ? view_ : ViewNumber(0);
   status->view_changing = random_.percent(50);
@@ -152,7 +152,7 @@ MessagePtr CostlyLiar::make_status(const Arm& arm) {
 }
 
 // Builds a message of this kind that the message table allows. Returns null while the liar knows too little for that.
-MessagePtr CostlyLiar::make(const Arm& arm) {
+MessagePtr SearchAdversary::make(const Arm& arm) {
   const auto kind = static_cast<MessageKind>(arm.kind);
   const SequenceNumber n = highest_.plus(random_.below(8));
   const Digest digest = adversary::random_digest(random_);
@@ -166,7 +166,7 @@ MessagePtr CostlyLiar::make(const Arm& arm) {
       const SignedStatement vote = sign(arm, StatementKind::prepare, view_, n, digest);
       const pbft::Config& config = world_.config(self_.value);
       return std::make_shared<pbft::Prepare>(vote, config.signatory(config.primary_of(view_)),
-                                             adversary::Pen::scribble());
+                                             adversary::ByzantineSigner::scribble());
     }
     case MessageKind::commit: return std::make_shared<pbft::Commit>(sign(arm, StatementKind::commit, view_, n, digest));
     case MessageKind::checkpoint:
@@ -200,7 +200,7 @@ MessagePtr CostlyLiar::make(const Arm& arm) {
   }
 }
 
-std::vector<CostlyLiar::Finding> CostlyLiar::findings() const {
+std::vector<SearchAdversary::Finding> SearchAdversary::findings() const {
   std::vector<Finding> out;
   for (const Arm& arm : arms_) {
     if (arm.cost_ns == 0) continue;

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "core/random.hpp"
 #include "faults/adversary/message_mutator.hpp"
 #include "faults/adversary/pbft/byzantine_signer.hpp"
-#include "core/random.hpp"
 
 namespace breakwater::sim {
 
@@ -18,9 +18,9 @@ class Cluster;
 // kind of message and command, in every size, with valid and invalid signatures. They compare the receivers' cost with
 // their own, and send the costliest kinds most often. They have no more bandwidth or processor time than a replica.
 // Deterministic; one thread; the world must outlive the liar.
-class CostlyLiar {
+class SearchAdversary {
  public:
-  CostlyLiar(Cluster& world, ReplicaId self, std::uint64_t seed);
+  SearchAdversary(Cluster& world, ReplicaId self, std::uint64_t seed);
 
   // Called with each message that the liar's replica sends or receives.
   void hear(const MessagePtr& message);
@@ -61,7 +61,7 @@ class CostlyLiar {
   Cluster& world_;
   ReplicaId self_;
   Random random_;
-  adversary::Pen pen_;
+  adversary::ByzantineSigner pen_;
   std::vector<Arm> arms_;
   ViewNumber view_;
   SequenceNumber highest_{1};

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "crypto/digest.hpp"
-#include "crypto/keys.hpp"
 #include "crypto/digest_cache.hpp"
+#include "crypto/keys.hpp"
 #include "crypto/roster.hpp"
 #include "faults/sim/cluster/costs.hpp"
 
@@ -15,12 +15,12 @@ namespace breakwater::sim {
 
 // Signs and checks for everyone. Stand-in signatures are digests. Only sign() creates them, and an adversary's signer
 // signs only in its own name. One thread.
-class StandInCrypto final : public SignatureChecker {
+class FakeCrypto final : public SignatureChecker {
  public:
   // If `real` is true, uses Ed25519 with keys derived from the cluster's id and the signer's name.
-  explicit StandInCrypto(Digest cluster, bool real = false) : cluster_(cluster), real_(real) {}
+  explicit FakeCrypto(Digest cluster, bool real = false) : cluster_(cluster), real_(real) {}
 
-  // Signs as anybody; hand each party a StandInSigner of its own.
+  // Signs as anybody; hand each party a FakeSigner of its own.
   Signature sign(const Statement& statement) const {
     const auto bytes = statement.encode();
     if (real_) return keys_of(statement.signer).first.sign(bytes);
@@ -46,7 +46,8 @@ class StandInCrypto final : public SignatureChecker {
   void admit(const Digest& name) { later_names_.insert(name); }
   // The number of signature checks so far.
   std::uint64_t checks() const { return checks_; }
-  // Processor time of the checks and signatures that were charged for (faults/sim/crypto/metered_checker.hpp), in nanoseconds.
+  // Processor time of the checks and signatures that were charged for (faults/sim/crypto/metered_checker.hpp), in
+  // nanoseconds.
   std::uint64_t work_ns() const { return work_ns_; }
   void charge(std::uint64_t ns) const { work_ns_ += ns; }
 
@@ -68,12 +69,12 @@ class StandInCrypto final : public SignatureChecker {
   mutable std::uint64_t checks_ = 0;
   mutable std::uint64_t work_ns_ = 0;
   mutable std::map<Signatory, Keys> keys_;
-  mutable Memo held_{4096};
+  mutable DigestCache held_{4096};
 };
 
-class StandInSigner final : public Signer {
+class FakeSigner final : public Signer {
  public:
-  StandInSigner(const StandInCrypto& crypto, Signatory identity) : crypto_(crypto), identity_(identity) {}
+  FakeSigner(const FakeCrypto& crypto, Signatory identity) : crypto_(crypto), identity_(identity) {}
   Signature sign(const Statement& statement) override {
     // An adversary cannot forge signatures. If it tries to sign as someone else, it has a bug.
     if (statement.signer != identity_) return Signature{};
@@ -83,7 +84,7 @@ class StandInSigner final : public Signer {
   Signatory identity() const override { return identity_; }
 
  private:
-  const StandInCrypto& crypto_;
+  const FakeCrypto& crypto_;
   Signatory identity_;
 };
 

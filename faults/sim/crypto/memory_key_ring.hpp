@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <functional>
 
-#include "replica/reconfig/key_ring.hpp"
 #include "faults/sim/cluster/rosters.hpp"
+#include "replica/reconfig/key_ring.hpp"
 
 namespace breakwater::sim {
 

@@ -6,9 +6,9 @@
 namespace breakwater::sim {
 
 // Caches valid signatures as the production checker does, because a liar would try to defeat that cache. One thread.
-class PricedChecker final : public SignatureChecker {
+class MeteredChecker final : public SignatureChecker {
  public:
-  explicit PricedChecker(const StandInCrypto& crypto) : crypto_(crypto) {}
+  explicit MeteredChecker(const FakeCrypto& crypto) : crypto_(crypto) {}
 
   bool holds(const SignedStatement& s) const override {
     const Digest key = hash("held", s.statement.encode(), s.signature.view());
@@ -23,8 +23,8 @@ class PricedChecker final : public SignatureChecker {
   }
 
  private:
-  const StandInCrypto& crypto_;
-  mutable Memo held_{8192};
+  const FakeCrypto& crypto_;
+  mutable DigestCache held_{8192};
 };
 
 }  // namespace breakwater::sim

@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <deque>
 
-#include "replica/audit/decided_slot.hpp"
 #include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
+#include "replica/audit/decided_slot.hpp"
 #include "replica/past_history.hpp"
 #include "store/content_check.hpp"
 
 namespace breakwater::sim {
 
-std::optional<Violation> ProofJudge::run() {
-  if (plan_.options.may_change) return run_across_borders();
+std::optional<Violation> AuditOracle::run() {
+  if (plan_.options.may_change) return run_across_reconfigurations();
   Disks disks;
   for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
   // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
@@ -28,7 +28,7 @@ std::optional<Violation> ProofJudge::run() {
 }
 
 // Audits the stores as they are. The hosts that are no members of the latest configuration give former stores.
-std::optional<Violation> ProofJudge::run_across_borders() const {
+std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const Chain& chain = world_.history();
   std::deque<Store> stores;
   std::map<ReplicaId, audit::Exhibit> exhibits;
@@ -61,7 +61,7 @@ std::optional<Violation> ProofJudge::run_across_borders() const {
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
 
-audit::Report ProofJudge::examine(Disks& disks) const {
+audit::Report AuditOracle::examine(Disks& disks) const {
   const Roster& roster = world_.roster();
   const Digest& cluster = roster.cluster();
   std::map<std::uint32_t, Store> stores;
@@ -84,7 +84,7 @@ audit::Report ProofJudge::examine(Disks& disks) const {
   return audit::examine(group, exhibits, [](auto, auto) {});
 }
 
-std::string ProofJudge::objection(const audit::Report& report, std::optional<std::uint32_t> altered) const {
+std::string AuditOracle::objection(const audit::Report& report, std::optional<std::uint32_t> altered) const {
   for (const ReplicaId id : report.accused) {
     if (!world_.is_byzantine(id.value)) return "the audit accuses replica " + std::to_string(id.value);
   }
@@ -106,7 +106,7 @@ std::string ProofJudge::objection(const audit::Report& report, std::optional<std
 }
 
 // Damages, wipes or replaces the store. Returns a description of the change.
-std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks) {
+std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks) {
   std::vector<Bytes> slots;
   (void)disk.scan(Table::archive, {}, [&](ByteView key, ByteView) {
     slots.emplace_back(key.begin(), key.end());
@@ -151,7 +151,7 @@ std::string ProofJudge::alter(MemoryDisk& disk, std::uint32_t id, const Disks& d
 // Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
 // genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
 // also holds a desk's signature as "proof" against the replica that has the desk's number.
-MemoryDisk ProofJudge::invention(MemoryDisk& genuine, std::uint32_t id) const {
+MemoryDisk AuditOracle::invention(MemoryDisk& genuine, std::uint32_t id) const {
   const Roster& roster = world_.roster();
   const pbft::Config& config = world_.config(0);
   const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),

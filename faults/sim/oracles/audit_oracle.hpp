@@ -4,10 +4,10 @@
 #include <map>
 #include <optional>
 
-#include "replica/audit/audit.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "faults/sim/oracles/oracles.hpp"
 #include "faults/sim/plan/plan.hpp"
+#include "replica/audit/audit.hpp"
 
 namespace breakwater::sim {
 
@@ -16,10 +16,10 @@ namespace breakwater::sim {
 // - accuse a correct replica, or report damage in an intact store;
 // - say "safe" if an available store contradicts that, or a damaged store might;
 // - say "violated" if the group kept its promises.
-class ProofJudge {
+class AuditOracle {
  public:
   // `decided_twice`: slots for which correct replicas ever archived certificates of two batches.
-  ProofJudge(Cluster& world, const Plan& plan, const std::set<SequenceNumber>& decided_twice)
+  AuditOracle(Cluster& world, const Plan& plan, const std::set<SequenceNumber>& decided_twice)
       : world_(world), plan_(plan), random_(plan.options.seed * 15485863 + 11), decided_twice_(decided_twice) {}
 
   std::optional<Violation> run();
@@ -27,7 +27,7 @@ class ProofJudge {
  private:
   using Disks = std::map<std::uint32_t, MemoryDisk>;
 
-  std::optional<Violation> run_across_borders() const;
+  std::optional<Violation> run_across_reconfigurations() const;
   audit::Report examine(Disks& disks) const;
   std::string objection(const audit::Report& report, std::optional<std::uint32_t> altered) const;
   std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);

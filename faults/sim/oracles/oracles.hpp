@@ -7,10 +7,10 @@
 #include <set>
 #include <string>
 
+#include "faults/sim/cluster/observer.hpp"
 #include "replica/audit/models/fencing.hpp"
 #include "replica/audit/models/occupancy.hpp"
 #include "replica/audit/models/rights.hpp"
-#include "faults/sim/cluster/observer.hpp"
 
 namespace breakwater::sim {
 

@@ -8,24 +8,25 @@
 
 namespace breakwater::sim {
 
-ChainOracles::ChainOracles(const Cluster& world) : world_(world) {
+ReconfigOracles::ReconfigOracles(const Cluster& world) : world_(world) {
   for (const auto& [id, client] : world.roster().clients()) {
     names_[client.name] = id;
     keys_[id] = KeyVersion(0);
   }
 }
 
-ChainOracles::Account& ChainOracles::account_of(const Era& era) {
-  Account& account = accounts_[era.name];
+ReconfigOracles::Account& ReconfigOracles::account_of(const ChainEntry& chain_entry) {
+  Account& account = accounts_[chain_entry.name];
   if (account.engine != nullptr) return account;
-  account.operators_needed = era.configuration.protocol.operators_needed;
-  if (era.configuration.engine == "raft") {
+  account.operators_needed = chain_entry.configuration.protocol.operators_needed;
+  if (chain_entry.configuration.engine == "raft") {
     account.engine = std::make_unique<RaftOracles>();
   } else {
     std::set<ReplicaId> ids;
-    for (const auto& [id, member] : era.configuration.replicas) ids.insert(id);
-    auto oracles = std::make_unique<PbftOracles>(static_cast<std::uint32_t>(ids.size()), era.name, world_.crypto(),
-                                                 [this](ReplicaId id) { return world_.is_byzantine(id.value); });
+    for (const auto& [id, member] : chain_entry.configuration.replicas) ids.insert(id);
+    auto oracles =
+        std::make_unique<PbftOracles>(static_cast<std::uint32_t>(ids.size()), chain_entry.name, world_.crypto(),
+                                      [this](ReplicaId id) { return world_.is_byzantine(id.value); });
     oracles->expect_members(std::move(ids));
     account.engine = std::move(oracles);
   }
@@ -34,103 +35,106 @@ ChainOracles::Account& ChainOracles::account_of(const Era& era) {
 }
 
 template <class Event>
-void ChainOracles::tell_engine(ReplicaId id, const Event& event) {
+void ReconfigOracles::tell_engine(ReplicaId id, const Event& event) {
   const Position& position = positions_.at(id);
   if (!position.votes) return;
-  Oracles& engine = *accounts_.at(position.era).engine;
+  Oracles& engine = *accounts_.at(position.chain_entry).engine;
   engine.reads_clock(latest_clock_);
   event(engine);
   if (engine.violation()) violated(engine.violation()->property, engine.violation()->detail);
 }
 
 // A configuration has one successor: the one that was ordered, at the slot of the order.
-void ChainOracles::check_chain(const std::string& who, const Chain& chain) {
-  for (const Border& border : chain.borders()) {
-    Account& account = account_of(*chain.named(border.previous));
-    if (!account.successor) account.successor = border.name();
-    if (account.successor == border.name() && account.end == border.slot && account.next == border.next) continue;
-    violated("one-successor",
-             who + " believes in a configuration " + std::to_string(border.next.number) + " that was not ordered");
+void ReconfigOracles::check_chain(const std::string& who, const Chain& chain) {
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
+    Account& account = account_of(*chain.named(reconfiguration.previous));
+    if (!account.successor) account.successor = reconfiguration.name();
+    if (account.successor == reconfiguration.name() && account.end == reconfiguration.slot &&
+        account.next == reconfiguration.next)
+      continue;
+    violated("one-successor", who + " believes in a configuration " + std::to_string(reconfiguration.next.number) +
+                                  " that was not ordered");
   }
 }
 
-void ChainOracles::stationed(ReplicaId id, const Station& station, const std::vector<PublicKey>& keys) {
+void ReconfigOracles::stationed(ReplicaId id, const Station& station, const std::vector<PublicKey>& keys) {
   check_chain(text_of(id), station.chain);
-  for (const Era& era : station.chain.eras()) {
-    const Member* const self = era.configuration.member(id);
-    if (&era == &station.chain.latest() || self == nullptr || std::ranges::count(keys, self->key) == 0) continue;
+  for (const ChainEntry& chain_entry : station.chain.entries()) {
+    const Member* const self = chain_entry.configuration.member(id);
+    if (&chain_entry == &station.chain.latest() || self == nullptr || std::ranges::count(keys, self->key) == 0)
+      continue;
     violated("keys-erased",
-             text_of(id) + " can still sign for configuration " + std::to_string(era.configuration.number));
+             text_of(id) + " can still sign for configuration " + std::to_string(chain_entry.configuration.number));
   }
-  account_of(station.era);
-  const Position position{station.era.name, station.duty == Duty::votes};
+  account_of(station.chain_entry);
+  const Position position{station.chain_entry.name, station.duty == Duty::votes};
   if (std::exchange(positions_[id], position) == position) return;
   forget_view(id);
   tell_engine(id, [&](Oracles& engine) { engine.started(id, executed_by(id)); });
 }
 
-void ChainOracles::client_follows(ClientId id, const Chain& chain) {
+void ReconfigOracles::client_follows(ClientId id, const Chain& chain) {
   check_chain("client " + std::to_string(id.value), chain);
 }
 
-void ChainOracles::started(ReplicaId id, SequenceNumber executed) {
+void ReconfigOracles::started(ReplicaId id, SequenceNumber executed) {
   Oracles::started(id, executed);
   tell_engine(id, [&](Oracles& engine) { engine.started(id, executed); });
 }
 
-void ChainOracles::installed(ReplicaId id, SequenceNumber sequence) {
+void ReconfigOracles::installed(ReplicaId id, SequenceNumber sequence) {
   Oracles::installed(id, sequence);
   tell_engine(id, [&](Oracles& engine) { engine.installed(id, sequence); });
 }
 
-void ChainOracles::has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
+void ReconfigOracles::has_said(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
   tell_engine(id, [&](Oracles& engine) { engine.has_said(id, to, message); });
 }
 
-void ChainOracles::has_signed(ReplicaId id, const Statement& statement) {
+void ReconfigOracles::has_signed(ReplicaId id, const Statement& statement) {
   check_not_void(id, statement.sequence, "answered from");
   tell_engine(id, [&](Oracles& engine) { engine.has_signed(id, statement); });
 }
 
 // A learner may write the slot of a checkpoint of a later configuration. Cluster::violation() reads its archive.
-void ChainOracles::wrote(ReplicaId id, const Record& record) {
+void ReconfigOracles::wrote(ReplicaId id, const Record& record) {
   if (!positions_.contains(id)) return;  // a newcomer claims its store
   if (record.table == Table::archive && record.value && positions_.at(id).votes)
     check_not_void(id, sequence_of_key(record.key).value(), "archived");
   tell_engine(id, [&](Oracles& engine) { engine.wrote(id, record); });
 }
 
-void ChainOracles::replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+void ReconfigOracles::replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   note_slot(id, slot, answers);
   Oracles::replayed(id, slot, answers);
   tell_engine(id, [&](Oracles& engine) { engine.replayed(id, slot, answers); });
 }
 
-void ChainOracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+void ReconfigOracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   note_slot(id, slot, answers);
   Oracles::executed(id, slot, answers);
   tell_engine(id, [&](Oracles& engine) { engine.executed(id, slot, answers); });
 }
 
-void ChainOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
+void ReconfigOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
   tell_engine(id, [&](Oracles& engine) { engine.convicted(id, conviction); });
 }
 
-void ChainOracles::reads_clock(AgreedTime wall_clock) { latest_clock_ = std::max(latest_clock_, wall_clock); }
+void ReconfigOracles::reads_clock(AgreedTime wall_clock) { latest_clock_ = std::max(latest_clock_, wall_clock); }
 
-void ChainOracles::ticked(ReplicaId id, const Replica& replica) {
+void ReconfigOracles::ticked(ReplicaId id, const Replica& replica) {
   if (!positions_.at(id).votes) Oracles::ticked(id, replica);
   tell_engine(id, [&](Oracles& engine) { engine.ticked(id, replica); });
 }
 
-void ChainOracles::check_not_void(ReplicaId id, SequenceNumber n, std::string_view did) {
-  const std::optional<SequenceNumber>& end = accounts_.at(positions_.at(id).era).end;
+void ReconfigOracles::check_not_void(ReplicaId id, SequenceNumber n, std::string_view did) {
+  const std::optional<SequenceNumber>& end = accounts_.at(positions_.at(id).chain_entry).end;
   if (!end || n <= *end) return;
   violated("nothing-void", text_of(id) + " " + std::string(did) + " " + text_of(n) +
                                " of a configuration that ended with " + text_of(*end));
 }
 
-void ChainOracles::note_slot(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+void ReconfigOracles::note_slot(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   check_not_void(id, slot.sequence, "executed");
   if (slot.sequence <= noted_) return;
   noted_ = slot.sequence;
@@ -146,13 +150,13 @@ void ChainOracles::note_slot(ReplicaId id, const Committed& slot, const std::vec
       const auto command = decode_group_command(commands[i]);
       const auto result = decode_group_result(a.results[i]);
       if (command && result)
-        note_command(accounts_.at(positions_.at(id).era), client, slot.sequence, *command, result->reason);
+        note_command(accounts_.at(positions_.at(id).chain_entry), client, slot.sequence, *command, result->reason);
     }
   }
 }
 
-void ChainOracles::note_command(Account& account, ClientId by, SequenceNumber n, const GroupCommand& command,
-                                GroupReason reason) {
+void ReconfigOracles::note_command(Account& account, ClientId by, SequenceNumber n, const GroupCommand& command,
+                                   GroupReason reason) {
   if (const auto* order = std::get_if<Reconfigure>(&command); order != nullptr && reason == GroupReason::none) {
     const auto plan = plans_.find(order->plan);
     if (account.end || plan == plans_.end()) return violated("one-successor", "a wrong order counted in " + text_of(n));

@@ -10,9 +10,9 @@ namespace breakwater::sim {
 
 // Judges the whole history as Oracles does, and each configuration with the oracles of its engine. It reads group
 // commands and their results, and keeps its own account of them. `world` must outlive it. One thread.
-class ChainOracles final : public Oracles {
+class ReconfigOracles final : public Oracles {
  public:
-  explicit ChainOracles(const Cluster& world);
+  explicit ReconfigOracles(const Cluster& world);
 
   void stationed(ReplicaId id, const Station& station, const std::vector<PublicKey>& keys) override;
   void client_follows(ClientId id, const Chain& chain) override;
@@ -36,12 +36,12 @@ class ChainOracles final : public Oracles {
     std::optional<Digest> successor;    // its name
   };
   struct Position {
-    Digest era;
+    Digest chain_entry;
     bool votes;
     bool operator==(const Position&) const = default;
   };
 
-  Account& account_of(const Era& era);
+  Account& account_of(const ChainEntry& chain_entry);
   // Tells the oracles of the configuration in which the replica votes, if it does.
   template <class Event>
   void tell_engine(ReplicaId id, const Event& event);

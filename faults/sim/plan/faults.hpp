@@ -37,7 +37,7 @@ enum class FaultKind : std::uint8_t {
   // Only in worlds that may change. `other` chooses one of two operators, and `value` seeds what it wants.
   change_group,   // an operator begins to change the configuration
   change_client,  // an operator adds, rotates or revokes a client that has requests in flight
-  leak_keys,      // a thief forges borders with the keys of ended configurations, and shows them to everybody
+  leak_keys,      // a thief forges reconfigurations with the keys of ended configurations, and shows them to everybody
 };
 inline constexpr std::size_t kDrawnFaultKinds = 22;
 inline constexpr std::size_t kFaultKinds = 26;

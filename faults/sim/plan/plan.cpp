@@ -6,9 +6,9 @@
 #include <set>
 
 #include "faults/adversary/strategies.hpp"
+#include "faults/sim/cluster/rosters.hpp"
 #include "faults/sim/plan/plan_changes.hpp"
 #include "faults/sim/plan/plan_commands.hpp"
-#include "faults/sim/cluster/rosters.hpp"
 
 namespace breakwater::sim {
 
@@ -73,8 +73,8 @@ class Planner {
       collude();
     } else if (given_.profile == Profile::costly) {
       costly();
-    } else if (given_.profile == Profile::border) {
-      plan_border(plan_);
+    } else if (given_.profile == Profile::reconfig) {
+      plan_reconfiguration(plan_);
     } else if (!calm) {
       network();
       liars();
@@ -377,7 +377,7 @@ std::optional<Profile> profile_named(std::string_view name) {
   if (name == "twins") return Profile::twins;
   if (name == "costly") return Profile::costly;
   if (name == "changes") return Profile::changes;
-  if (name == "border") return Profile::border;
+  if (name == "border") return Profile::reconfig;
   return std::nullopt;
 }
 

@@ -16,8 +16,8 @@ struct PlannedCommand {
   std::string text = {};  // sent instead, for a service other than the bookings
 };
 
-// What happens at the first border of a group of four with one liar. A set has a bit for each correct founder.
-struct BorderSchedule {
+// What happens at the first reconfiguration of a group of four with one liar. A set has a bit for each correct founder.
+struct ReconfigurationSchedule {
   std::uint32_t liar = 0;
   std::uint32_t gets_commits = 0;   // of the last slot; the others do not get the decided slot either
   std::uint32_t hears_liar = 0;     // its end vote
@@ -32,7 +32,7 @@ struct Plan {
   std::uint64_t faults_end_ms = 0;       // then everything heals, and liveness is judged
   // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
   bool is_beyond_budget = false;
-  std::optional<BorderSchedule> border;
+  std::optional<ReconfigurationSchedule> reconfiguration;
 };
 
 // - mixed: a swarm. Each seed picks its own faults and liars, from calm to brutal.
@@ -43,10 +43,10 @@ struct Plan {
 //   partitions of four views, for each of four replicas. Later seeds are random.
 // - costly: processor time and memory can run out, and a liar searches for the costliest attack.
 // - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
-// - border: a member of four is exchanged. Seeds 1 to 16,384 enumerate all BorderSchedules. Later seeds repeat them
-// with
+// - reconfiguration: a member of four is exchanged. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later
+// seeds repeat them with
 //   other delays.
-enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, border };
+enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfiguration };
 std::optional<Profile> profile_named(std::string_view name);
 
 struct PlanOptions {

@@ -7,12 +7,12 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint32_t kSpareHosts = 4;
-constexpr std::uint64_t kShortRetention = 50;   // slots; more than any window
-constexpr std::uint64_t kBorderPhaseMs = 2500;  // long enough for a view change
-constexpr std::uint64_t kCrashSteps = 5;        // prepare, commit, the last checkpoint, the move, the keys
+constexpr std::uint64_t kShortRetention = 50;            // slots; more than any window
+constexpr std::uint64_t kReconfigurationPhaseMs = 2500;  // long enough for a view change
+constexpr std::uint64_t kCrashSteps = 5;                 // prepare, commit, the last checkpoint, the move, the keys
 constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
 
-// A change takes some round trips. These faults come at about the time of its border.
+// A change takes some round trips. These faults come at about the time of its reconfiguration.
 void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
   constexpr FaultKind kKinds[] = {FaultKind::crash_at_commit, FaultKind::crash_at_send, FaultKind::sync_error,
                                   FaultKind::disk_full,       FaultKind::isolate,       FaultKind::split,
@@ -65,13 +65,13 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   while (random.percent(50)) add(random.below(phase_ms), FaultKind::change_client);
 }
 
-void plan_border(Plan& plan) {
+void plan_reconfiguration(Plan& plan) {
   ClusterOptions& o = plan.options;
   std::uint64_t index = o.seed - 1;
   const auto digit = [&](std::uint64_t base) {
     return static_cast<std::uint32_t>(std::exchange(index, index / base) % base);
   };
-  BorderSchedule& schedule = plan.border.emplace();
+  ReconfigurationSchedule& schedule = plan.reconfiguration.emplace();
   schedule.liar = digit(2) == 0 ? 0 : 3;  // the primary, or a backup
   const std::uint32_t first_correct = schedule.liar == 0 ? 1 : 0;
   schedule.gets_commits = digit(8) << first_correct;
@@ -84,12 +84,12 @@ void plan_border(Plan& plan) {
   o.spare_hosts = 1;
   o.real_crypto = false;
   o.byzantine[schedule.liar] = "silent:from=1000000000";  // it lies only by what the schedule holds back
-  plan.faults.push_back({kBorderPhaseMs / 2, FaultKind::restart, 0, 0, 0});
-  plan.faults.push_back({kBorderPhaseMs / 2, FaultKind::leak_keys, 0, 0, 0});
-  plan.faults_end_ms = kBorderPhaseMs;
+  plan.faults.push_back({kReconfigurationPhaseMs / 2, FaultKind::restart, 0, 0, 0});
+  plan.faults.push_back({kReconfigurationPhaseMs / 2, FaultKind::leak_keys, 0, 0, 0});
+  plan.faults_end_ms = kReconfigurationPhaseMs;
 }
 
-void stage_border(Cluster& world, const BorderSchedule& schedule) {
+void stage_reconfiguration(Cluster& world, const ReconfigurationSchedule& schedule) {
   world.change({.add = {kNewcomer}, .remove = {kLeaver}});
   world.filter([&world, schedule, last = std::optional<SequenceNumber>()](ReplicaId from, ReplicaId to,
                                                                           const Message& m) mutable {
@@ -111,13 +111,13 @@ void stage_border(Cluster& world, const BorderSchedule& schedule) {
   });
 }
 
-std::string describe(const BorderSchedule& schedule) {
+std::string describe(const ReconfigurationSchedule& schedule) {
   const auto list = [](std::uint32_t set) {
     std::string ids;
     for (std::uint32_t id = 0; id < kNewcomer; ++id) ids += (set >> id & 1) != 0 ? " " + std::to_string(id) : "";
     return ids.empty() ? " nobody" : ids;
   };
-  return "at the border: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" +
+  return "at the reconfiguration: commits reach" + list(schedule.gets_commits) + "; the liar's end vote reaches" +
          list(schedule.hears_liar) + "; heard are" + list(schedule.is_heard) +
          (schedule.crash ? "; then " + describe(*schedule.crash) : "");
 }

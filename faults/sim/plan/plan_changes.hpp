@@ -9,10 +9,10 @@ namespace breakwater::sim {
 // faults are not in order afterwards. The world itself keeps each configuration within its fault budget.
 void plan_changes(Plan& plan, std::uint64_t phase_ms);
 
-// Makes the plan one of Profile::border. The caller guarantees four PBFT replicas.
-void plan_border(Plan& plan);
+// Makes the plan one of Profile::reconfig. The caller guarantees four PBFT replicas.
+void plan_reconfiguration(Plan& plan);
 // Begins the change, and makes the network follow the schedule until the faults end.
-void stage_border(Cluster& world, const BorderSchedule& schedule);
-std::string describe(const BorderSchedule& schedule);
+void stage_reconfiguration(Cluster& world, const ReconfigurationSchedule& schedule);
+std::string describe(const ReconfigurationSchedule& schedule);
 
 }  // namespace breakwater::sim

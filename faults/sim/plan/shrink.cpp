@@ -80,7 +80,7 @@ std::vector<std::string> describe(const Plan& plan) {
   for (const auto& [id, strategy] : o.byzantine)
     lines.push_back("replica " + std::to_string(id) + " plays " + strategy);
   for (const std::uint32_t id : o.twins) lines.push_back("replica " + std::to_string(id) + " runs twice");
-  if (plan.border) lines.push_back(describe(*plan.border));
+  if (plan.reconfiguration) lines.push_back(describe(*plan.reconfiguration));
   for (const FaultEvent& fault : plan.faults) lines.push_back(describe(fault));
   lines.push_back(std::to_string(plan.commands.size()) + " commands; all faults end at " +
                   std::to_string(plan.faults_end_ms) + " ms");

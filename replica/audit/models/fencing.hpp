@@ -15,7 +15,7 @@ namespace breakwater::audit {
 // - a token is granted that is not above all earlier tokens, or while another lease of the job runs;
 // - a command (a fenced one, `renew`, `release`, `check-fence`) is accepted with a token that is not the job's highest,
 //   or whose lease is over;
-// - a command is accepted with the wrong epoch for the harbor (--epoch, `bump-epoch`) or for the shard;
+// - a command is accepted with the wrong epoch for the cluster (--epoch, `bump-epoch`) or for the shard;
 // - an epoch does not grow by exactly one.
 // A refusal is never a violation. One thread.
 class Fencing {

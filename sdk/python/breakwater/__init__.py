@@ -1,7 +1,7 @@
 """Books suites through a Breakwater gateway. docs/booking-site.md explains the requests.
 
-    harbor = breakwater.Client("http://localhost:8080")
-    print(harbor.reserve(8841, "V1", suite_class="C").suite)
+    cluster = breakwater.Client("http://localhost:8080")
+    print(cluster.reserve(8841, "V1", suite_class="C").suite)
 """
 import dataclasses
 import http.client

@@ -2,12 +2,12 @@
 // two bodies would have one meaning.
 #include <algorithm>
 
+#include "core/assert.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/receipt.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "pbft/validation.hpp"
 #include "raft/entry.hpp"
-#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

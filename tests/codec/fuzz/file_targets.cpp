@@ -1,9 +1,9 @@
 // Fuzz targets for files: a store file, page by page, and a checkpoint file.
 #include <algorithm>
 
-#include "replica/audit/checkpoint_file.hpp"
-#include "crypto/digest.hpp"
 #include "core/assert.hpp"
+#include "crypto/digest.hpp"
+#include "replica/audit/checkpoint_file.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 

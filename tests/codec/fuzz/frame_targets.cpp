@@ -1,9 +1,9 @@
 // Fuzz targets for wire frames. A frame that decodes must encode, and decode again to the same bytes.
 #include <algorithm>
 
+#include "core/assert.hpp"
 #include "net/codec/codec.hpp"
 #include "net/codec/frame_pack.hpp"
-#include "core/assert.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/support/chain_samples.hpp"
 
@@ -36,7 +36,7 @@ bool chain_frame(ByteView bytes) {
   const auto again = decode_chain_frame(encode_chain_frame(*body));
   BW_ASSERT(again.has_value() && encode(*again) == encode(*body));
   if (const auto* answer = std::get_if<ChainAnswer>(&*body)) {
-    static_cast<void>(samples::first_chain().follow(answer->borders));
+    static_cast<void>(samples::first_chain().follow(answer->reconfigurations));
   }
   return true;
 }

@@ -1,6 +1,6 @@
 // libFuzzer's entry, once per target: BREAKWATER_FUZZ_TARGET names it.
-#include "crypto/keys.hpp"
 #include "core/assert.hpp"
+#include "crypto/keys.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

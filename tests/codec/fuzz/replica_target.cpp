@@ -74,7 +74,7 @@ class OwnWords {
   std::map<SignedStatement, Bytes> said_;
 };
 
-class FuzzedReplica final : private Outlet {
+class FuzzedReplica final : private MessageSender {
  public:
   FuzzedReplica() : authenticator_(pool_.crypto(), pool_.config.cluster), roster_(pool_.config.cluster) {
     for (std::uint32_t id = 0; id < 4; ++id) roster_.add_replica(ReplicaId(id), {});
@@ -276,7 +276,7 @@ class FuzzedReplica final : private Outlet {
   Roster roster_;
   MemoryDisk disk_;
   std::optional<Store> store_;
-  std::optional<sim::StandInSigner> signer_;
+  std::optional<sim::FakeSigner> signer_;
   std::optional<booking::BookingMachine> machine_;
   std::optional<PbftFactory> factory_;
   std::unique_ptr<Replica> replica_;

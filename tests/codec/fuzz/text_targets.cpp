@@ -2,9 +2,9 @@
 #include <sstream>
 
 #include "bench/live/trace_file.hpp"
-#include "sdk/config/user_error.hpp"
-#include "sdk/config/cluster_config.hpp"
 #include "core/assert.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "sdk/config/user_error.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 
 namespace breakwater::fuzz {

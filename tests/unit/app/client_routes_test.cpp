@@ -89,9 +89,9 @@ BOOST_AUTO_TEST_CASE(a_long_answer_is_sent_once) {
   for (std::uint8_t i = 1; i <= 3; ++i) routes.heard(kDesk, route(i));
   routes.asked(kDesk, RequestNumber(2), route(4));
   routes.wants_silence(kDesk, route(4), true);
-  BOOST_TEST(names(routes.routes_of(kDesk, RequestNumber(1), kMostCopiedBytes)) == "1 2 3 ");
-  BOOST_TEST(names(routes.routes_of(kDesk, RequestNumber(1), kMostCopiedBytes + 1)) == "3 ");
-  BOOST_TEST(names(routes.routes_of(kDesk, RequestNumber(2), kMostCopiedBytes + 1)) == "4 ");
+  BOOST_TEST(names(routes.routes_of(kDesk, RequestNumber(1), kMaxCopiedBytes)) == "1 2 3 ");
+  BOOST_TEST(names(routes.routes_of(kDesk, RequestNumber(1), kMaxCopiedBytes + 1)) == "3 ");
+  BOOST_TEST(names(routes.routes_of(kDesk, RequestNumber(2), kMaxCopiedBytes + 1)) == "4 ");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -11,7 +11,7 @@
 #include "raft/messages.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater::engine_kit_test {
+namespace breakwater::engine_adapter_test {
 namespace {
 
 ClusterConfig cluster_of(const std::string& engine) {
@@ -26,21 +26,21 @@ ClusterConfig with(ClusterConfig config, const BenchSettings& settings) {
   return config;
 }
 
-// The kit of replica 1, with what must outlive it.
+// The adapter of replica 1, with what must outlive it.
 struct Bench {
   explicit Bench(const std::string& engine, const BenchSettings& settings = {})
       : cluster(with(cluster_of(engine), settings)),
         roster(cluster.roster()),
-        kit(make_engine_kit(cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster)) {}
+        adapter(make_engine_adapter(cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster)) {}
   bool has_history(const Message& message) const {
-    const std::optional<PeerReport> report = kit->report_of(message);
+    const std::optional<PeerReport> report = adapter->report_of(message);
     BOOST_REQUIRE(report.has_value());
     BOOST_TEST((report->peer == message.sender()));
     return report->has_history;
   }
   ClusterConfig cluster;
   Roster roster;
-  std::unique_ptr<EngineKit> kit;
+  std::unique_ptr<EngineAdapter> adapter;
 };
 
 raft::Status raft_status(std::uint64_t term, std::uint64_t last, std::uint64_t committed) {
@@ -49,20 +49,20 @@ raft::Status raft_status(std::uint64_t term, std::uint64_t last, std::uint64_t c
 
 const char* const kEngines[] = {"pbft", "raft"};
 
-BOOST_AUTO_TEST_SUITE(engine_kit)
+BOOST_AUTO_TEST_SUITE(engine_adapter)
 
 BOOST_DATA_TEST_CASE(a_padded_frame_is_refused, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
-  Bytes frame = bench.kit->encode(*bench.kit->question(false));
+  Bytes frame = bench.adapter->encode(*bench.adapter->question(false));
   frame.resize(100'000);
-  BOOST_TEST((bench.kit->decode(frame) == std::unexpected(RejectReason::oversized)));
+  BOOST_TEST((bench.adapter->decode(frame) == std::unexpected(RejectReason::oversized)));
 }
 
 BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test::data::make(kEngines), engine) {
   const Bench bench(engine);
-  const MessagePtr question = bench.kit->question(false);
+  const MessagePtr question = bench.adapter->question(false);
   BOOST_TEST((question->sender() == ReplicaId(1)));
-  const auto received = bench.kit->decode(bench.kit->encode(*question));
+  const auto received = bench.adapter->decode(bench.adapter->encode(*question));
   BOOST_REQUIRE(received.has_value());
   BOOST_TEST(!bench.has_history(**received));
 }
@@ -70,8 +70,8 @@ BOOST_DATA_TEST_CASE(the_question_travels_and_shows_no_history, boost::unit_test
 BOOST_AUTO_TEST_CASE(who_asks_says_whether_it_has_joined) {
   const Bench bench("pbft");
   for (const bool has_joined : {false, true}) {
-    const auto received = bench.kit->decode(bench.kit->encode(*bench.kit->question(has_joined)));
-    BOOST_TEST(bench.kit->report_of(**received)->has_joined == has_joined);
+    const auto received = bench.adapter->decode(bench.adapter->encode(*bench.adapter->question(has_joined)));
+    BOOST_TEST(bench.adapter->report_of(**received)->has_joined == has_joined);
   }
 }
 
@@ -81,15 +81,17 @@ BOOST_AUTO_TEST_CASE(a_raft_member_that_has_begun_shows_history) {
   raft::Status status = raft_status(0, 0, 0);
   for (const bool has_begun : {false, true}) {
     status.has_begun = has_begun;
-    const auto received = bench.kit->decode(bench.kit->encode(status));
+    const auto received = bench.adapter->decode(bench.adapter->encode(status));
     BOOST_TEST(bench.has_history(**received) == has_begun);
   }
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   const Bench pbft("pbft"), raft("raft");
-  BOOST_TEST((raft.kit->decode(pbft.kit->encode(*pbft.kit->question(false))).error() == RejectReason::malformed));
-  BOOST_TEST((pbft.kit->decode(raft.kit->encode(*raft.kit->question(false))).error() == RejectReason::malformed));
+  BOOST_TEST(
+      (raft.adapter->decode(pbft.adapter->encode(*pbft.adapter->question(false))).error() == RejectReason::malformed));
+  BOOST_TEST(
+      (pbft.adapter->decode(raft.adapter->encode(*raft.adapter->question(false))).error() == RejectReason::malformed));
 }
 
 // A single liar can cause the other signs of activity, and a new group must wait for hosts that come late.
@@ -120,22 +122,22 @@ BOOST_AUTO_TEST_CASE(any_trace_of_rafts_work_is_history) {
 BOOST_AUTO_TEST_CASE(other_messages_tell_nothing) {
   const Bench bench("raft");
   const raft::RequestVoteResult vote(ReplicaId(2), ViewNumber(3), false, true, AgreedTime(0));
-  BOOST_TEST(!bench.kit->report_of(vote).has_value());
+  BOOST_TEST(!bench.adapter->report_of(vote).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(raft_signs_nothing) {
-  BOOST_TEST((Bench("pbft").kit->reply_signer() != nullptr));
-  BOOST_TEST((Bench("raft").kit->reply_signer() == nullptr));
+  BOOST_TEST((Bench("pbft").adapter->reply_signer() != nullptr));
+  BOOST_TEST((Bench("raft").adapter->reply_signer() == nullptr));
 }
 
-// In a harbor made for measurement, an unsigned request is accepted only if request signatures are waived.
+// In a cluster made for measurement, an unsigned request is accepted only if request signatures are waived.
 BOOST_AUTO_TEST_CASE(requests_are_checked_unless_that_is_waived) {
   const auto request = std::make_shared<const Request>(
       make_request(ClientId(1), RequestNumber(1), encode_commands({to_bytes("command")}), {}));
   const auto takes = [&](const std::string& engine, const BenchSettings& settings) {
     Bench bench(engine, settings);
     bench.roster.add_client(ClientId(1), {PublicKey{{1}}, ClientRole::desk});
-    return bench.kit->authenticator().authenticate(request).has_value();
+    return bench.adapter->authenticator().authenticate(request).has_value();
   };
   BOOST_TEST(!takes("pbft", {}));
   BOOST_TEST(!takes("pbft", {.insecure_unsigned_votes = true}));
@@ -147,19 +149,19 @@ BOOST_AUTO_TEST_CASE(requests_are_checked_unless_that_is_waived) {
 BOOST_AUTO_TEST_CASE(an_unsigned_replica_makes_no_signature) {
   const Statement statement{StatementKind::commit, {}, {SignerRole::replica, 1}, ViewNumber(0), SequenceNumber(1), {}};
   const Bench honest("pbft");
-  honest.kit->reply_signer()->sign(statement);
-  BOOST_TEST(honest.kit->signatures().made == 1u);
+  honest.adapter->reply_signer()->sign(statement);
+  BOOST_TEST(honest.adapter->signatures().made == 1u);
   const Bench unsigned_one("pbft", {.insecure_unsigned_votes = true});
-  unsigned_one.kit->reply_signer()->sign(statement);
-  BOOST_TEST(unsigned_one.kit->signatures().made == 0u);
+  unsigned_one.adapter->reply_signer()->sign(statement);
+  BOOST_TEST(unsigned_one.adapter->signatures().made == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(the_channel_alone_says_who_sends_in_raft) {
   const Bench bench("raft");
-  const MessagePtr question = bench.kit->question(false);
-  BOOST_TEST(bench.kit->authenticator().authenticate(question, ReplicaId(1)).good.has_value());
+  const MessagePtr question = bench.adapter->question(false);
+  BOOST_TEST(bench.adapter->authenticator().authenticate(question, ReplicaId(1)).good.has_value());
   BOOST_TEST(
-      (bench.kit->authenticator().authenticate(question, ReplicaId(2)).dropped == RejectReason::sender_mismatch));
+      (bench.adapter->authenticator().authenticate(question, ReplicaId(2)).dropped == RejectReason::sender_mismatch));
 }
 
 BOOST_AUTO_TEST_CASE(strategies_are_refused_where_they_make_no_sense) {
@@ -173,4 +175,4 @@ BOOST_AUTO_TEST_CASE(strategies_are_refused_where_they_make_no_sense) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::engine_kit_test
+}  // namespace breakwater::engine_adapter_test

@@ -29,7 +29,7 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
     BOOST_TEST(!read_event(line), line);
   }
   std::string longest = line_of(note, 3);
-  longest.resize(Event::kMostBytes, ' ');
+  longest.resize(Event::kMaxBytes, ' ');
   BOOST_TEST(read_event(longest).has_value());
   BOOST_TEST(!read_event(longest + " "));
 }
@@ -37,24 +37,24 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
 BOOST_AUTO_TEST_CASE(a_live_replica_tells_one_slot_a_second_however_many_there_are) {
   std::uint64_t now_ms = 1000;
   std::vector<std::uint64_t> told;
-  Narrator narrator(
-      kOne, Narrator::Slots::one_a_second, [&] { return now_ms; },
+  Tracer tracer(
+      kOne, Tracer::Slots::one_a_second, [&] { return now_ms; },
       [&](const Event& event) { told.push_back(event.number("slot")); });
   const auto request =
       std::make_shared<Request>(make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes{0}}), {}));
   for (std::uint64_t slot = 1; slot <= 3000; ++slot, ++now_ms) {
     const raft::Entry entry{ViewNumber(1), make_batch(AgreedTime(now_ms * 1000), {request})};
     const raft::AppendEntries append(kOne, entry.term, SequenceNumber(slot - 1), entry.term, {}, 0, {}, {entry});
-    for (int follower = 0; follower < 2; ++follower) narrator.sent(append);
+    for (int follower = 0; follower < 2; ++follower) tracer.sent(append);
   }
   BOOST_TEST((told == std::vector<std::uint64_t>{1, 1001, 2001}));
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_dropped_is_counted) {
-  Ring ring({.usual = 2, .notable = 2, .bytes = 1000});
-  gateway::Testimony testimony(kOne);
+  RingBuffer ring({.usual = 2, .notable = 2, .bytes = 1000});
+  gateway::ReportReader testimony(kOne);
   const auto ask = [&](const std::string& more) {
-    std::vector<const Ring::Line*> lines;
+    std::vector<const RingBuffer::Line*> lines;
     ring.collect(testimony.question(false).after, SIZE_MAX, lines);
     StatusReport report;
     report.counters = {{"clock_ms", 6000}};
@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_droppe
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
-  gateway::Testimony testimony(kOne);
+  gateway::ReportReader testimony(kOne);
   std::vector<Event> out;
   for (std::uint64_t n = 1; n <= 1000;) {
     StatusReport report;
@@ -86,11 +86,11 @@ BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
 }
 
 BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
-  gateway::Chronicle chronicle;
-  chronicle.add(decided(424242, kTwo));
-  for (std::uint64_t slot = 0; slot < 10'000; ++slot) chronicle.add(decided(slot));
-  BOOST_TEST(chronicle.after(0).contains(R"("slot":424242)"));
-  BOOST_TEST(std::ranges::count(chronicle.all(), '\n') < 5000);
+  gateway::EventBuffer event_buffer;
+  event_buffer.add(decided(424242, kTwo));
+  for (std::uint64_t slot = 0; slot < 10'000; ++slot) event_buffer.add(decided(slot));
+  BOOST_TEST(event_buffer.after(0).contains(R"("slot":424242)"));
+  BOOST_TEST(std::ranges::count(event_buffer.all(), '\n') < 5000);
 }
 
 BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {

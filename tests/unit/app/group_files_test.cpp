@@ -13,7 +13,7 @@ namespace fs = std::filesystem;
 
 ClusterConfig config_at(const Chain& chain, const Clients& clients = samples::clients()) {
   ClusterConfig config;
-  static_cast<Configuration&>(config) = chain.eras().front().configuration;
+  static_cast<Configuration&>(config) = chain.entries().front().configuration;
   config.cluster = chain.group();
   config.clients = clients;
   config.move_to(chain);
@@ -46,11 +46,11 @@ BOOST_AUTO_TEST_CASE(a_chain_and_rotated_clients_are_read_back) {
 
 BOOST_AUTO_TEST_CASE(a_tampered_link_is_refused) {
   const std::string text = to_toml(config_at(samples::chain()));
-  // The last digit of the last signature, and a digit of each border's slot.
+  // The last digit of the last signature, and a digit of each reconfiguration's slot.
   std::vector<std::size_t> places{text.rfind("\"\"\"") - 1};
   const Chain chain = samples::chain();
-  for (const Border& border : chain.borders()) {
-    places.push_back(text.rfind(to_hex(border.previous.view())) + 2 * Digest::kSize + 8);
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
+    places.push_back(text.rfind(to_hex(reconfiguration.previous.view())) + 2 * Digest::kSize + 8);
   }
   for (const std::size_t at : places) {
     std::string tampered = text;
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_SUITE_END()
 
 struct Requests {
   testing::Scratch scratch;
-  Harbor harbor{scratch.path(), config_at(samples::first_chain())};
+  ClusterDir cluster{scratch.path(), config_at(samples::first_chain())};
   fs::path file = scratch.path() / "request";
   Member member{ReplicaId(4), "host-4", 7008, 7009, samples::keys_of(9).key, samples::keys_of(9).curve_key};
 };
@@ -150,22 +150,22 @@ struct Requests {
 BOOST_FIXTURE_TEST_SUITE(request_files, Requests)
 
 BOOST_AUTO_TEST_CASE(a_members_request_is_read_back_by_its_group_only) {
-  write_request(file, harbor, member);
-  BOOST_TEST((read_member_request(file, harbor) == member));
-  BOOST_CHECK_THROW(read_client_request(file, harbor, "desk-1"), UserError);
-  harbor.config.cluster = Digest{{8}};
-  BOOST_CHECK_THROW(read_member_request(file, harbor), UserError);
+  write_request(file, cluster, member);
+  BOOST_TEST((read_member_request(file, cluster) == member));
+  BOOST_CHECK_THROW(read_client_request(file, cluster, "desk-1"), UserError);
+  cluster.config.cluster = Digest{{8}};
+  BOOST_CHECK_THROW(read_member_request(file, cluster), UserError);
 }
 
 BOOST_AUTO_TEST_CASE(a_clients_request_is_for_one_name) {
-  write_request(file, harbor, "night-desk", member.keys());
-  BOOST_TEST((read_client_request(file, harbor, "night-desk") == member.keys()));
-  BOOST_CHECK_THROW(read_client_request(file, harbor, "operator"), UserError);
-  BOOST_CHECK_THROW(read_member_request(file, harbor), UserError);
+  write_request(file, cluster, "night-desk", member.keys());
+  BOOST_TEST((read_client_request(file, cluster, "night-desk") == member.keys()));
+  BOOST_CHECK_THROW(read_client_request(file, cluster, "operator"), UserError);
+  BOOST_CHECK_THROW(read_member_request(file, cluster), UserError);
 }
 
 BOOST_AUTO_TEST_CASE(an_edited_request_is_refused) {
-  write_request(file, harbor, member);
+  write_request(file, cluster, member);
   const std::string text(as_text(testing::content_of_file(file)));
   for (const std::string& edited :
        {std::string(), text + "key 00\n", text.substr(0, text.size() - 3), replaced(text, "request 1", "request 2"),
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(an_edited_request_is_refused) {
         replaced(text, "host-4", "host\x1b[2J"), replaced(text, "host-4", std::string(2000, 'h')),
         replaced(text, "\nkey 09", "\nkey 00"), replaced(text, "\nkey 09", "\nkey 0g")}) {
     testing::write_to_file(file, to_bytes(edited));
-    BOOST_TEST_CONTEXT(edited) { BOOST_CHECK_THROW(read_member_request(file, harbor), UserError); }
+    BOOST_TEST_CONTEXT(edited) { BOOST_CHECK_THROW(read_member_request(file, cluster), UserError); }
   }
 }
 

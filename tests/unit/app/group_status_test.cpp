@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(two_that_do_not_hear_each_other_still_vote_and_cost_the_spa
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
-BOOST_AUTO_TEST_CASE(whom_most_do_not_hear_does_not_vote) {
+BOOST_AUTO_TEST_CASE(whom_max_do_not_hear_does_not_vote) {
   const std::set<ReplicaId> mute = {ReplicaId(3)};  // replica 3 itself reports no problem
   const GroupStatus group = group_with({mute, mute, {}, {}});
   BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));

@@ -1,12 +1,12 @@
 // What replicas measure, and what the doctor and the metrics make of reports that may be lies.
 #include <boost/test/unit_test.hpp>
 
-#include "app/gateway/http/shared_bodies.hpp"
-#include "app/gateway/metrics.hpp"
-#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/health/diagnosis.hpp"
 #include "app/admin/progress.hpp"
+#include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/reconfig/timeouts.hpp"
+#include "app/gateway/http/shared_bodies.hpp"
+#include "app/gateway/metrics.hpp"
 #include "app/node/monitoring/metrics.hpp"
 
 namespace breakwater::watch_test {
@@ -27,110 +27,110 @@ struct Stepping final : Message {
   Step step_;
 };
 
-std::uint64_t figure(const Vitals& vitals, std::string_view name) {
+std::uint64_t figure(const Metrics& metrics, std::string_view name) {
   StatusReport report;
-  vitals.report(report.counters);
+  metrics.report(report.counters);
   return counter(report, name);
 }
 
 BOOST_AUTO_TEST_CASE(a_late_vote_is_not_missed_and_a_vote_from_the_far_future_excuses_nothing) {
-  Vitals vitals(kHandClocks);
-  vitals.begin_configuration({ReplicaId(1), ReplicaId(2)}, SequenceNumber(10));
-  vitals.note_vote(ReplicaId(2), Stepping(Step::Kind::last_vote, 1'000'000));
+  Metrics metrics(kHandClocks);
+  metrics.begin_configuration({ReplicaId(1), ReplicaId(2)}, SequenceNumber(10));
+  metrics.note_vote(ReplicaId(2), Stepping(Step::Kind::last_vote, 1'000'000));
   for (std::uint64_t slot = 11; slot <= 13; ++slot) {
-    vitals.note_proposal(Stepping(Step::Kind::proposal, slot));
+    metrics.note_proposal(Stepping(Step::Kind::proposal, slot));
     steady_now += 7ms;
-    vitals.executed(SequenceNumber(slot));
+    metrics.executed(SequenceNumber(slot));
   }
   for (int second = 0; second < 3; ++second) {
-    vitals.observe({});
-    vitals.note_vote(ReplicaId(1), Stepping(Step::Kind::last_vote, 13));
-    steady_now += Vitals::kPatience;
+    metrics.observe({});
+    metrics.note_vote(ReplicaId(1), Stepping(Step::Kind::last_vote, 13));
+    steady_now += Metrics::kPatience;
   }
-  BOOST_TEST(figure(vitals, "missed_votes_of_1") == 0u);
-  BOOST_TEST(figure(vitals, "missed_votes_of_2") == 3u);
-  BOOST_TEST(figure(vitals, "commit_to_10000_us") == 3u);
-  BOOST_TEST(figure(vitals, "commit_sum_us") == 21'000u);
+  BOOST_TEST(figure(metrics, "missed_votes_of_1") == 0u);
+  BOOST_TEST(figure(metrics, "missed_votes_of_2") == 3u);
+  BOOST_TEST(figure(metrics, "commit_to_10000_us") == 3u);
+  BOOST_TEST(figure(metrics, "commit_sum_us") == 21'000u);
 }
 
 BOOST_AUTO_TEST_CASE(one_slow_write_does_not_make_a_slow_disk) {
-  Vitals vitals(kHandClocks);
-  for (const auto time : {1ms, 900ms, 2ms, 3ms, 1ms}) vitals.synced(time);
-  BOOST_TEST(figure(vitals, "store_sync_lately_us") == 2000u);
+  Metrics metrics(kHandClocks);
+  for (const auto time : {1ms, 900ms, 2ms, 3ms, 1ms}) metrics.synced(time);
+  BOOST_TEST(figure(metrics, "store_sync_lately_us") == 2000u);
 }
 
 BOOST_AUTO_TEST_CASE(progress_names_the_rate_and_the_time_left) {
   BOOST_TEST(progress_text(1200, 5200, "commands", 3s) == "1200 of 5200 commands, 400 a second, 10 s left");
-  BOOST_TEST(progress_text(2, 20, "rungs", 20s) == "2 of 20 rungs, 10 s each, 3 min left");
-  BOOST_TEST(progress_text(0, 20, "rungs", 20s) == "0 of 20 rungs");
+  BOOST_TEST(progress_text(2, 20, "cases", 20s) == "2 of 20 cases, 10 s each, 3 min left");
+  BOOST_TEST(progress_text(0, 20, "cases", 20s) == "0 of 20 cases");
 }
 
 // Four PBFT replicas on other hosts. All answer, and all is well.
 struct Examined {
   Examined() {
-    checkup.harbor.config.engine = "pbft";
+    health_check.cluster.config.engine = "pbft";
     for (ReplicaId id; id.value < 4; id = id.next()) {
-      Member& member = checkup.harbor.config.replicas[id];
+      Member& member = health_check.cluster.config.replicas[id];
       member.id = id;
       member.host = "192.0.2.1";
       member.key.bytes[0] = member.curve_key.bytes[0] = 1;
       report(id.value).replica = id;
       report(id.value).role = id.value == 0 ? "primary" : "backup";
     }
-    checkup.group.quorum_healthy = true;
+    health_check.group.quorum_healthy = true;
   }
-  StatusReport& report(std::uint32_t id) { return checkup.group.reports[ReplicaId(id)]; }
+  StatusReport& report(std::uint32_t id) { return health_check.group.reports[ReplicaId(id)]; }
   void silence(std::uint32_t id) {
-    checkup.group.reports.erase(ReplicaId(id));
-    checkup.processes[ReplicaId(id)] = ReplicaProcess::elsewhere;
-    checkup.group.quorum_healthy = checkup.group.reports.size() >= 3;
+    health_check.group.reports.erase(ReplicaId(id));
+    health_check.processes[ReplicaId(id)] = ReplicaProcess::elsewhere;
+    health_check.group.quorum_healthy = health_check.group.reports.size() >= 3;
   }
 
-  Checkup checkup{{"/nowhere", {}}, 1, "desk-1", Trial::answered, false, {}, {}, {}};
+  HealthCheck health_check{{"/nowhere", {}}, 1, "desk-1", Trial::answered, false, {}, {}, {}};
 };
 
 BOOST_FIXTURE_TEST_CASE(one_liar_gets_nobody_blamed, Examined) {
-  BOOST_TEST((diagnose(checkup).verdict == Verdict::healthy));
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::healthy));
   report(3).suspects = report(3).unheard = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
   report(3).counters = {{"other_rules_at_1", 1}};
   report(3).executed = SequenceNumber(1'000'000);
-  const Diagnosis diagnosis = diagnose(checkup);
+  const Diagnosis diagnosis = diagnose(health_check);
   BOOST_TEST((diagnosis.verdict == Verdict::degraded));
   for (const Finding& finding : diagnosis.findings)
     BOOST_TEST(finding.replica.value_or(ReplicaId(3)).value == 3u, finding.what);
 }
 
 BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, Examined) {
-  checkup.trial = Trial::not_sent;
+  health_check.trial = Trial::not_sent;
   silence(2);
   silence(3);
   report(0).unheard = {ReplicaId(2), ReplicaId(3)};
-  BOOST_TEST((diagnose(checkup).verdict == Verdict::cannot_tell));
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
   report(1).unheard = report(0).unheard;
-  BOOST_TEST((diagnose(checkup).verdict == Verdict::stuck));
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::stuck));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_working, Examined) {
-  checkup.trial = Trial::not_sent;
+  health_check.trial = Trial::not_sent;
   silence(2);
   report(3).role = "paused";  // a lie
-  checkup.group.quorum_healthy = false;
-  BOOST_TEST((diagnose(checkup).verdict == Verdict::cannot_tell));
+  health_check.group.quorum_healthy = false;
+  BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_liar_chooses_neither_the_open_slot_nor_who_is_missing, Examined) {
-  checkup.trial = Trial::unanswered;
+  health_check.trial = Trial::unanswered;
   report(0).open = report(1).open = OpenSlot{SequenceNumber(7), "commit", {ReplicaId(2)}};
   for (const OpenSlot& lie :
        {OpenSlot{SequenceNumber(3), "prepare", {}}, OpenSlot{SequenceNumber(7), "commit", {ReplicaId(0)}}}) {
     report(3).open = lie;
-    BOOST_TEST((diagnose(checkup).open == report(0).open));
+    BOOST_TEST((diagnose(health_check).open == report(0).open));
   }
 }
 
 BOOST_FIXTURE_TEST_CASE(a_liar_can_neither_break_the_metrics_nor_add_many_series, Examined) {
   const auto lines = [&] {
-    return std::ranges::count(gateway::metrics_text(checkup.harbor.config, checkup.group), '\n');
+    return std::ranges::count(gateway::metrics_text(health_check.cluster.config, health_check.group), '\n');
   };
   const auto honest = lines();
   report(3).role = R"(x"} 1 \)";
@@ -139,19 +139,19 @@ BOOST_FIXTURE_TEST_CASE(a_liar_can_neither_break_the_metrics_nor_add_many_series
       report(3).counters.emplace_back(prefix + std::to_string(i), 1);
   }
   BOOST_TEST(lines() < honest + 16);
-  BOOST_TEST(gateway::metrics_text(checkup.harbor.config, checkup.group).contains(R"(role="x\"} 1 \\")"));
+  BOOST_TEST(gateway::metrics_text(health_check.cluster.config, health_check.group).contains(R"(role="x\"} 1 \\")"));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, Examined) {
-  const Configuration present = checkup.harbor.config;
+  const Configuration present = health_check.cluster.config;
   Configuration next = present;
   next.protocol.view_change_timeout_cap_ms = 200;
-  for (const auto& [id, member] : present.replicas) checkup.group.clocks_ahead[id] = {};
+  for (const auto& [id, member] : present.replicas) health_check.group.clocks_ahead[id] = {};
   report(3).counters = {{"store_sync_lately_us", 100'000}};
-  expect_timeouts_to_fit(present, next, checkup.group);
+  expect_timeouts_to_fit(present, next, health_check.group);
   silence(2);
-  BOOST_CHECK_THROW(expect_timeouts_to_fit(present, next, checkup.group), NotDone);
-  expect_timeouts_to_fit(next, next, checkup.group);  // a limit that stays
+  BOOST_CHECK_THROW(expect_timeouts_to_fit(present, next, health_check.group), NotDone);
+  expect_timeouts_to_fit(next, next, health_check.group);  // a limit that stays
 }
 
 BOOST_FIXTURE_TEST_CASE(a_report_carries_the_version_and_the_open_slot, Examined) {
@@ -162,17 +162,17 @@ BOOST_FIXTURE_TEST_CASE(a_report_carries_the_version_and_the_open_slot, Examined
 }
 
 BOOST_AUTO_TEST_CASE(a_long_text_that_is_being_read_is_the_last_to_make_room) {
-  using gateway::LongTexts;
-  const std::string bytes(8 * LongTexts::kPageBytes, 'x');
-  LongTexts texts;
+  using gateway::SharedBodies;
+  const std::string bytes(8 * SharedBodies::kPageBytes, 'x');
+  SharedBodies texts;
   const auto add = [&] { return texts.add(bytes, 3 * bytes.size()); };
   const auto oldest = add(), stalled = add(), finished = add();
-  const auto busy = LongTexts::response("", oldest, 0), idle = LongTexts::response("", stalled, 0);
+  const auto busy = SharedBodies::response("", oldest, 0), idle = SharedBodies::response("", stalled, 0);
   BOOST_TEST(busy.headers.at("Content-Length") == std::to_string(bytes.size()));
   busy.more();
-  LongTexts::response("", finished, 0).more();
+  SharedBodies::response("", finished, 0).more();
 
-  const auto fourth = LongTexts::response("", add(), 0);
+  const auto fourth = SharedBodies::response("", add(), 0);
   BOOST_TEST((finished->bytes.empty() && !stalled->bytes.empty()));
   add();
   BOOST_TEST(!idle.more().has_value());

@@ -26,9 +26,9 @@ struct EchoingPeers {
     return sent;
   }
 
-  PaceMeter meter{Quorums::byzantine(4), {ReplicaId(1), ReplicaId(2), ReplicaId(3)}};
-  PaceMeter::Clock::time_point now{Ms(5000)};
-  std::multimap<PaceMeter::Clock::time_point, std::pair<ReplicaId, Echo>> under_way;
+  TimingEstimator meter{Quorums::byzantine(4), {ReplicaId(1), ReplicaId(2), ReplicaId(3)}};
+  TimingEstimator::Clock::time_point now{Ms(5000)};
+  std::multimap<TimingEstimator::Clock::time_point, std::pair<ReplicaId, Echo>> under_way;
 };
 
 }  // namespace

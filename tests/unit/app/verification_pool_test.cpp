@@ -5,8 +5,8 @@
 #include <boost/test/unit_test.hpp>
 #include <semaphore>
 
-#include "crypto/batch.hpp"
 #include "app/node/verification_pool.hpp"
+#include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::verification_pool_test {
@@ -53,8 +53,8 @@ struct Rig {
     if (closed) checker.close();
     pool.emplace(authenticator, threads, kSystemClocks);
   }
-  void note(const Payer& payer, const VerificationPool::Result& result) {
-    from = payer;
+  void note(const Principal& principal, const VerificationPool::Result& result) {
+    from = principal;
     if (const auto* message = std::get_if<Authenticated>(&result)) {
       order += message->good ? 'M' : 'm';
       if (message->dropped) dropped = message->dropped;
@@ -65,31 +65,31 @@ struct Rig {
     if (!request) dropped = request.error();
   }
   // As the event loop does.
-  std::optional<RejectReason> hand_over(const Payer& payer, VerificationPool::Input input, std::size_t bytes) {
-    if (pool->has_threads()) return pool->submit(payer, std::move(input), bytes);
-    note(payer, pool->check(payer, std::move(input)));
+  std::optional<RejectReason> hand_over(const Principal& principal, VerificationPool::Input input, std::size_t bytes) {
+    if (pool->has_threads()) return pool->submit(principal, std::move(input), bytes);
+    note(principal, pool->check(principal, std::move(input)));
     return std::nullopt;
   }
   auto submit(MessagePtr message, std::uint32_t channel, std::size_t bytes = 100) {
-    return hand_over(Payer::of(ReplicaId(channel)), std::move(message), bytes);
+    return hand_over(Principal::of(ReplicaId(channel)), std::move(message), bytes);
   }
   auto submit(RequestPtr request) {
-    const Payer payer = Payer::of(request->client);
-    return hand_over(payer, std::move(request), 100);
+    const Principal principal = Principal::of(request->client);
+    return hand_over(principal, std::move(request), 100);
   }
   // Waits on the descriptor, as the event loop does.
   void collect_all() {
     while (pool->pending() > 0) {
       pollfd item{pool->wake_fd(), POLLIN, 0};
       BOOST_REQUIRE(::poll(&item, 1, 60'000) == 1);
-      for (const auto& done : pool->collect()) note(done.payer, done.result);
+      for (const auto& done : pool->collect()) note(done.principal, done.result);
     }
   }
   GateChecker checker;
   SignatureAuthenticator authenticator;
   std::string order;  // M, R: good message, request; m, r: refused
   std::optional<RejectReason> dropped;
-  std::optional<Payer> from;  // whose input was judged last
+  std::optional<Principal> from;  // whose input was judged last
   std::optional<VerificationPool> pool;
 };
 
@@ -126,7 +126,7 @@ BOOST_DATA_TEST_CASE(the_channel_names_the_sender, kThreads, threads) {
   rig.collect_all();
   BOOST_TEST(rig.order == "m");
   BOOST_TEST((rig.dropped == RejectReason::sender_mismatch));
-  BOOST_TEST((rig.from == Payer::of(ReplicaId(1))));
+  BOOST_TEST((rig.from == Principal::of(ReplicaId(1))));
 }
 
 BOOST_AUTO_TEST_CASE(a_vote_does_not_wait_for_who_floods) {
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(who_fills_the_room_is_refused) {
   BOOST_TEST((rig.submit(commit_of(1), 1, 1) == RejectReason::overloaded));
   BOOST_TEST((rig.submit(request_of(1)) == RejectReason::overloaded));  // it evicted one of the commits
   BOOST_TEST(rig.pool->pending() == 1 + kMaxWaitingInputs);
-  BOOST_TEST(rig.pool->drop(Payer::of(ReplicaId(1))) == kMaxWaitingInputs - 1);
+  BOOST_TEST(rig.pool->drop(Principal::of(ReplicaId(1))) == kMaxWaitingInputs - 1);
   rig.checker.open();
   rig.collect_all();
   BOOST_TEST(rig.order == "MR");

@@ -1,4 +1,4 @@
-// Which rungs exist and which are chosen, their commands, and how a report shows them.
+// Which cases exist and which are chosen, their commands, and how a report shows them.
 #include "bench/bench_case.hpp"
 
 #include <algorithm>
@@ -10,53 +10,53 @@
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
 
-namespace breakwater::bench::bench_rung_test {
+namespace breakwater::bench::bench_case_test {
 namespace {
 
-bool contains(const std::vector<Rung>& rungs, const Rung& rung) {
-  return std::ranges::find(rungs, rung) != rungs.end();
+bool contains(const std::vector<BenchCase>& cases, const BenchCase& bench_case) {
+  return std::ranges::find(cases, bench_case) != cases.end();
 }
 
-Rung product_with(std::uint32_t bundle, std::uint32_t outstanding) {
-  Rung rung = product();
-  rung.bundle = bundle;
-  rung.outstanding = outstanding;
-  return rung;
+BenchCase product_with(std::uint32_t bundle, std::uint32_t outstanding) {
+  BenchCase bench_case = product();
+  bench_case.bundle = bundle;
+  bench_case.outstanding = outstanding;
+  return bench_case;
 }
 
-BOOST_AUTO_TEST_SUITE(bench_rungs)
+BOOST_AUTO_TEST_SUITE(bench_cases)
 
 BOOST_AUTO_TEST_CASE(the_default_has_every_step_and_the_products_curve) {
-  const std::vector<Rung> rungs = default_rungs();
+  const std::vector<BenchCase> cases = default_cases();
   for (const Kind& kind : kinds()) {
-    Rung rung = product();
-    rung.kind = kind;
-    BOOST_TEST(contains(rungs, rung), rung.name());
+    BenchCase bench_case = product();
+    bench_case.kind = kind;
+    BOOST_TEST(contains(cases, bench_case), bench_case.name());
   }
   for (const std::uint32_t outstanding : {1u, 16u, 64u, 256u}) {
-    BOOST_TEST(contains(rungs, product_with(1, outstanding)), outstanding);
+    BOOST_TEST(contains(cases, product_with(1, outstanding)), outstanding);
   }
-  BOOST_TEST(contains(rungs, product_with(16, 1600)));
-  BOOST_TEST(contains(rungs, product_with(64, 1600)));
+  BOOST_TEST(contains(cases, product_with(16, 1600)));
+  BOOST_TEST(contains(cases, product_with(64, 1600)));
 }
 
 BOOST_AUTO_TEST_CASE(names_are_unique_and_none_is_twice) {
-  for (const std::vector<Rung>& rungs : {default_rungs(), all_rungs()}) {
+  for (const std::vector<BenchCase>& cases : {default_cases(), all_cases()}) {
     std::set<std::string> names;
-    for (const Rung& rung : rungs) BOOST_TEST(names.insert(rung.name()).second, rung.name());
+    for (const BenchCase& bench_case : cases) BOOST_TEST(names.insert(bench_case.name()).second, bench_case.name());
   }
 }
 
 // 8 kinds, durable or not, 2 payloads, and those 12 of the 15 (bundle, outstanding) pairs that allow a whole bundle.
 BOOST_AUTO_TEST_CASE(all_are_all) {
-  const std::vector<Rung> all = all_rungs();
+  const std::vector<BenchCase> all = all_cases();
   BOOST_TEST(all.size() == 8u * 2 * 2 * 12 + 2 * 5);  // and two kinds at five loads over 40 ms
-  for (const Rung& rung : default_rungs()) BOOST_TEST(contains(all, rung), rung.name());
-  for (const Rung& rung : all) BOOST_TEST(rung.requests_in_flight() > 0u, rung.name());
+  for (const BenchCase& bench_case : default_cases()) BOOST_TEST(contains(all, bench_case), bench_case.name());
+  for (const BenchCase& bench_case : all) BOOST_TEST(bench_case.requests_in_flight() > 0u, bench_case.name());
 }
 
 BOOST_AUTO_TEST_CASE(choosing_by_name) {
-  BOOST_TEST((choose({}) == default_rungs()));
+  BOOST_TEST((choose({}) == default_cases()));
   Choice one;
   one.pattern = "pbft-4 durable b16 o1600 16B";
   BOOST_TEST((choose(one) == std::vector{product_with(16, 1600)}));
@@ -161,9 +161,9 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(bench_report)
 
-RungResult result_of(const Rung& rung, double throughput) {
-  RungResult result;
-  result.rung = rung;
+CaseResult result_of(const BenchCase& bench_case, double throughput) {
+  CaseResult result;
+  result.bench_case = bench_case;
   result.windows.resize(1);
   result.throughput_per_s = {throughput, throughput, throughput};
   result.p50_us = {1e7 / throughput, 0, 0};
@@ -171,31 +171,31 @@ RungResult result_of(const Rung& rung, double throughput) {
   return result;
 }
 
-std::vector<RungResult> results_of(const std::vector<Rung>& rungs) {
-  std::vector<RungResult> results;
+std::vector<CaseResult> results_of(const std::vector<BenchCase>& cases) {
+  std::vector<CaseResult> results;
   double throughput = 20000;
-  for (const Rung& rung : rungs) results.push_back(result_of(rung, throughput *= 0.9));
+  for (const BenchCase& bench_case : cases) results.push_back(result_of(bench_case, throughput *= 0.9));
   return results;
 }
 
 BOOST_AUTO_TEST_CASE(each_step_differs_in_one_thing_and_the_products_come_first) {
-  const std::vector<RungResult> results = results_of(default_rungs());
+  const std::vector<CaseResult> results = results_of(default_cases());
   const std::vector<Step> steps = steps_of(results);
   BOOST_TEST_REQUIRE(steps.size() >= 10u);
   for (const Step& step : steps) {
-    const Rung &from = step.from->rung, &to = step.to->rung;
+    const BenchCase &from = step.from->bench_case, &to = step.to->bench_case;
     const int differences = (from.kind != to.kind) + (from.durable != to.durable) + (from.bundle != to.bundle) +
                             (from.outstanding != to.outstanding) + (from.payload_bytes != to.payload_bytes);
     BOOST_TEST(differences == 1, step.what);
   }
-  BOOST_TEST(steps[0].to->rung.outstanding == product().outstanding);
+  BOOST_TEST(steps[0].to->bench_case.outstanding == product().outstanding);
   BOOST_TEST(steps_of({}).empty());
 }
 
 BOOST_AUTO_TEST_CASE(the_page_needs_nothing_else) {
   Calibration calibration;
   calibration.commit_us = {{1, 200}, {4, 400}};
-  std::vector<RungResult> results = results_of(default_rungs());
+  std::vector<CaseResult> results = results_of(default_cases());
   results[3].windows[0].invalid = "<because>";
   const std::string page = report_page(calibration, results, std::nullopt, "a \"test\" & more");
   for (const char* outside : {"http://", "https://", "<script", "<link", "src=", "@import", "url("}) {
@@ -204,7 +204,8 @@ BOOST_AUTO_TEST_CASE(the_page_needs_nothing_else) {
   BOOST_TEST(page.contains("prefers-color-scheme: dark"));
   BOOST_TEST(page.contains("&lt;because&gt;"));
   BOOST_TEST(page.contains("a &quot;test&quot; &amp; more"));
-  for (const RungResult& result : results) BOOST_TEST(page.contains(result.rung.name()), result.rung.name());
+  for (const CaseResult& result : results)
+    BOOST_TEST(page.contains(result.bench_case.name()), result.bench_case.name());
 }
 
 BOOST_AUTO_TEST_CASE(attacks_have_a_section_and_a_chart_each) {
@@ -233,7 +234,7 @@ BOOST_AUTO_TEST_CASE(a_page_of_nothing_is_a_page) {
   Calibration calibration;
   calibration.commit_us = {{1, 200}};
   BOOST_TEST(report_page(calibration, {}, std::nullopt, "").ends_with("</html>\n"));
-  RungResult failed;
+  CaseResult failed;
   failed.failure = "no group";
   BOOST_TEST(report_page(calibration, {failed}, std::nullopt, "").contains("not measured: no group"));
 }
@@ -241,4 +242,4 @@ BOOST_AUTO_TEST_CASE(a_page_of_nothing_is_a_page) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::bench::bench_rung_test
+}  // namespace breakwater::bench::bench_case_test

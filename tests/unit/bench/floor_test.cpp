@@ -61,8 +61,8 @@ BOOST_AUTO_TEST_CASE(checkpoints_count_in_proportion) {
 BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
   const UnitCosts unit{16.4, 47.6, 0};
   const auto cpu = [&](double requests_per_slot, std::uint32_t bundle) {
-    const Rung rung{kProduct, true, bundle, 256, 16};
-    return floor_of(rung, requests_per_slot, 128, unit, 2).cpu_us_per_command;
+    const BenchCase bench_case{kProduct, true, bundle, 256, 16};
+    return floor_of(bench_case, requests_per_slot, 128, unit, 2).cpu_us_per_command;
   };
   BOOST_TEST(cpu(58, 1) == 80.6, boost::test_tools::tolerance(0.01));
   BOOST_TEST(cpu(8.2, 1) == 181, boost::test_tools::tolerance(0.01));
@@ -83,11 +83,11 @@ BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
 // request at the primary, the pre-prepare, one prepare, and two commits.
 BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_two_transactions) {
   const UnitCosts unit{10, 50, 1000};
-  const Rung alone{kProduct, true, 1, 1, 16};
+  const BenchCase alone{kProduct, true, 1, 1, 16};
   BOOST_TEST(floor_of(alone, 1, kNoCheckpoints, unit, 2).latency_us == 2000 + 5 * 10 + 5 * 50,
              boost::test_tools::tolerance(1e-9));
   BOOST_TEST(floor_of({kNothing, false, 1, 1, 16, 40}, 1, kNoCheckpoints, unit, 2).latency_us == 100'000);
-  const Rung in_memory{kProduct, false, 1, 1, 16};
+  const BenchCase in_memory{kProduct, false, 1, 1, 16};
   BOOST_TEST(floor_of(in_memory, 1, kNoCheckpoints, unit, 2).latency_us == 5 * 10 + 5 * 50,
              boost::test_tools::tolerance(1e-9));
   BOOST_TEST(floor_of({kNothing, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 2000,

@@ -100,7 +100,7 @@ Calibration calibration() {
   return c;
 }
 
-RungResult summary_of(std::vector<JudgedWindow> windows) {
+CaseResult summary_of(std::vector<JudgedWindow> windows) {
   Measurement measured;
   measured.windows = std::move(windows);
   return summarize(std::move(measured), calibration());
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(medians_are_those_of_the_valid_windows) {
     w.commands = commands;
     windows.push_back({w, commands > 2000 ? std::optional<std::string>("the view changed") : std::nullopt});
   }
-  const RungResult result = summary_of(windows);
+  const CaseResult result = summary_of(windows);
   BOOST_TEST(result.throughput_per_s.median == 1000);
   BOOST_TEST(result.throughput_per_s.high == 1100);
   BOOST_TEST(result.valid_windows() == 3u);
@@ -122,11 +122,11 @@ BOOST_AUTO_TEST_CASE(medians_are_those_of_the_valid_windows) {
   BOOST_TEST(result.p50_us.median == 5000);  // the highest value is exact
 }
 
-BOOST_AUTO_TEST_CASE(a_rung_whose_windows_mostly_fail_says_why) {
+BOOST_AUTO_TEST_CASE(a_case_whose_windows_mostly_fail_says_why) {
   std::vector<JudgedWindow> windows(5, {sound(), std::nullopt});
   windows[0].invalid = "once";
   windows[1].invalid = windows[2].invalid = "twice";
-  const RungResult result = summary_of(windows);
+  const CaseResult result = summary_of(windows);
   BOOST_TEST(*result.invalid_reason() == "twice");
   BOOST_TEST(*summary_of({}).invalid_reason() == "no window was measured");
 }
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(processor_time_adds_up) {
   w.verifications = 4000;
   w.signatures = 240;
   w.transactions = 200;
-  const RungResult result = summary_of({{w, std::nullopt}});
+  const CaseResult result = summary_of({{w, std::nullopt}});
   BOOST_TEST(result.cpu.verify == 200, boost::test_tools::tolerance(1e-9));
   BOOST_TEST(result.cpu.sign == 2.4 + 10, boost::test_tools::tolerance(1e-9));
   BOOST_TEST(result.cpu.store == 16, boost::test_tools::tolerance(1e-9));

@@ -56,7 +56,8 @@ BOOST_AUTO_TEST_CASE(the_simulator_sends_each_kind) {
       planned.insert(describe_kind(c.command).number);
   }
   for (const Command& command : sample_commands()) {
-    BOOST_TEST(planned.contains(describe_kind(command).number), "faults/sim/plan/plan.cpp never sends " << kind_of(command));
+    BOOST_TEST(planned.contains(describe_kind(command).number),
+               "faults/sim/plan/plan.cpp never sends " << kind_of(command));
   }
 }
 

@@ -6,8 +6,8 @@
 #include <boost/test/unit_test.hpp>
 #include <random>
 
-#include "replica/audit/models/fencing.hpp"
 #include "booking/booking_machine.hpp"
+#include "replica/audit/models/fencing.hpp"
 
 namespace breakwater::booking::control_plane_test {
 namespace {
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(a_shard_has_one_owner_by_its_own_epoch) {
   BOOST_TEST(group.tell(AssignShard{"H", "B", 1}) == "H B 2");
   BOOST_TEST(group.tell(AssignShard{"H", "B", 2}) == "H B 3");  // the same owner still gets a new epoch
   BOOST_TEST(group.tell(AssignShard{"I", "A", 0}) == "I A 1");
-  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 0");  // the harbor's epoch is separate
+  BOOST_TEST(group.tell(ShowEpoch{}) == "epoch 0");  // the cluster's epoch is separate
 }
 
 BOOST_AUTO_TEST_CASE(the_epoch_is_bumped_by_who_knows_it) {

@@ -15,7 +15,7 @@ BOOST_AUTO_TEST_SUITE(inventory)
 BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data::xrange(1u, 9u), seed) {
   std::mt19937 random(seed);
   const std::uint32_t places = seed < 5 ? 40 : 1000;
-  FreePlaces free;
+  FreeSuites free;
   std::set<std::uint32_t> expected;
   for (int step = 0; step < 5000; ++step) {
     const auto place = static_cast<std::uint32_t>(random() % places);

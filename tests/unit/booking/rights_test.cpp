@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(not_permitted_comes_first) {
   BOOST_TEST(group.tell(kOther, Confirm{9}) == "unknown_booking");
 }
 
-// Booking numbers are harbor-wide. The client that uses a free number owns the new booking.
+// Booking numbers are cluster-wide. The client that uses a free number owns the new booking.
 BOOST_AUTO_TEST_CASE(a_number_that_is_free_again_is_anybodys) {
   Group group;
   BOOST_TEST(group.tell(kOther, Reserve{Group::any(), 1}) == "booking_exists");
@@ -108,7 +108,8 @@ BOOST_AUTO_TEST_CASE(a_client_cannot_crowd_one_bucket_of_the_state) {
     }
     return Reserve{{"W", std::nullopt, "C"}, number};
   };
-  for (std::uint64_t i = 0; i < Spread::kLeastRoom; ++i) BOOST_TEST(group.tell(kOther, next_in_bucket()) == "accepted");
+  for (std::uint64_t i = 0; i < BucketQuota::kMinRoom; ++i)
+    BOOST_TEST(group.tell(kOther, next_in_bucket()) == "accepted");
   const Cancel last{number};
   restored.machine.clear();
   for (const Bytes& key : group.machine.take_changed())

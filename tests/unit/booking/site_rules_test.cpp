@@ -1,10 +1,10 @@
 // The commands of a booking site, against the audit's own models, across checkpoints.
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/models/occupancy.hpp"
-#include "replica/audit/models/rights.hpp"
 #include "booking/booking_machine.hpp"
 #include "faults/sim/plan/plan_commands.hpp"
+#include "replica/audit/models/occupancy.hpp"
+#include "replica/audit/models/rights.hpp"
 
 namespace breakwater::booking::site_rules_test {
 namespace {

@@ -14,8 +14,8 @@ BOOST_AUTO_TEST_CASE(chosen_numbers_do_not_crowd) {
   for (std::uint64_t n = 0; n < kNumbers; ++n) standard[n] = 0;
   const std::uint64_t size = standard.bucket_count();
 
-  LookUp<std::uint64_t, int> crowded;
-  LookUp<std::uint64_t, int, SecretHash> spread(SecretHash{0x5eed});
+  HashMap<std::uint64_t, int> crowded;
+  HashMap<std::uint64_t, int, SecretHash> spread(SecretHash{0x5eed});
   for (std::uint64_t n = 0; n < kNumbers; ++n) crowded[n * size] = spread[n * size] = 0;
   BOOST_TEST(crowded.longest_way() == kNumbers);
   BOOST_TEST(spread.longest_way() < 16u);
@@ -24,7 +24,7 @@ BOOST_AUTO_TEST_CASE(chosen_numbers_do_not_crowd) {
 // The numbers of one run are neighbours. A desk may fill whole runs, and choose where they begin.
 BOOST_AUTO_TEST_CASE(chosen_runs_do_not_crowd) {
   for (const std::uint64_t step : {64ull, 64ull * 10'273, 1ull << 32, 1ull << 56}) {
-    LookUp<std::uint64_t, int, SecretHash> spread(SecretHash{0x5eed});
+    HashMap<std::uint64_t, int, SecretHash> spread(SecretHash{0x5eed});
     for (std::uint64_t n = 0; n < 10'000; ++n) spread[n / SecretHash::kRun * step + n % SecretHash::kRun] = 0;
     BOOST_TEST(spread.longest_way() < 16u, step);
   }

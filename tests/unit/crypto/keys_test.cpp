@@ -3,8 +3,8 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
-#include "crypto/keys.hpp"
 #include "crypto/digest_cache.hpp"
+#include "crypto/keys.hpp"
 #include "crypto/randomized_signature.hpp"
 
 namespace breakwater::crypto_keys_test {
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(many_threads_may_check) {
 }
 
 BOOST_AUTO_TEST_CASE(the_memo_keeps_one_digest_a_place) {
-  Memo memo(3);
+  DigestCache memo(3);
   const auto key = [](int n) { return Digest{{static_cast<std::uint8_t>(n)}}; };
   BOOST_TEST(!memo.contains(Digest{}));  // an empty place holds nothing
   for (const int n : {1, 2, 3, 3}) memo.insert(key(n));

@@ -265,17 +265,17 @@ BOOST_AUTO_TEST_CASE(bad_votes_are_refused_and_stop_nobody) {
 BOOST_AUTO_TEST_CASE(stuffed_view_changes_are_valid_and_move_nobody) {
   Group group(3, "stuffed-view-changes:pause_ms=100");
   std::uint64_t highest = 0;
-  std::size_t most = 0;
+  std::size_t limit = 0;
   group.said = [&](const Message& message) {
     const auto* view_change = dynamic_cast<const pbft::ViewChange*>(&message);
     if (view_change == nullptr) return;
     highest = std::max(highest, view_change->view().value);
-    most = std::max(most, view_change->body.prepared.size());
+    limit = std::max(limit, view_change->body.prepared.size());
   };
   group.serve(80);
   group.cluster.run_for(2'000);
   BOOST_TEST(highest > 10u);
-  BOOST_TEST(most >= 32u);
+  BOOST_TEST(limit >= 32u);
   BOOST_TEST(group.rejected(RejectReason::bad_view_change) == 0u);
   BOOST_TEST(group.convictions().empty());
   BOOST_TEST(group.view() == 0u);

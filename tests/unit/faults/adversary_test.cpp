@@ -7,8 +7,8 @@
 
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
-#include "pbft/evidence/evidence.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
+#include "pbft/evidence/evidence.hpp"
 #include "tests/support/idle_engine.hpp"
 
 namespace adversary_test {
@@ -45,7 +45,7 @@ struct Liar {
   explicit Liar(const std::string& strategy) : crypto(hash("adversary test", {})) {
     config.self = ReplicaId(0);
     config.cluster = hash("adversary test", {});
-    signer = std::make_unique<sim::StandInSigner>(crypto, config.signatory(config.self));
+    signer = std::make_unique<sim::FakeSigner>(crypto, config.signatory(config.self));
     engine = adversary::decorate(std::make_unique<FakeEngine>(correct), adversary::parse_strategy(strategy).value(),
                                  config, *signer);
   }
@@ -91,9 +91,9 @@ struct Liar {
     return SignatureAuthenticator(crypto, config.cluster).authenticate(message, message->sender());
   }
 
-  sim::StandInCrypto crypto;
+  sim::FakeCrypto crypto;
   pbft::Config config;
-  std::unique_ptr<sim::StandInSigner> signer;
+  std::unique_ptr<sim::FakeSigner> signer;
   FakeEngine::State correct;
   std::unique_ptr<Engine> engine;
 };
@@ -111,7 +111,7 @@ bool is_just(const std::vector<Outbound>& sent, const MessagePtr& message) {
   return sent.size() == 1 && sent[0].message == message && !sent[0].to && sent[0].after == kToken;
 }
 
-struct Outbox final : Outlet {
+struct Outbox final : MessageSender {
   void send(std::optional<ReplicaId>, const MessagePtr& message) override {
     ++sent;
     messages.push_back(message);
@@ -309,14 +309,14 @@ BOOST_AUTO_TEST_CASE(silent_from_a_slot_begins_when_the_group_is_there) {
 
 BOOST_AUTO_TEST_CASE(silent_does_not_answer_clients_either) {
   Outbox honest;
-  const auto outlet = adversary::decorate_outlet(honest, adversary::parse_strategy("silent:from=5").value());
-  BOOST_TEST_REQUIRE(outlet != nullptr);
-  outlet->reply(reply_of(4));
-  outlet->reply(reply_of(0));
+  const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy("silent:from=5").value());
+  BOOST_TEST_REQUIRE(message_sender != nullptr);
+  message_sender->reply(reply_of(4));
+  message_sender->reply(reply_of(0));
   BOOST_TEST(honest.replies.size() == 2u);
-  outlet->reply(reply_of(5));
-  outlet->reply(reply_of(0));
-  outlet->reply(reply_of(4));
+  message_sender->reply(reply_of(5));
+  message_sender->reply(reply_of(0));
+  message_sender->reply(reply_of(4));
   BOOST_TEST(honest.replies.size() == 2u);
 }
 
@@ -431,30 +431,31 @@ BOOST_AUTO_TEST_CASE(replay_remembers_the_oldest_for_good_within_a_bound) {
 
 BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
   Outbox honest;
-  const auto outlet = adversary::decorate_outlet(honest, adversary::parse_strategy("lie-to-clients:from=5").value());
-  BOOST_TEST_REQUIRE(outlet != nullptr);
-  outlet->reply(reply_of(4));
+  const auto message_sender =
+      adversary::decorate_sender(honest, adversary::parse_strategy("lie-to-clients:from=5").value());
+  BOOST_TEST_REQUIRE(message_sender != nullptr);
+  message_sender->reply(reply_of(4));
   BOOST_TEST((honest.replies.back().results == reply_of(4).results));
   BOOST_TEST(honest.replies.back().view.value == 2u);
   for (int i = 0; i < 8; ++i) {
-    outlet->reply(reply_of(6));
+    message_sender->reply(reply_of(6));
     const Reply& lie = honest.replies.back();
     BOOST_TEST(lie.view.value != 2u);
     BOOST_TEST((lie.results != reply_of(6).results || lie.status != ReplyStatus::executed || lie.sequence.value != 6));
   }
   Reply empty = reply_of(7);
   empty.results = {{}};
-  for (int i = 0; i < 4; ++i) outlet->reply(empty);  // nothing to flip, nothing to crash on
-  outlet->send(std::nullopt, nullptr);
+  for (int i = 0; i < 4; ++i) message_sender->reply(empty);  // nothing to flip, nothing to crash on
+  message_sender->send(std::nullopt, nullptr);
   BOOST_TEST(honest.sent == 1);
 }
 
 BOOST_AUTO_TEST_CASE(only_these_strategies_touch_the_answers_to_clients) {
   for (const std::string_view name : adversary::strategy_names()) {
     Outbox honest;
-    const auto outlet = adversary::decorate_outlet(honest, adversary::parse_strategy(name).value());
-    if (outlet == nullptr) continue;
-    outlet->reply(reply_of(4));
+    const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy(name).value());
+    if (message_sender == nullptr) continue;
+    message_sender->reply(reply_of(4));
     const bool same = honest.replies.size() == 1 && honest.replies[0].results == reply_of(4).results &&
                       honest.replies[0].view == reply_of(4).view;
     BOOST_TEST(same == (name != "lie-to-clients" && name != "silent"), name);
@@ -488,9 +489,9 @@ BOOST_AUTO_TEST_CASE(random_damages_archived_slots_on_their_way_out) {
     commits.entries.push_back({ReplicaId(r), liar.sign(StatementKind::commit, r, 4, batch->digest).signature});
   }
   Outbox honest;
-  const auto outlet = adversary::decorate_outlet(honest, adversary::parse_strategy("random").value());
+  const auto message_sender = adversary::decorate_sender(honest, adversary::parse_strategy("random").value());
   const auto slot = std::make_shared<pbft::DecidedSlot>(ReplicaId(0), commits, batch);
-  for (int i = 0; i < 100; ++i) outlet->send(ReplicaId(1), slot);
+  for (int i = 0; i < 100; ++i) message_sender->send(ReplicaId(1), slot);
   BOOST_TEST(honest.sent == 100);
   const auto changed = std::ranges::count_if(honest.messages, [&](const MessagePtr& m) { return m != slot; });
   BOOST_TEST(changed > 10);

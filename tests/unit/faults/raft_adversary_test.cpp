@@ -4,8 +4,8 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "raft/messages.hpp"
 #include "faults/sim/run.hpp"
+#include "raft/messages.hpp"
 
 namespace raft_liars_test {
 

@@ -9,7 +9,7 @@
 namespace breakwater::channel_test {
 namespace {
 
-constexpr std::size_t kMost = 100'000, kGreetingBytes = 64;
+constexpr std::size_t kLimit = 100'000, kGreetingBytes = 64;
 
 Bytes answer_of(Channel& channel, ByteView bytes) {
   for (const std::uint8_t& byte : bytes) channel.arrived({&byte, 1});
@@ -42,8 +42,8 @@ struct Pair {
   }
 
   CurveKeyPair client_keys = new_curve_key_pair(), server_keys = new_curve_key_pair();
-  Channel client = Channel::of_client(client_keys, server_keys.public_key, kMost);
-  Channel server = Channel::of_server(server_keys, kMost);
+  Channel client = Channel::of_client(client_keys, server_keys.public_key, kLimit);
+  Channel server = Channel::of_server(server_keys, kLimit);
   Bytes hello = client.opening();
   Bytes room;
 };
@@ -94,7 +94,7 @@ BOOST_FIXTURE_TEST_CASE(an_offer_waits_for_the_client_and_nothing_may_follow_it,
 BOOST_FIXTURE_TEST_CASE(messages_of_any_size_arrive_and_leave_no_memory_behind, Pair) {
   BOOST_REQUIRE(shake_hands());
   BOOST_TEST((server.peer() == client_keys.public_key));
-  for (const std::size_t size : {0UL, 1UL, 222UL, 223UL, kMost}) {
+  for (const std::size_t size : {0UL, 1UL, 222UL, 223UL, kLimit}) {
     const Bytes message(size, 7), sealed = client.seal(message);
     for (const std::uint8_t& byte : sealed) {
       if (server.next_message(room)) BOOST_FAIL("a message before its end");
@@ -103,12 +103,12 @@ BOOST_FIXTURE_TEST_CASE(messages_of_any_size_arrive_and_leave_no_memory_behind, 
     BOOST_TEST(std::ranges::equal(server.next_message(room).value(), message));
   }
   BOOST_TEST(!server.next_message(room));
-  BOOST_TEST(server.held_bytes() < kMost / 4);
+  BOOST_TEST(server.held_bytes() < kLimit / 4);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_message_that_is_too_large_is_refused_by_its_header, Pair) {
   BOOST_REQUIRE(shake_hands());
-  server.arrived(ByteView(client.seal(Bytes(kMost + 1))).first(9));
+  server.arrived(ByteView(client.seal(Bytes(kLimit + 1))).first(9));
   BOOST_TEST(!server.next_message(room));
   BOOST_TEST(server.is_broken());
 }
@@ -196,28 +196,30 @@ BOOST_FIXTURE_TEST_CASE(a_recorded_handshake_opens_nothing, Pair) {
   BOOST_TEST(second.is_broken());
 }
 
-BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_knock_and_gets_one_turn, Pair) {
+BOOST_FIXTURE_TEST_CASE(only_the_owner_of_a_key_can_admission_token_and_gets_one_turn, Pair) {
   server.arrived(hello);
   BOOST_REQUIRE(server.has_step());
-  BOOST_TEST((server.knock().value().client == CurvePublicKey{}));  // a first attempt names nobody
+  BOOST_TEST((server.admission_token().value().client == CurvePublicKey{}));  // a first attempt names nobody
 
-  client = Channel::of_client(client_keys, server_keys.public_key, kMost, true);
-  server = Channel::of_server(server_keys, kMost);
+  client = Channel::of_client(client_keys, server_keys.public_key, kLimit, true);
+  server = Channel::of_server(server_keys, kLimit);
   server.arrived(client.opening());
   BOOST_REQUIRE(server.has_step());
-  const Knock knock = server.knock().value();
+  const AdmissionToken admission_token = server.admission_token().value();
   const CurveKeyPair other = new_curve_key_pair();
-  KnockChecker checker;
-  const KnockChecker::Clock::time_point now{std::chrono::hours(1)};
-  BOOST_TEST(!checker.takes({other.public_key, knock.transient, knock.box}, server_keys.secret_key, now));
-  BOOST_TEST(!checker.takes({knock.client, other.public_key, knock.box}, server_keys.secret_key, now));
-  BOOST_TEST(!KnockChecker().takes(knock, other.secret_key, now));
-  BOOST_TEST(checker.takes(knock, server_keys.secret_key, now));  // the forged ones have not used up its turn
+  AdmissionTokenChecker checker;
+  const AdmissionTokenChecker::Clock::time_point now{std::chrono::hours(1)};
+  BOOST_TEST(
+      !checker.takes({other.public_key, admission_token.transient, admission_token.box}, server_keys.secret_key, now));
+  BOOST_TEST(
+      !checker.takes({admission_token.client, other.public_key, admission_token.box}, server_keys.secret_key, now));
+  BOOST_TEST(!AdmissionTokenChecker().takes(admission_token, other.secret_key, now));
+  BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now));  // the forged ones have not used up its turn
 
-  BOOST_TEST(!checker.takes(knock, server_keys.secret_key, now + std::chrono::milliseconds(999)));
-  BOOST_TEST(checker.takes(knock, server_keys.secret_key, now + std::chrono::seconds(1)));
-  checker.has_come_in(knock.client);
-  BOOST_TEST(checker.takes(knock, server_keys.secret_key, now + std::chrono::seconds(1)));
+  BOOST_TEST(!checker.takes(admission_token, server_keys.secret_key, now + std::chrono::milliseconds(999)));
+  BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now + std::chrono::seconds(1)));
+  checker.has_come_in(admission_token.client);
+  BOOST_TEST(checker.takes(admission_token, server_keys.secret_key, now + std::chrono::seconds(1)));
   BOOST_TEST(!server.step().empty());
 }
 
@@ -225,7 +227,7 @@ BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
   HandshakeQueue queue;
   const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
   queue.add({"modest", false}, 0);
-  for (Connections::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
+  for (ConnectionTable::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
   BOOST_TEST(queue.take(now).value() == 0u);
   BOOST_TEST(queue.take(now).value() == 10'000u);
   int steps = 2;
@@ -236,7 +238,7 @@ BOOST_AUTO_TEST_CASE(handshakes_have_a_pace_and_addresses_take_turns) {
 BOOST_AUTO_TEST_CASE(slow_handshakes_get_no_more_time_than_quick_ones) {
   HandshakeQueue queue;
   const HandshakeQueue::Clock::time_point now{std::chrono::hours(1)};
-  for (Connections::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
+  for (ConnectionTable::Id id = 1; id <= 10'000; ++id) queue.add({"flood", false}, id);
   int milliseconds = 0;
   for (; queue.take(now); ++milliseconds) queue.took(std::chrono::milliseconds(1));
   BOOST_TEST(milliseconds == 1000 / kHandshakeShare + 1);

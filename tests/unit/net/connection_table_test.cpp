@@ -15,8 +15,8 @@ BOOST_AUTO_TEST_SUITE(connections)
 
 // After a peer crashes, its old connections may look alive for a while.
 BOOST_AUTO_TEST_CASE(the_newest_of_a_key_displaces_the_oldest) {
-  Connections connections(kRoom);
-  for (Connections::Id id = 1; id <= 3; ++id) {
+  ConnectionTable connections(kRoom);
+  for (ConnectionTable::Id id = 1; id <= 3; ++id) {
     BOOST_TEST(!connections.came(id, "here"));
     BOOST_TEST(!connections.belongs_to(id, kDesk));
   }
@@ -31,30 +31,30 @@ BOOST_AUTO_TEST_CASE(the_newest_of_a_key_displaces_the_oldest) {
 }
 
 BOOST_AUTO_TEST_CASE(strangers_displace_those_of_the_same_address) {
-  Connections connections(kRoom);
+  ConnectionTable connections(kRoom);
   connections.came(1, "honest");
-  for (Connections::Id id = 2; id <= 6; ++id) BOOST_TEST(!connections.came(id, "flood"));
-  for (Connections::Id id = 7; id <= 50; ++id) BOOST_TEST((connections.came(id, "flood") == id - 5));
+  for (ConnectionTable::Id id = 2; id <= 6; ++id) BOOST_TEST(!connections.came(id, "flood"));
+  for (ConnectionTable::Id id = 7; id <= 50; ++id) BOOST_TEST((connections.came(id, "flood") == id - 5));
   BOOST_TEST(connections.strangers() == kRoom.strangers);
   BOOST_TEST(!connections.belongs_to(1, kDesk));
 }
 
 // Strangers who own a network can use a new address each time.
 BOOST_AUTO_TEST_CASE(of_equals_the_oldest_goes) {
-  Connections connections(kRoom);
-  Connections::Id id = 0;
+  ConnectionTable connections(kRoom);
+  ConnectionTable::Id id = 0;
   for (; id < kRoom.strangers; ++id) BOOST_TEST(!connections.came(id + 1, "flood " + std::to_string(id)));
   BOOST_TEST((connections.came(++id, "a desk") == 1u));
-  for (Connections::Id gone = 2; gone <= kRoom.strangers; ++gone) {
+  for (ConnectionTable::Id gone = 2; gone <= kRoom.strangers; ++gone) {
     ++id;
     BOOST_TEST((connections.came(id, "flood " + std::to_string(id)) == gone));
   }
   BOOST_TEST(!connections.belongs_to(kRoom.strangers + 1, kDesk));  // its connection was already displaced
 }
 
-BOOST_AUTO_TEST_CASE(when_all_are_too_many_the_one_with_most_loses_one) {
-  Connections connections(kRoom);
-  Connections::Id id = 0;
+BOOST_AUTO_TEST_CASE(when_all_are_too_many_the_one_with_max_loses_one) {
+  ConnectionTable connections(kRoom);
+  ConnectionTable::Id id = 0;
   for (const std::uint32_t owner : {kDesk, kOther, 3u, 4u}) {
     for (int i = 0; i < (owner == kOther ? 3 : 2); ++i) {
       connections.came(++id, "here");
@@ -66,11 +66,11 @@ BOOST_AUTO_TEST_CASE(when_all_are_too_many_the_one_with_most_loses_one) {
   BOOST_TEST((connections.came(++id, "there") == 3u));  // the oldest of kOther's
 }
 
-// At a border all members shake hands again, which takes some round trips.
+// At a reconfiguration all members shake hands again, which takes some round trips.
 BOOST_AUTO_TEST_CASE(a_flood_from_many_addresses_does_not_end_the_handshake_of_a_member) {
-  Connections connections(kRoomForReplicas);
-  for (Connections::Id id = 1; id <= 3; ++id) connections.came(id, "three members on one host", true);
-  for (Connections::Id id = 4; id < 2000; ++id) {
+  ConnectionTable connections(kRoomForReplicas);
+  for (ConnectionTable::Id id = 1; id <= 3; ++id) connections.came(id, "three members on one host", true);
+  for (ConnectionTable::Id id = 4; id < 2000; ++id) {
     const bool is_liar = id % 2 == 0;  // its address is familiar too
     BOOST_REQUIRE(connections.came(id, is_liar ? "liar" : "flood " + std::to_string(id), is_liar).value_or(id) > 3u);
   }
@@ -79,9 +79,9 @@ BOOST_AUTO_TEST_CASE(a_flood_from_many_addresses_does_not_end_the_handshake_of_a
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_that_moves_on_leaves_no_familiar_connections_behind) {
-  Connections connections(kRoomForReplicas);
+  ConnectionTable connections(kRoomForReplicas);
   connections.came(1, "a member", true);
-  for (Connections::Id id = 2; id < 2000; ++id) {
+  for (ConnectionTable::Id id = 2; id < 2000; ++id) {
     BOOST_REQUIRE((connections.came(id, "liar " + std::to_string(id), true) != 1u));
     connections.no_longer_familiar("liar " + std::to_string(id));
   }
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(a_liar_that_moves_on_leaves_no_familiar_connections_behind)
 
 BOOST_AUTO_TEST_CASE(a_flood_that_counts_its_addresses_up_takes_nobodys_turn) {
   HandshakeQueue queue;
-  Connections::Id id = 1000;
+  ConnectionTable::Id id = 1000;
   const auto flood = [&] {
     ++id;
     queue.add({"flood " + std::to_string(id), false}, id);
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(a_flood_that_counts_its_addresses_up_takes_nobodys_turn) {
   BOOST_REQUIRE(queue.take(now).has_value());
   queue.add({"a desk", false}, 1);
   queue.add({"a member", false}, 2, true);
-  std::vector<Connections::Id> served;
+  std::vector<ConnectionTable::Id> served;
   for (int i = 0; i < 25; ++i) {
     flood();
     served.push_back(queue.take(now).value());
@@ -109,11 +109,11 @@ BOOST_AUTO_TEST_CASE(a_flood_that_counts_its_addresses_up_takes_nobodys_turn) {
 }
 
 BOOST_AUTO_TEST_CASE(on_a_busy_port_a_flood_does_not_displace_a_guest) {
-  Connections connections(kRoomForClients);
-  Connections::Id id = 0;
+  ConnectionTable connections(kRoomForClients);
+  ConnectionTable::Id id = 0;
   for (; id < kRoomForClients.all * 3 / 4; ++id) connections.belongs_to(id, static_cast<std::uint32_t>(id));
-  const Connections::Id guest = id;
-  connections.belongs_to(guest, Connections::kGuests);
+  const ConnectionTable::Id guest = id;
+  connections.belongs_to(guest, ConnectionTable::kGuests);
   while (++id < 4000)
     BOOST_REQUIRE(connections.came(id, id < 2500 ? "flood" : "a desk's flood", id >= 2500).value_or(id) > guest);
 }

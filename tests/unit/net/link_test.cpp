@@ -5,11 +5,11 @@
 #include <utility>
 #include <zmq.hpp>
 
+#include "app/node/os/scheduling.hpp"
+#include "net/transport/listener.hpp"
 #include "net/transport/listener_backlog.hpp"
 #include "net/transport/resolver.hpp"
 #include "net/transport/tcp_connection.hpp"
-#include "net/transport/listener.hpp"
-#include "app/node/os/scheduling.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::link_test {
@@ -153,18 +153,18 @@ BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
   BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later
 }
 
-BOOST_AUTO_TEST_CASE(a_door_that_falls_behind_takes_no_connections_until_it_has_caught_up) {
+BOOST_AUTO_TEST_CASE(a_listener_that_falls_behind_takes_no_connections_until_it_has_caught_up) {
   zmq::context_t context;
   const CurveKeyPair keys = new_curve_key_pair();
   TransportCounters counters;
-  Door door(context, keys, {}, {{}, kRoomForReplicas, 1000, false, {kPiecesAheadOfClient, 0}}, counters);
+  Listener listener(context, keys, {}, {{}, kRoomForReplicas, 1000, false, {kPiecesAheadOfClient, 0}}, counters);
   const int port = free_ports(1).front();
-  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
   const Clock::time_point now = Clock::now();
   const auto serve = [&](std::size_t pieces) {
-    door.socket().wake();
-    door.receive(pieces);
-    door.tend(now);
+    listener.socket().wake();
+    listener.receive(pieces);
+    listener.tend(now);
   };
   int taken = 0;
   for (; taken < 2000; ++taken) {
@@ -189,12 +189,12 @@ BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_desks) {
 }
 
 BOOST_AUTO_TEST_CASE(only_the_addresses_that_caused_a_backlog_wait) {
-  DoorBacklog backlog(32);
+  ListenerBacklog backlog(32);
   for (int i = 0; i < 1000; ++i) backlog.piece_of_new_or_ended(address_of("127.0.0.9"));
-  TcpSocket listener, culprit, other;
-  const int port = listener.bind_free_port();
-  listener.listen();
-  keep_newcomers_waiting(listener.descriptor(), backlog.culprits());
+  TcpSocket server_socket, culprit, other;
+  const int port = server_socket.bind_free_port();
+  server_socket.listen();
+  keep_newcomers_waiting(server_socket.descriptor(), backlog.culprits());
   culprit.bind_free_port("127.0.0.9");
   BOOST_TEST(!culprit.try_to_connect(port));
   BOOST_TEST(other.try_to_connect(port));

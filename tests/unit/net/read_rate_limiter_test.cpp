@@ -23,8 +23,8 @@ constexpr std::uint32_t kGreedy = 1, kModest = 100;
 
 // What clients send in each tenth of a second; a client that has to wait sends nothing.
 struct World {
-  ReadPace pace;
-  ReadPace::Clock::time_point now{1h};
+  ReadRateLimiter pace;
+  ReadRateLimiter::Clock::time_point now{1h};
   std::map<std::uint32_t, std::uint64_t> read;
 
   World() { pace.arrived({}, now); }
@@ -213,16 +213,17 @@ BOOST_AUTO_TEST_CASE(who_ends_and_begins_again_is_read_as_before) {
   BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
 }
 
-// Each connection ends before the door looks. The door's clock stands still, so the machine's speed does not matter.
+// Each connection ends before the listener looks. The listener's clock stands still, so the machine's speed does not
+// matter.
 BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
   zmq::context_t context;
   const CurveKeyPair keys = new_curve_key_pair(), desk = new_curve_key_pair();
   const std::string message(1 << 20, 'x');
   TransportCounters counters;
-  Door door(context, keys, {}, {{{desk.public_key, kGreedy}}, kRoomForClients, message.size(), true, {128, 0}},
-            counters);
+  Listener listener(context, keys, {}, {{{desk.public_key, kGreedy}}, kRoomForClients, message.size(), true, {128, 0}},
+                    counters);
   const int port = free_ports(1).front();
-  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
   const Clock::time_point now = Clock::now();
   for (std::uint64_t sent = 0; sent < kReadAhead * 5 / 8; sent += message.size()) {
     RawDealer greedy;
@@ -230,13 +231,13 @@ BOOST_AUTO_TEST_CASE(new_connections_do_not_help_who_sends_too_fast) {
     greedy.connect(port);
     greedy.send({message});
     const Clock::time_point deadline = Clock::now() + kPatience;
-    for (std::size_t pieces = SIZE_MAX; !door.receive(pieces); door.socket().wake()) {
+    for (std::size_t pieces = SIZE_MAX; !listener.receive(pieces); listener.socket().wake()) {
       if (Clock::now() > deadline) BOOST_FAIL("a message did not come");
-      door.tend(now);
+      listener.tend(now);
       std::this_thread::yield();
     }
   }
-  door.tend(now + kBetweenLooks);
+  listener.tend(now + kBetweenLooks);
   BOOST_TEST(counters.slowed_clients == 1u);
 }
 
@@ -245,23 +246,23 @@ BOOST_AUTO_TEST_CASE(unfinished_messages_are_bounded_in_total) {
   const CurveKeyPair keys = new_curve_key_pair(), peer = new_curve_key_pair();
   const std::string message(kMaxUnfinished + (8 << 20), 'x');
   TransportCounters counters;
-  Door door(context, keys, {}, {{{peer.public_key, kGreedy}}, kRoomForReplicas, message.size(), false, {128, 0}},
-            counters);
+  Listener listener(context, keys, {},
+                    {{{peer.public_key, kGreedy}}, kRoomForReplicas, message.size(), false, {128, 0}}, counters);
   const int port = free_ports(1).front();
-  BOOST_REQUIRE(!door.socket().listen(endpoint(port)));
+  BOOST_REQUIRE(!listener.socket().listen(endpoint(port)));
   RawDealer greedy;
   greedy.use_curve(peer, keys.public_key);
   greedy.connect(port);
   greedy.send({message});
   const Clock::time_point deadline = Clock::now() + kPatience;
-  Clock::duration skipped{};  // makes the door look after every few pieces
-  for (std::size_t pieces = 8; counters.displaced_connections == 0; door.socket().wake()) {
-    if (Clock::now() > deadline || door.receive(pieces)) BOOST_FAIL("the connection was not closed in time");
+  Clock::duration skipped{};  // makes the listener look after every few pieces
+  for (std::size_t pieces = 8; counters.displaced_connections == 0; listener.socket().wake()) {
+    if (Clock::now() > deadline || listener.receive(pieces)) BOOST_FAIL("the connection was not closed in time");
     if (pieces == 0) {
       skipped += kBetweenLooks;
       pieces = 8;
     }
-    door.tend(Clock::now() + skipped);
+    listener.tend(Clock::now() + skipped);
   }
   BOOST_TEST(counters.malformed_frames == 0u);
 }

@@ -1,4 +1,5 @@
-// The transport at the border between two configurations: new keys, peers, addresses and clients; guests and learners.
+// The transport at the reconfiguration between two configurations: new keys, peers, addresses and clients; guests and
+// learners.
 #include <boost/test/unit_test.hpp>
 #include <deque>
 #include <thread>
@@ -25,8 +26,8 @@ struct Caller {
 };
 
 // Two connected replicas that admit guests.
-struct Border : Group {
-  Border() {
+struct Reconfiguration : Group {
+  Reconfiguration() {
     for (std::size_t id = 0; id < 2; ++id) {
       nodes[id].transport.reset();
       nodes[id].config.guest = guest;
@@ -93,7 +94,7 @@ struct Border : Group {
 
 BOOST_AUTO_TEST_SUITE(renewal)
 
-BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Border) {
+BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Reconfiguration) {
   Caller& late = desk(0);
   plan_new_keys();
   renew(zero);
@@ -107,7 +108,7 @@ BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Border) {
   BOOST_TEST((zero.from_replicas.empty() && zero.from_clients.empty() && one.from_replicas.empty()));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Border) {
+BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Reconfiguration) {
   zero.config.peers.at(kOne).key = new_curve_key_pair().public_key;
   renew(zero);
   one.transport->send(kZero, as_bytes("old"));
@@ -115,7 +116,7 @@ BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Border) 
   BOOST_TEST(zero.from_replicas.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(a_handshake_with_the_old_key_cannot_complete, Border) {
+BOOST_FIXTURE_TEST_CASE(a_handshake_with_the_old_key_cannot_complete, Reconfiguration) {
   Channel channel = Channel::of_client(client_keys[0], key_of(zero), 100);
   TcpSocket socket;
   socket.connect(zero.client_port);
@@ -133,7 +134,7 @@ BOOST_FIXTURE_TEST_CASE(a_handshake_with_the_old_key_cannot_complete, Border) {
   BOOST_TEST(soon([&] { return socket.has_ended(); }));
 }
 
-BOOST_FIXTURE_TEST_CASE(last_words_and_the_farewell_arrive, Border) {
+BOOST_FIXTURE_TEST_CASE(last_words_and_the_farewell_arrive, Reconfiguration) {
   Caller& caller = desk(0);
   caller.say("question");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("question"); }));
@@ -148,7 +149,7 @@ BOOST_FIXTURE_TEST_CASE(last_words_and_the_farewell_arrive, Border) {
   BOOST_TEST(as_text(one.from_replicas.front().frame) == "last vote");
 }
 
-BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Border) {
+BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Reconfiguration) {
   Caller& caller = desk(0);
   plan_new_keys();
   renew(one);
@@ -166,12 +167,12 @@ BOOST_FIXTURE_TEST_CASE(frames_wait_for_a_peer_that_renews_later, Border) {
   BOOST_TEST(!zero.heard_client("stale"));
 }
 
-// On a busy machine, the client may lose patience and connect anew. So it gets many borders for two successes.
-BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Border) {
+// On a busy machine, the client may lose patience and connect anew. So it gets many reconfigurations for two successes.
+BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new_keys, Reconfiguration) {
   Caller& caller = desk(0);
   int kept = 0;
-  for (int border = 0; border < 20 && kept < 2; ++border) {
-    const std::string round = "border " + std::to_string(border);
+  for (int reconfiguration = 0; reconfiguration < 20 && kept < 2; ++reconfiguration) {
+    const std::string round = "reconfiguration " + std::to_string(reconfiguration);
     caller.say("before the " + round);
     BOOST_REQUIRE(soon([&] { return zero.heard_client("before the " + round); }));
     const ClientRoute route = zero.from_clients.back().route;
@@ -195,7 +196,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_keeps_its_connection_when_the_replica_takes_new
   BOOST_TEST(!caller.has_heard("old answer"));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_back, Border) {
+BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_back, Reconfiguration) {
   Caller& caller = desk(0);
   plan_new_keys();
   renew(zero);
@@ -206,7 +207,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_offer_does_not_come_b
   BOOST_TEST((zero.from_clients.empty() && caller.transport->open_links() == 0));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Border) {
+BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Reconfiguration) {
   Caller& caller = desk(0);
   caller.say("before");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
@@ -217,7 +218,7 @@ BOOST_FIXTURE_TEST_CASE(a_replica_that_keeps_its_old_key_is_heard_no_more, Borde
   BOOST_TEST(caller.heard.empty());
 }
 
-BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_dropped, Border) {
+BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_dropped, Reconfiguration) {
   plan_new_keys();
   renew(zero);
   for (int i = 0; i < 10; ++i) zero.transport->send(kOne, Bytes(1'000'000, 1));
@@ -226,7 +227,7 @@ BOOST_FIXTURE_TEST_CASE(frames_for_a_peer_that_never_renews_are_bounded_and_drop
   BOOST_TEST(one.transport->counters().refused_handshakes > 20u);  // with back-off it would be 7
 }
 
-BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Border) {
+BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
   Caller& caller = desk(0);
   caller.say("before");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
@@ -239,7 +240,7 @@ BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Border) {
 }
 
 // The handler revokes the client in the middle of a pack.
-BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, Border) {
+BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, Reconfiguration) {
   Caller &revoked = desk(0), &other = desk(1);
   revoked.say("revoke me");
   revoked.say("in the same pack");
@@ -259,7 +260,7 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, B
   BOOST_TEST(soon([&] { return revoked.transport->open_links() == 1 && other.transport->open_links() == 0; }));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Border) {
+BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Reconfiguration) {
   Caller &informed = connected(guest, key_of(zero)), &lost = connected(guest, guest.public_key);
   informed.say("informed");
   lost.say("lost");
@@ -280,7 +281,7 @@ BOOST_FIXTURE_TEST_CASE(a_guest_needs_no_key_of_the_replica, Border) {
   BOOST_TEST(soon([&] { return lost.has_heard("chain"); }));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_guests, Border) {
+BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_guests, Reconfiguration) {
   Caller deaf = std::move(connected(guest, guest.public_key));
   callers.clear();  // so it is never polled again
   deaf.say("deaf");
@@ -301,10 +302,10 @@ BOOST_FIXTURE_TEST_CASE(a_guest_that_reads_nothing_takes_no_room_from_other_gues
   BOOST_TEST(zero.transport->takes(zero.from_clients.back().route, kMaxUnreadByGuest - 1024));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_connection, Border) {
+BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_connection, Reconfiguration) {
   Caller &flooder = connected(guest, guest.public_key), &quiet = connected(guest, guest.public_key);
   BOOST_TEST(soon([&] {
-    for (int i = 0; i < 2 * kMostEarlyGuestMessages; ++i) {
+    for (int i = 0; i < 2 * kMaxEarlyGuestMessages; ++i) {
       flooder.say("again");
       let_go(*flooder.transport);
     }
@@ -312,22 +313,22 @@ BOOST_FIXTURE_TEST_CASE(a_guest_that_floods_or_talks_long_loses_only_its_own_con
     return zero.transport->counters().displaced_connections > 0;
   }));
   BOOST_TEST(zero.transport->counters().early_guest_messages > 0u);
-  connected(guest, guest.public_key).say(std::string(kMostGuestMessageBytes + 1, 'x'));
+  connected(guest, guest.public_key).say(std::string(kMaxGuestMessageBytes + 1, 'x'));
   BOOST_TEST(soon([&] { return zero.transport->counters().malformed_frames > 0; }));
   quiet.say("chain?");
   BOOST_TEST(soon([&] { return zero.heard_client("chain?"); }));
   BOOST_TEST(zero.transport->counters().slowed_clients == 0u);
 }
 
-BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_door) {
-  Connections connections(kRoomForClients);
-  Connections::Id id = 0;
-  while (!connections.belongs_to(++id, Connections::kFirstLearner + 3)) {
+BOOST_AUTO_TEST_CASE(a_members_key_holds_few_connections_at_the_clients_listener) {
+  ConnectionTable connections(kRoomForClients);
+  ConnectionTable::Id id = 0;
+  while (!connections.belongs_to(++id, ConnectionTable::kFirstLearner + 3)) {
   }
   BOOST_TEST(id == kRoomForClients.of_learner + 1);
 }
 
-BOOST_FIXTURE_TEST_CASE(the_guest_key_opens_nothing_else, Border) {
+BOOST_FIXTURE_TEST_CASE(the_guest_key_opens_nothing_else, Reconfiguration) {
   const auto is_refused = [&](const CurveKeyPair& keys, const CurvePublicKey& server, const std::string& address) {
     callers.clear();
     pass(50ms);
@@ -344,8 +345,8 @@ BOOST_FIXTURE_TEST_CASE(the_guest_key_opens_nothing_else, Border) {
 }
 
 BOOST_AUTO_TEST_CASE(guests_lose_their_connections_before_any_client) {
-  Connections connections({.all = 6, .strangers = 3, .of_one = 4, .of_guests = 2});
-  for (Connections::Id id = 1; id <= 6; ++id) {
+  ConnectionTable connections({.all = 6, .strangers = 3, .of_one = 4, .of_guests = 2});
+  for (ConnectionTable::Id id = 1; id <= 6; ++id) {
     BOOST_TEST(!connections.came(id, "here"));
     BOOST_TEST(!connections.belongs_to(id, id <= 4 ? 10 : kGuest.value));
   }
@@ -357,7 +358,7 @@ BOOST_AUTO_TEST_CASE(guests_lose_their_connections_before_any_client) {
 }
 
 // Replica 1 becomes a learner that listens nowhere, and then a member again.
-BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_door_and_hears_the_answers, Border) {
+BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answers, Reconfiguration) {
   const ReplicaTransportConfig as_member = one.config;
   one.config.keys = client_keys[0];
   one.config.bind_replicas = one.config.bind_clients = "";
@@ -392,7 +393,7 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_door_and_hears_the_answers,
                    [&] { zero.transport->send(kOne, as_bytes("welcome")); }));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_peer_that_answers_is_not_admitted_as_a_replica, Border) {
+BOOST_FIXTURE_TEST_CASE(a_peer_that_answers_is_not_admitted_as_a_replica, Reconfiguration) {
   zero.config.peers.at(kOne) = {one.config.bind_clients, key_of(one), true};
   renew(zero);
   one.transport->send(kZero, as_bytes("vote"));
@@ -400,8 +401,8 @@ BOOST_FIXTURE_TEST_CASE(a_peer_that_answers_is_not_admitted_as_a_replica, Border
   BOOST_TEST(zero.from_replicas.empty());
 }
 
-// The replicas' door gets another port. The clients' door keeps its port, and opens to every interface.
-BOOST_FIXTURE_TEST_CASE(doors_move, Border) {
+// The replicas' listener gets another port. The clients' listener keeps its port, and opens to every interface.
+BOOST_FIXTURE_TEST_CASE(listeners_move, Reconfiguration) {
   Caller& caller = desk(0);
   plan_new_keys();
   zero.config.bind_replicas = one.config.peers.at(kZero).endpoint = endpoint(free_ports(1).front());
@@ -419,7 +420,7 @@ BOOST_FIXTURE_TEST_CASE(doors_move, Border) {
   BOOST_TEST(soon([&] { return zero.heard_client("found you"); }));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_reported_and_can_be_tried_again, Border) {
+BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_reported_and_can_be_tried_again, Reconfiguration) {
   std::optional<TcpSocket> holder(std::in_place);
   zero.config.bind_clients = endpoint(holder->bind_free_port());
   holder->listen();
@@ -429,7 +430,7 @@ BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_reported_and_can_be_tried_again, Border
   desk(0);
 }
 
-BOOST_FIXTURE_TEST_CASE(many_desks_and_guests_follow_at_once, Border) {
+BOOST_FIXTURE_TEST_CASE(many_desks_and_guests_follow_at_once, Reconfiguration) {
   for (int i = 0; i < 64; ++i) call(client_keys[0], key_of(zero));
   BOOST_REQUIRE(
       soon([&] { return std::ranges::all_of(callers, [](Caller& c) { return c.transport->open_links() == 1; }); }));

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "net/transport/tcp_connection.hpp"
 #include "core/admission/shares.hpp"
+#include "net/transport/tcp_connection.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::answer_pace_test {
@@ -17,10 +17,10 @@ using namespace testing;
 
 // Each replica offers so many bytes in each tenth of a second. Returns how many the client has read after a minute.
 std::vector<std::uint64_t> read_of(const std::vector<std::uint64_t>& offered, std::size_t liars, std::size_t clients) {
-  AnswerPace pace(offered.size(), liars);
+  ReplyRateLimiter pace(offered.size(), liars);
   std::vector<std::uint64_t> read(offered.size());
   for (std::uint64_t tenth = 1; tenth <= 600; ++tenth) {
-    pace.advance(AnswerPace::Clock::time_point(tenth * 100ms));
+    pace.advance(ReplyRateLimiter::Clock::time_point(tenth * 100ms));
     for (int poll = 0; poll < 50; ++poll) {
       for (std::size_t id = 0; id < offered.size(); ++id) {
         const std::uint64_t bytes = std::min(tenth * offered[id] - read[id], pace.room(id, clients));
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_SUITE(answer_pace)
 
 BOOST_AUTO_TEST_CASE(liars_get_little_more_than_a_correct_replica) {
   const auto read = read_of({kFlood, kFlood, 1000, 1000, 1000, 0, 0}, 2, 1000);
-  BOOST_TEST(read[0] <= 2 * read[2] + 60 * kLeastAnswersAhead);
+  BOOST_TEST(read[0] <= 2 * read[2] + 60 * kMinAnswersAhead);
   BOOST_TEST(read[2] == 600 * 1000u);
 }
 

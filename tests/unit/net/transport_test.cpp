@@ -415,12 +415,13 @@ BOOST_AUTO_TEST_CASE(a_vote_is_heard_while_clients_flood) {
   Group group;
   auto& [zero, one] = group.nodes;
   const auto flooder = group.client(group.client_keys[0], zero.client_port);
-  const auto knock = [&] {
+  const auto admission_token = [&] {
     one.transport->send(ReplicaId(0), as_bytes("hello"));
     flooder->send(ReplicaId(0), as_bytes("question"));
     let_go(*flooder);
   };
-  BOOST_REQUIRE(group.until([&] { return zero.heard_replica("hello") && zero.heard_client("question"); }, knock));
+  BOOST_REQUIRE(
+      group.until([&] { return zero.heard_replica("hello") && zero.heard_client("question"); }, admission_token));
   const auto ask = [&](int questions) {
     for (int i = 0; i < questions; ++i) {
       flooder->send(ReplicaId(0), as_bytes("question"));
@@ -457,7 +458,7 @@ BOOST_AUTO_TEST_CASE(a_watched_descriptor_wakes_poll) {
   ::close(wake);
 }
 
-BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_mend) {
+BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_fix) {
   TcpSocket holder;
   const int port = holder.bind_free_port();
   holder.listen();

@@ -5,11 +5,11 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "sdk/verify/evidence_by_roster.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "pbft/messages.hpp"
+#include "sdk/verify/evidence_by_roster.hpp"
 
 namespace breakwater::pbft::evidence_signers_test {
 namespace {

@@ -34,7 +34,7 @@ class Slots {
   static constexpr int kMany = 100;
 
  private:
-  pbft::TurnMonitor turns_;
+  pbft::FairnessMonitor turns_;
   std::uint64_t number_ = 0;
 };
 

@@ -8,7 +8,7 @@
 namespace primary_judge_test {
 
 using namespace breakwater;
-using breakwater::pbft::PrimaryJudge;
+using breakwater::pbft::PrimaryMonitor;
 
 namespace {
 
@@ -24,32 +24,32 @@ class Listings {
  public:
   Listings() {
     for (std::uint32_t client = kAccomplice; client <= kLast; ++client) {
-      queue_.took(ClientId(client), 50 * kLeastRequestWork);
+      queue_.took(ClientId(client), 50 * kMinRequestWork);
       ask(client);
     }
   }
   // Records whether the last request of `client` was a long listing.
   void listed(std::uint32_t client, bool long_one) {
-    queue_.took(ClientId(client), long_one ? 10 * kLeastRequestWork : 0);
+    queue_.took(ClientId(client), long_one ? 10 * kMinRequestWork : 0);
   }
   // The ticks until the primary is doubted, at most `most`. `next` says who is in a slot.
   template <class Next>
-  std::uint64_t until_left(std::uint64_t most, const Next& next, std::uint64_t passed = 1) {
-    for (std::uint64_t tick = 1; tick <= most; ++tick) {
+  std::uint64_t until_left(std::uint64_t limit, const Next& next, std::uint64_t passed = 1) {
+    for (std::uint64_t tick = 1; tick <= limit; ++tick) {
       if (tick % 5 == 0) propose(next(tick / 5));
-      const PrimaryJudge::Sight sight{.passed = passed,
-                                      .counts = true,
-                                      .follows = true,
-                                      .may_propose = true,
-                                      .in_flight = true,
-                                      .owes_word = false,
-                                      .recess = false,
-                                      .has_lost_one = false};
+      const PrimaryMonitor::Sight sight{.passed = passed,
+                                        .counts = true,
+                                        .follows = true,
+                                        .may_propose = true,
+                                        .in_flight = true,
+                                        .owes_word = false,
+                                        .cooldown = false,
+                                        .has_lost_one = false};
       judge_.tick(sight, queue_, {tick, kTimeout});
       if (judge_.doubts()) return tick;
       now_ = tick;
     }
-    return most;
+    return limit;
   }
 
  private:
@@ -75,7 +75,7 @@ class Listings {
   }
 
   pbft::Config config_;
-  PrimaryJudge judge_{config_};
+  PrimaryMonitor judge_{config_};
   RequestQueue queue_;
   std::map<std::uint32_t, std::uint64_t> last_;  // each client's last request number
   std::uint64_t now_ = 0;

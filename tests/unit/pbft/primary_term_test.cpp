@@ -11,11 +11,11 @@ namespace {
 constexpr std::uint64_t kTimeout = 160, kWay = kTimeout / 16;
 
 // Ticks until the turn is over, at most `most`. One request waits for `wait` ticks out of `every`.
-std::uint64_t turn(std::uint64_t most, std::uint64_t wait, std::uint64_t every, bool follows = true) {
-  TurnToLead lead(kTimeout);
+std::uint64_t turn(std::uint64_t limit, std::uint64_t wait, std::uint64_t every, bool follows = true) {
+  PrimaryTerm lead(kTimeout);
   RequestQueue requests;
   std::uint64_t number = 0;
-  for (std::uint64_t tick = 1; tick <= most; ++tick) {
+  for (std::uint64_t tick = 1; tick <= limit; ++tick) {
     if (tick % every == 0) {
       requests.add(std::make_shared<Request>(make_request(ClientId(1), RequestNumber(++number), Bytes(10), {})));
       requests.arm({ClientId(1), RequestNumber(number)}, tick);
@@ -24,7 +24,7 @@ std::uint64_t turn(std::uint64_t most, std::uint64_t wait, std::uint64_t every, 
     lead.tick(requests, tick, 1, follows, false);
     if (lead.is_over()) return tick;
   }
-  return most;
+  return limit;
 }
 
 BOOST_AUTO_TEST_SUITE(turn_to_lead)
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(it_ends_after_eight_timeouts_in_which_requests_waited) {
 
 // A good start does not extend the primary's turn.
 BOOST_AUTO_TEST_CASE(the_last_eight_timeouts_count) {
-  TurnToLead lead(kTimeout);
+  PrimaryTerm lead(kTimeout);
   RequestQueue requests;
   constexpr std::uint64_t kGood = 10 * kTimeout;
   std::uint64_t tick = 0;
@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(the_last_eight_timeouts_count) {
 
 // A request that arrives and is answered between two ticks has waited, too.
 BOOST_AUTO_TEST_CASE(it_ends_as_early_for_who_has_no_time_for_each_tick) {
-  TurnToLead lead(kTimeout);
+  PrimaryTerm lead(kTimeout);
   RequestQueue requests;
   std::uint64_t tick = 0;
   for (; !lead.is_over() && tick < 1000; ++tick) {

@@ -4,13 +4,13 @@
 
 namespace patience_test {
 
-using breakwater::kLeastRequestWork;
-using breakwater::pbft::Patience;
+using breakwater::kMinRequestWork;
+using breakwater::pbft::TimeoutScale;
 
 namespace {
 
 // Runs `ticks` ticks, each of which executes requests with this much work. Returns how many of the ticks count.
-std::uint64_t counted(Patience& patience, std::uint64_t ticks, std::uint64_t work, std::uint64_t extra_work = 0) {
+std::uint64_t counted(TimeoutScale& patience, std::uint64_t ticks, std::uint64_t work, std::uint64_t extra_work = 0) {
   std::uint64_t sum = 0;
   for (; ticks > 0; --ticks) {
     patience.worked(work, extra_work);
@@ -22,22 +22,22 @@ std::uint64_t counted(Patience& patience, std::uint64_t ticks, std::uint64_t wor
 BOOST_AUTO_TEST_SUITE(patience)
 
 BOOST_AUTO_TEST_CASE(small_requests_slow_no_clock) {
-  Patience patience;
-  BOOST_TEST(counted(patience, 800, 4 * kLeastRequestWork) == 800u);
+  TimeoutScale patience;
+  BOOST_TEST(counted(patience, 800, 4 * kMinRequestWork) == 800u);
 }
 
 // The slowdown is limited, because a client could send such requests for ever to help a lying primary.
 BOOST_AUTO_TEST_CASE(large_requests_and_long_commands_slow_it_to_a_half) {
-  Patience large, costly;
-  BOOST_TEST(counted(large, 800, 100 * kLeastRequestWork) == 400u);
-  BOOST_TEST(counted(costly, 800, kLeastRequestWork, 100 * kLeastRequestWork) == 400u);
-  BOOST_TEST(counted(large, 1000, kLeastRequestWork) >= 900u);  // the effect is gone after a second
+  TimeoutScale large, costly;
+  BOOST_TEST(counted(large, 800, 100 * kMinRequestWork) == 400u);
+  BOOST_TEST(counted(costly, 800, kMinRequestWork, 100 * kMinRequestWork) == 400u);
+  BOOST_TEST(counted(large, 1000, kMinRequestWork) >= 900u);  // the effect is gone after a second
 }
 
 BOOST_AUTO_TEST_CASE(a_large_request_now_and_then_changes_little) {
-  Patience patience;
+  TimeoutScale patience;
   std::uint64_t sum = 0;
-  for (int i = 0; i < 10; ++i) sum += counted(patience, 1, 20 * kLeastRequestWork) + counted(patience, 99, 0);
+  for (int i = 0; i < 10; ++i) sum += counted(patience, 1, 20 * kMinRequestWork) + counted(patience, 99, 0);
   BOOST_TEST(sum >= 900u);
 }
 

@@ -10,7 +10,7 @@ namespace breakwater::archive_room_test {
 namespace {
 
 struct Rig {
-  explicit Rig(std::uint64_t most_bytes) : room(store, most_bytes) { BOOST_REQUIRE(store.claim()); }
+  explicit Rig(std::uint64_t max_bytes) : room(store, max_bytes) { BOOST_REQUIRE(store.claim()); }
   // Archives slots `first` to `last`, a kilobyte each. The last saved checkpoint does not move.
   void archive(std::uint64_t first, std::uint64_t last) {
     for (std::uint64_t n = first; n <= last; ++n) {
@@ -33,7 +33,7 @@ struct Rig {
   }
   MemoryDisk disk;
   Store store = Store::open(disk, {Digest{}, ReplicaId(0)}).value();
-  ArchiveRoom room;
+  ArchiveQuota room;
 };
 
 BOOST_AUTO_TEST_SUITE(archive_room)

@@ -3,8 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "crypto/authenticator.hpp"
 #include "core/transfer_messages.hpp"
+#include "crypto/authenticator.hpp"
 
 namespace breakwater::peer_service_test {
 namespace {

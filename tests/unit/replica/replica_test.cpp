@@ -44,7 +44,7 @@ struct ServerFactory final : EngineFactory {
   std::vector<Committed> decided;
 };
 
-struct CountingOutlet final : Outlet {
+struct CountingSender final : MessageSender {
   void send(std::optional<ReplicaId>, const MessagePtr&) override { ++sent; }
   void reply(const Reply&) override { ++replied; }
   bool reaches(ClientId client, RequestNumber, std::size_t) const override { return client != unreachable; }
@@ -122,13 +122,13 @@ BOOST_AUTO_TEST_CASE(a_slot_damaged_at_work_is_never_served_and_stops_the_replic
   booking::BookingMachine machine;
   ServerFactory factory;
   for (const bool damaged : {false, true}) {
-    CountingOutlet outlet;
-    const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, outlet, factory, {}});
+    CountingSender message_sender;
+    const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, message_sender, factory, {}});
     BOOST_REQUIRE_MESSAGE(replica.has_value(), (replica ? "" : replica.error().message));
     if (damaged) BOOST_REQUIRE(disk.damage(Table::archive, sequence_key(SequenceNumber(2)), 17, 1));
     const auto done = (*replica)->run();
     BOOST_TEST(done.has_value() == !damaged);
-    BOOST_TEST(outlet.sent == (damaged ? 1u : kSlots));
+    BOOST_TEST(message_sender.sent == (damaged ? 1u : kSlots));
     if (!done) BOOST_TEST(done.error().message.find("archive/0000000000000002 is damaged") != std::string::npos);
   }
 }
@@ -140,14 +140,14 @@ BOOST_AUTO_TEST_CASE(the_gate_refuses_what_would_be_checked_for_nothing) {
   Roster roster(Digest{{1}});
   roster.add_client(ClientId(7), {});
   booking::BookingMachine machine;
-  CountingOutlet outlet;
+  CountingSender message_sender;
   const Request request = make_request(ClientId(7), RequestNumber(1), encode_commands({to_bytes("x")}), {});
   using enum RejectReason;
   for (const auto& [refusal, at_the_gate] : std::vector<std::pair<std::optional<RejectReason>, bool>>{
            {std::nullopt, false}, {already_pending, true}, {client_window_full, true}, {overloaded, false}}) {
     ServerFactory factory;
     factory.refusal = refusal;
-    const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, outlet, factory, {}});
+    const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, message_sender, factory, {}});
     BOOST_REQUIRE(replica.has_value());
     BOOST_TEST(((*replica)->admit(request) == (at_the_gate ? refusal : std::nullopt)));
   }
@@ -160,8 +160,8 @@ BOOST_AUTO_TEST_CASE(an_answer_that_reaches_nobody_is_not_made) {
   Roster roster(Digest{{1}});
   for (const std::uint32_t client : {7, 8}) roster.add_client(ClientId(client), {});
   booking::BookingMachine machine;
-  CountingOutlet outlet;
-  outlet.unreachable = ClientId(8);
+  CountingSender message_sender;
+  message_sender.unreachable = ClientId(8);
   std::vector<RequestPtr> requests;
   for (const std::uint32_t client : {7, 8}) {
     requests.push_back(std::make_shared<const Request>(
@@ -169,11 +169,11 @@ BOOST_AUTO_TEST_CASE(an_answer_that_reaches_nobody_is_not_made) {
   }
   ServerFactory factory;
   factory.decided = {{SequenceNumber(1), ViewNumber(0), make_batch(AgreedTime(1), requests), false}};
-  const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, outlet, factory, {}});
+  const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, message_sender, factory, {}});
   BOOST_REQUIRE(replica.has_value());
   BOOST_REQUIRE((*replica)->run().has_value());
   BOOST_TEST((*replica)->counters().replies == 2u);
-  BOOST_TEST(outlet.replied == 1u);
+  BOOST_TEST(message_sender.replied == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -2,9 +2,9 @@
 #include <boost/test/unit_test.hpp>
 #include <functional>
 
+#include "core/quorum.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/transfer/state_fetcher.hpp"
-#include "core/quorum.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::state_transfer_test {

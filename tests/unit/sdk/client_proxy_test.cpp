@@ -307,7 +307,7 @@ std::string told(const Desk& desk) {
 
 // Completes requests, each answered by all replicas, until the client asks some replicas to be silent.
 void settle(Desk& desk, std::uint64_t first) {
-  for (std::uint64_t number = first; number < first + Respondents::kFirstTrial + 1; ++number) {
+  for (std::uint64_t number = first; number < first + Repliers::kFirstTrial + 1; ++number) {
     desk.transport.sent.clear();
     desk.submit(number);
     desk.now += 4ms;

@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 using testing::Desk;
 
 struct RaftDesk : Desk {
-  explicit RaftDesk(std::uint32_t replicas = 3) : Desk(raft_guide(Quorums::crash(replicas))) {}
+  explicit RaftDesk(std::uint32_t replicas = 3) : Desk(raft_routing_policy(Quorums::crash(replicas))) {}
 
   void hear_redirection(std::uint32_t from, std::uint64_t term, std::optional<std::uint32_t> leader,
                         std::uint64_t number = 3) {
@@ -225,7 +225,7 @@ BOOST_AUTO_TEST_CASE(a_request_sent_under_raft_is_signed_under_pbft) {
   RaftDesk desk;
   desk.submit();
   desk.transport.sent.clear();
-  desk.client.follow(pbft_guide(Quorums::byzantine(4)), desk.now);
+  desk.client.follow(pbft_routing_policy(Quorums::byzantine(4)), desk.now);
   const auto frame = decode_client_frame(desk.transport.sent.back().second);
   const Request& request = *std::get<RequestPtr>(frame.value());
   BOOST_TEST((request.digest == Desk::make_digest()));
@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(replies_of_two_configurations_are_never_counted_together) {
   Desk desk;
   desk.submit();
   desk.hear(Desk::reply(0));
-  desk.client.follow(pbft_guide(Quorums::byzantine(4)), desk.now);
+  desk.client.follow(pbft_routing_policy(Quorums::byzantine(4)), desk.now);
   desk.hear(Desk::reply(1));
   BOOST_TEST(!desk.concluded());
   desk.hear(Desk::reply(2));

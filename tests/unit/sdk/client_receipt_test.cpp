@@ -1,9 +1,9 @@
 // A client that wants a receipt waits for f+1 signed replies, asks again, and keeps lies out of the receipt.
 #include <boost/test/unit_test.hpp>
 
-#include "sdk/client/client_proxy.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "sdk/client/client_proxy.hpp"
 
 namespace breakwater::client_receipt_test {
 namespace {
@@ -77,7 +77,7 @@ struct Desk {
     transport.inbox.emplace_back(reply.replica, encode_frame(reply));
     client.receive(now);
   }
-  void after(Client::Clock::duration time) {
+  void after(ClientProxy::Clock::duration time) {
     now += time;
     client.drive(now);
   }
@@ -91,8 +91,8 @@ struct Desk {
   Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   Roster roster{kCluster};
   Ed25519Checker checker{roster};
-  Client client{{kSelf, kCluster}, pbft_guide(Quorums::byzantine(4)), transport, signer};
-  Client::Clock::time_point now{1h};
+  ClientProxy client{{kSelf, kCluster}, pbft_routing_policy(Quorums::byzantine(4)), transport, signer};
+  ClientProxy::Clock::time_point now{1h};
   std::vector<Outcome> outcomes;
 };
 

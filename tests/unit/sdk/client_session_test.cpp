@@ -16,7 +16,7 @@ using testing::Desk;
 using testing::kCommands;
 
 struct SessionDesk : Desk {
-  void ask(Client::Clock::duration timeout = 30s) {
+  void ask(ClientProxy::Clock::duration timeout = 30s) {
     session.submit(kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
     drive();
   }

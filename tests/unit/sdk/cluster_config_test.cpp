@@ -72,7 +72,7 @@ ClusterConfig raft_sample(std::uint32_t replicas = 3) {
 }
 
 std::string fault_of(const std::string& text) {
-  const auto parsed = parse_cluster_config(text, "harbor/cluster.toml");
+  const auto parsed = parse_cluster_config(text, "cluster/cluster.toml");
   return parsed ? "accepted" : parsed.error().message;
 }
 
@@ -163,7 +163,7 @@ BOOST_AUTO_TEST_CASE(fault_injection_is_off_unless_it_is_asked_for) {
 }
 
 // The section is written only if one of its settings is on. An engine knows only the settings that apply to it.
-BOOST_AUTO_TEST_CASE(what_a_measured_harbor_leaves_out_is_written_and_read_back) {
+BOOST_AUTO_TEST_CASE(what_a_measured_cluster_leaves_out_is_written_and_read_back) {
   BOOST_TEST(!mentions(to_toml(sample()), "bench"));
   BOOST_TEST(sample().bench.warning() == "");
   ClusterConfig unsigned_one = sample();
@@ -286,7 +286,7 @@ const Fault kFaults[] = {
 
 BOOST_DATA_TEST_CASE(a_fault_is_refused_by_file_and_key, kFaults, fault) {
   const std::string message = fault_of(sample_with(fault.from, fault.to));
-  BOOST_TEST(mentions(message, "harbor/cluster.toml: "), message);
+  BOOST_TEST(mentions(message, "cluster/cluster.toml: "), message);
   BOOST_TEST(mentions(message, fault.named), message);
 }
 
@@ -301,7 +301,7 @@ const Fault kPorts[] = {
 
 BOOST_DATA_TEST_CASE(a_port_given_twice_on_one_host_is_refused, kPorts, fault) {
   const std::string message = fault_of(sample_with(fault.from, fault.to));
-  BOOST_TEST(mentions(message, "harbor/cluster.toml: "), message);
+  BOOST_TEST(mentions(message, "cluster/cluster.toml: "), message);
   BOOST_TEST(mentions(message, fault.named), message);
 }
 
@@ -318,7 +318,7 @@ BOOST_AUTO_TEST_CASE(a_key_given_twice_is_refused) {
 BOOST_AUTO_TEST_CASE(a_text_that_is_no_toml_is_refused_by_file_and_line) {
   const std::string text = sample_with("[protocol]", "[protocol");
   const auto line = 1 + std::ranges::count(text.substr(0, text.find("[protocol")), '\n');
-  BOOST_TEST(mentions(fault_of(text), "harbor/cluster.toml:" + std::to_string(line) + ": "), fault_of(text));
+  BOOST_TEST(mentions(fault_of(text), "cluster/cluster.toml:" + std::to_string(line) + ": "), fault_of(text));
   BOOST_TEST(mentions(fault_of(sample_with("tick_ms = 20", "tick_ms = 20\ntick_ms = 30")), "cluster.toml:"));
   const std::string longest(16 * 1024, '#');
   BOOST_TEST(fault_of(longest + "\n" + to_toml(sample())) == "accepted");
@@ -332,7 +332,7 @@ BOOST_AUTO_TEST_CASE(a_group_needs_a_roster_of_four) {
   BOOST_TEST(mentions(fault_of(text.substr(0, replicas) + text.substr(clients)), "[[replica]] is missing"));
   BOOST_TEST(mentions(fault_of(text.substr(0, clients)), "[[client]] is missing"));
   const std::string three = fault_of(text.substr(0, last) + text.substr(clients));
-  BOOST_TEST(mentions(three, "harbor/cluster.toml: "), three);
+  BOOST_TEST(mentions(three, "cluster/cluster.toml: "), three);
   BOOST_TEST(mentions(three, "at least 4 replicas"), three);
   BOOST_TEST(fault_of("") != "accepted");
   const std::string no_table = fault_of("replica = [1]\n" + text.substr(0, replicas) + text.substr(clients));
@@ -367,7 +367,7 @@ const Fault kRaftFaults[] = {
 
 BOOST_DATA_TEST_CASE(a_fault_of_a_raft_group_is_refused, kRaftFaults, fault) {
   const std::string message = fault_of(sample_with(fault.from, fault.to, raft_sample()));
-  BOOST_TEST(mentions(message, "harbor/cluster.toml: "), message);
+  BOOST_TEST(mentions(message, "cluster/cluster.toml: "), message);
   BOOST_TEST(mentions(message, fault.named), message);
 }
 

@@ -4,44 +4,44 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-namespace breakwater::respondents_test {
+namespace breakwater::repliers_test {
 namespace {
 
 const ReplicaId kPrimary{0};
 
 struct Fixture {
-  explicit Fixture(std::uint32_t n = 4) : quorums(Quorums::byzantine(n)), respondents(quorums) {}
+  explicit Fixture(std::uint32_t n = 4) : quorums(Quorums::byzantine(n)), repliers(quorums) {}
 
   // Reports outcomes from all replicas except `silent` until the choice changes. False if it never changes.
-  bool until_chosen(const std::set<std::uint32_t>& silent = {}, std::uint32_t most = 10'000) {
-    for (std::uint32_t i = 0; i < most; ++i) {
+  bool until_chosen(const std::set<std::uint32_t>& silent = {}, std::uint32_t limit = 10'000) {
+    for (std::uint32_t i = 0; i < limit; ++i) {
       for (std::uint32_t id = 0; id < quorums.n; ++id) {
-        if (!silent.contains(id)) respondents.heard(ReplicaId(id));
+        if (!silent.contains(id)) repliers.heard(ReplicaId(id));
       }
-      if (respondents.agreed(kPrimary)) return true;
+      if (repliers.agreed(kPrimary)) return true;
     }
     return false;
   }
   std::string wanted() const {
     std::string out;
     for (std::uint32_t id = 0; id < quorums.n; ++id) {
-      if (respondents.is_wanted(ReplicaId(id))) out += std::to_string(id) + " ";
+      if (repliers.is_wanted(ReplicaId(id))) out += std::to_string(id) + " ";
     }
     return out;
   }
 
   Quorums quorums;
-  Respondents respondents;
+  Repliers repliers;
 };
 
-BOOST_AUTO_TEST_SUITE(respondents)
+BOOST_AUTO_TEST_SUITE(repliers)
 
 BOOST_AUTO_TEST_CASE(all_answer_until_a_trial_is_over) {
   Fixture f;
-  BOOST_TEST(!f.until_chosen({}, Respondents::kFirstTrial - 1));
+  BOOST_TEST(!f.until_chosen({}, Repliers::kFirstTrial - 1));
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
   BOOST_TEST(f.until_chosen({}, 1));
-  BOOST_TEST(f.respondents.has_choice());
+  BOOST_TEST(f.repliers.has_choice());
 }
 
 // The chosen replicas and the first choice, which gets the request directly, together form a weak quorum.
@@ -49,9 +49,9 @@ BOOST_DATA_TEST_CASE(one_less_than_a_weak_quorum_is_chosen, boost::unit_test::da
   Fixture f(n);
   BOOST_REQUIRE(f.until_chosen());
   std::size_t wanted = 0;
-  for (std::uint32_t id = 0; id < n; ++id) wanted += f.respondents.is_wanted(ReplicaId(id));
+  for (std::uint32_t id = 0; id < n; ++id) wanted += f.repliers.is_wanted(ReplicaId(id));
   BOOST_TEST(wanted + 1 == f.quorums.weak);
-  BOOST_TEST(!f.respondents.is_wanted(kPrimary));
+  BOOST_TEST(!f.repliers.is_wanted(kPrimary));
 }
 
 // This way, clients that are answered together ask again together.
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(the_choice_begins_behind_the_first_choice) {
 
 BOOST_AUTO_TEST_CASE(a_replica_that_is_silent_or_doubted_is_not_chosen) {
   Fixture f;
-  f.respondents.doubt(ReplicaId(1));
+  f.repliers.doubt(ReplicaId(1));
   BOOST_REQUIRE(f.until_chosen({2}));
   BOOST_TEST(f.wanted() == "3 ");
 }
@@ -77,28 +77,28 @@ BOOST_AUTO_TEST_CASE(without_enough_of_them_all_go_on_answering) {
 
 BOOST_AUTO_TEST_CASE(a_doubt_is_forgotten_when_there_is_nobody_else) {
   Fixture f;
-  for (const std::uint32_t id : {1u, 2u, 3u}) f.respondents.doubt(ReplicaId(id));
-  BOOST_TEST(!f.until_chosen({}, Respondents::kFirstTrial));
-  BOOST_TEST(f.until_chosen({}, 2 * Respondents::kFirstTrial));
+  for (const std::uint32_t id : {1u, 2u, 3u}) f.repliers.doubt(ReplicaId(id));
+  BOOST_TEST(!f.until_chosen({}, Repliers::kFirstTrial));
+  BOOST_TEST(f.until_chosen({}, 2 * Repliers::kFirstTrial));
 }
 
 BOOST_AUTO_TEST_CASE(a_bad_choice_makes_the_next_trial_longer) {
   Fixture f;
   BOOST_REQUIRE(f.until_chosen());
-  f.respondents.want_all();
+  f.repliers.want_all();
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
-  BOOST_TEST(!f.until_chosen({}, 2 * Respondents::kFirstTrial - 1));
+  BOOST_TEST(!f.until_chosen({}, 2 * Repliers::kFirstTrial - 1));
   BOOST_TEST(f.until_chosen({}, 1));
   for (int i = 0; i < 20; ++i) {
-    f.respondents.want_all();
-    BOOST_REQUIRE(f.until_chosen({}, Respondents::kLongestTrial));
+    f.repliers.want_all();
+    BOOST_REQUIRE(f.until_chosen({}, Repliers::kLongestTrial));
   }
 }
 
 BOOST_AUTO_TEST_CASE(another_first_choice_ends_the_choice) {
   Fixture f;
   BOOST_REQUIRE(f.until_chosen());
-  BOOST_TEST(f.respondents.agreed(ReplicaId(1)));
+  BOOST_TEST(f.repliers.agreed(ReplicaId(1)));
   BOOST_TEST(f.wanted() == "0 1 2 3 ");
 }
 
@@ -109,14 +109,14 @@ BOOST_AUTO_TEST_CASE(a_replica_is_judged_by_the_time_that_it_costs) {
   const auto is_dropped = [](int burst, int nth, int delay) {
     Fixture f;
     BOOST_REQUIRE(f.until_chosen());
-    Respondents::Clock::time_point now;
-    for (int i = 0; i < 1000 && f.respondents.has_choice(); ++i) {
+    Repliers::Clock::time_point now;
+    for (int i = 0; i < 1000 && f.repliers.has_choice(); ++i) {
       const auto sent = now, first = sent + milliseconds(4);
-      for (int k = 1; k < burst; ++k) f.respondents.completed(ReplicaId(1), {sent, first, first});
+      for (int k = 1; k < burst; ++k) f.repliers.completed(ReplicaId(1), {sent, first, first});
       now = first + milliseconds(i % nth == 0 ? delay : 0);
-      f.respondents.completed(ReplicaId(1), {sent, first, now});
+      f.repliers.completed(ReplicaId(1), {sent, first, now});
     }
-    return !f.respondents.has_choice() && f.until_chosen() && f.wanted() == "2 ";
+    return !f.repliers.has_choice() && f.until_chosen() && f.wanted() == "2 ";
   };
   BOOST_TEST(is_dropped(1, 2, 45));
   BOOST_TEST(is_dropped(1, 1, 4));
@@ -129,25 +129,25 @@ BOOST_AUTO_TEST_CASE(a_timely_answer_does_not_hide_the_late_ones_behind_it) {
   using std::chrono::milliseconds;
   Fixture f;
   BOOST_REQUIRE(f.until_chosen());
-  Respondents::Clock::time_point now;
-  for (int i = 0; i < 20 && f.respondents.has_choice(); ++i) {
+  Repliers::Clock::time_point now;
+  for (int i = 0; i < 20 && f.repliers.has_choice(); ++i) {
     const auto sent = std::exchange(now, now + milliseconds(40));
-    f.respondents.completed(ReplicaId(1), {now - milliseconds(7), now - milliseconds(3), now});
-    f.respondents.completed(ReplicaId(1), {sent, sent + milliseconds(4), now});
+    f.repliers.completed(ReplicaId(1), {now - milliseconds(7), now - milliseconds(3), now});
+    f.repliers.completed(ReplicaId(1), {sent, sent + milliseconds(4), now});
   }
-  BOOST_TEST(!f.respondents.has_choice());
+  BOOST_TEST(!f.repliers.has_choice());
 }
 
 BOOST_AUTO_TEST_CASE(where_one_answer_is_enough_nobody_is_told_anything) {
-  Respondents respondents(Quorums::crash(3));
+  Repliers repliers(Quorums::crash(3));
   for (std::uint32_t i = 0; i < 10'000; ++i) {
-    respondents.heard(ReplicaId(1));
-    BOOST_REQUIRE(!respondents.agreed(ReplicaId(1)));
+    repliers.heard(ReplicaId(1));
+    BOOST_REQUIRE(!repliers.agreed(ReplicaId(1)));
   }
-  BOOST_TEST(respondents.is_wanted(ReplicaId(2)));
+  BOOST_TEST(repliers.is_wanted(ReplicaId(2)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::respondents_test
+}  // namespace breakwater::repliers_test

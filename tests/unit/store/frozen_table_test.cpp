@@ -14,8 +14,8 @@ const Record kLeaf{Table::leaves, Bytes{1}, Bytes{1}};
 
 bool commit(LmdbDisk& disk, const Record& record) { return disk.commit({&record, 1}).has_value(); }
 
-std::unique_ptr<LmdbDisk> with_a_leaf(const Scratch& scratch, std::size_t most_bytes) {
-  auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write, {kSmall, most_bytes});
+std::unique_ptr<LmdbDisk> with_a_leaf(const Scratch& scratch, std::size_t max_bytes) {
+  auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write, {kSmall, max_bytes});
   BOOST_REQUIRE((disk && commit(**disk, kLeaf)));
   return std::move(*disk);
 }

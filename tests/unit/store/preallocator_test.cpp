@@ -21,7 +21,7 @@ BOOST_AUTO_TEST_SUITE(file_room)
 
 // `cp --sparse`, `tar -S` and `rsync -S` leave out zeros.
 BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
-  constexpr std::size_t kBytes = 4 * FileRoom::kStep;
+  constexpr std::size_t kBytes = 4 * Preallocator::kStep;
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::tmpfile(), std::fclose);
   BOOST_REQUIRE(file != nullptr);
   const int fd = ::fileno(file.get());
@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(the_holes_of_a_copy_are_filled) {
     return;
   }
   BOOST_REQUIRE(::pwrite(fd, "kept", 4, 100) == 4);
-  FileRoom room(fd);
+  Preallocator room(fd);
   BOOST_TEST(room.bytes() == kBytes);
   BOOST_TEST(room.reach(kBytes / 2).value());
   BOOST_TEST(taken(fd) >= kBytes);

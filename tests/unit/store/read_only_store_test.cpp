@@ -5,9 +5,9 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "store/lmdb/store_guard.hpp"
-#include "store/lmdb/sparse_file.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
+#include "store/lmdb/sparse_file.hpp"
+#include "store/lmdb/store_guard.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::read_only_store_test {

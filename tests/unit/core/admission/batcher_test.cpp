@@ -28,7 +28,7 @@ struct Primary {
     return opened;
   }
 
-  Proposer proposer{kBatch, kPipeline, kUnsignedPerTick};
+  Batcher proposer{kBatch, kPipeline, kUnsignedPerTick};
   RequestQueue queue;
   SequenceNumber next{1};
 };
@@ -73,7 +73,7 @@ BOOST_AUTO_TEST_CASE(a_greedy_client_gets_its_equal_part_of_a_slot_and_no_empty_
   const std::vector<RequestPtr> batch = next();
   BOOST_TEST(std::ranges::count(batch, ClientId(4), &Request::client) == 16);
   BOOST_TEST(batch.size() == 46u);
-  BOOST_TEST(next().size() == kLeastFullBatch);
+  BOOST_TEST(next().size() == kMinFullBatch);
 }
 
 BOOST_AUTO_TEST_CASE(a_client_alone_may_fill_the_pipeline) {

@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(debts_end_when_nobody_waits) {
   BOOST_TEST(served.at('a') == 1);
 }
 
-BOOST_AUTO_TEST_CASE(who_holds_most_is_refused) {
+BOOST_AUTO_TEST_CASE(who_holds_max_is_refused) {
   Queue queue({10, 1000});
   for (int i = 0; i < 10; ++i) BOOST_TEST(!queue.push('g', i, 1));
   const auto refused = queue.push('m', 0, 1);

@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_with_their_lowest_numbers) {
   BOOST_TEST(queue.unproposed() == 12u);
 }
 
-BOOST_AUTO_TEST_CASE(a_batch_has_room_for_one_request_at_least) {
+BOOST_AUTO_TEST_CASE(a_batch_has_room_for_one_request_at_min) {
   RequestQueue queue;
   offer(queue, request(1, 1, 1000));
   offer(queue, request(2, 1, 1000));
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_batch_has_room_for_one_request_at_least) {
 BOOST_AUTO_TEST_CASE(work_is_shared_and_not_requests) {
   RequestQueue queue;
   for (std::uint64_t n = 1; n <= 100; ++n) {
-    offer(queue, request(1, n, kLeastRequestWork));
+    offer(queue, request(1, n, kMinRequestWork));
     offer(queue, request(2, n));
   }
   const auto batch = queue.take_batch({50, kMaxBatchBytes});
@@ -114,9 +114,9 @@ BOOST_AUTO_TEST_CASE(large_requests_have_turns_of_their_own) {
   BOOST_TEST(queue.unproposed_large() == 60u);
   RequestQueue::BatchLimits limits{.requests = 4, .bytes = 256 * 1024};
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // the next one would not fit
-  limits.is_recess = true;
+  limits.is_cooldown = true;
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/4 3/5 3/6 3/7 ");
-  limits.is_recess = false;
+  limits.is_cooldown = false;
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/8 3/9 3/10 2/1 ");
   limits.requests = 1;
   std::string one_at_a_time;
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(large_requests_have_turns_of_their_own) {
 
 // A request's cost is not known in advance. So a costly client stays in that line until it has been cheap for a while.
 BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
-  constexpr std::uint64_t kListing = 50 * kLeastRequestWork;
+  constexpr std::uint64_t kListing = 50 * kMinRequestWork;
   RequestQueue queue;
   queue.took(ClientId(1), kListing);
   for (std::uint64_t n = 1; n <= 8; ++n) {
@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
   RequestQueue::BatchLimits limits{.requests = 4, .bytes = 128 * 1024};
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/1 3/2 3/3 1/1 ");  // only one listing fits
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/4 3/5 3/6 2/1 ");
-  limits.is_recess = true;
+  limits.is_cooldown = true;
   BOOST_TEST(order_of(queue.take_batch(limits)) == "3/7 3/8 ");
 
   // These requests are not late while any of them gets a turn. The reports of other waiting requests leave them out.
@@ -155,11 +155,11 @@ BOOST_AUTO_TEST_CASE(who_takes_long_stands_in_line_with_large_requests) {
 }
 
 // The line of costly clients rests after a costly slot. Slots full of cheap requests must not keep it resting for ever.
-BOOST_AUTO_TEST_CASE(many_who_take_a_little_are_no_reason_for_a_recess) {
-  constexpr std::uint64_t kALittle = 7 * kLeastRequestWork, kListing = 50 * kLeastRequestWork;
+BOOST_AUTO_TEST_CASE(many_who_take_a_little_are_no_reason_for_a_cooldown) {
+  constexpr std::uint64_t kALittle = 7 * kMinRequestWork, kListing = 50 * kMinRequestWork;
   Execution execution;
   for (std::uint32_t client = 1; client <= 20; ++client) {
-    execution.fresh.push_back({ClientId(client), RequestNumber(1), kLeastRequestWork, kALittle});
+    execution.fresh.push_back({ClientId(client), RequestNumber(1), kMinRequestWork, kALittle});
   }
   RequestQueue queue;
   BOOST_TEST(queue.took(execution) == 0u);
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(large_requests_hold_up_no_others_of_their_client) {
   for (std::uint64_t n = 1; n <= 8; ++n) offer(queue, request(1, n, n <= 4 ? 240'000 : 10));
   for (std::uint64_t n = 1; n <= 8; ++n) queue.arm(key(1, n), n);
   RequestQueue::BatchLimits limits{.requests = 2, .bytes = 256 * 1024};
-  limits.is_recess = true;
+  limits.is_cooldown = true;
   BOOST_TEST(order_of(queue.take_batch(limits)) == "1/5 1/6 ");
   BOOST_TEST(queue.oldest_unproposed().value() == 7u);
   BOOST_TEST(queue.longest_without_turn().value() == 1u);
@@ -190,7 +190,7 @@ BOOST_AUTO_TEST_CASE(large_requests_take_no_place_of_small_ones) {
   BOOST_TEST((queue.refusal(*request(1, number + 1, 250'000)) == RejectReason::client_window_full));
   BOOST_TEST(!queue.refusal(*request(1, number + 1)));
   // The same holds when other clients fill the queue.
-  for (std::uint32_t client = 2; queue.work() + 250'000 + kLeastRequestWork < kMaxWaitingWork; ++client) {
+  for (std::uint32_t client = 2; queue.work() + 250'000 + kMinRequestWork < kMaxWaitingWork; ++client) {
     for (std::uint64_t n = 1; !queue.refusal(*request(client, n, 250'000)) && n <= 32; ++n) {
       offer(queue, request(client, n, 250'000));
     }
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(large_requests_wait_as_long_as_any_is_served) {
 // A listing client's small request waits in the line for large requests. That line is served; then the listings stop.
 BOOST_AUTO_TEST_CASE(who_changes_lines_is_late_in_neither) {
   RequestQueue queue;
-  queue.took(ClientId(1), 100 * kLeastRequestWork);
+  queue.took(ClientId(1), 100 * kMinRequestWork);
   offer(queue, request(1, 1, 10));
   queue.arm(key(1, 1), 0);
   for (std::uint64_t turn = 1; turn <= 6; ++turn) queue.served(key(2, turn), true, turn * kTimeout / 2);
@@ -253,7 +253,7 @@ BOOST_AUTO_TEST_CASE(who_changes_lines_is_late_in_neither) {
   BOOST_TEST(queue.is_late(4 * kTimeout, kTimeout));
 }
 
-BOOST_AUTO_TEST_CASE(who_holds_most_loses_its_place) {
+BOOST_AUTO_TEST_CASE(who_holds_max_loses_its_place) {
   RequestQueue queue;
   const auto greedy = static_cast<std::uint32_t>(kMaxWaitingRequests / kSessionWindow);
   fill_windows(queue, greedy);
@@ -409,7 +409,7 @@ BOOST_AUTO_TEST_CASE(a_primary_is_told_of_more_when_it_has_proposed_something) {
 }
 
 // One client with many requests must not keep the others from being heard.
-BOOST_AUTO_TEST_CASE(the_primary_is_told_of_one_request_of_each_client_at_least) {
+BOOST_AUTO_TEST_CASE(the_primary_is_told_of_one_request_of_each_client_at_min) {
   RequestQueue queue;
   fill_windows(queue, 1);
   queue.relay_all();
@@ -473,7 +473,7 @@ BOOST_AUTO_TEST_CASE(a_request_without_a_timer_holds_up_no_relays) {
 
 BOOST_AUTO_TEST_CASE(large_requests_do_not_overtake_the_small_ones_of_a_client_that_takes_long) {
   RequestQueue queue;
-  queue.took(ClientId(1), 100 * kLeastRequestWork);
+  queue.took(ClientId(1), 100 * kMinRequestWork);
   for (std::uint64_t n = 1; n <= 3; ++n) offer(queue, request(1, n, n == 2 ? 10 : 20'000));
   for (const char* next : {"1/1 ", "1/2 ", "1/3 "}) BOOST_TEST(order_of(queue.take_batch({1, kMaxBatchBytes})) == next);
 }

@@ -14,7 +14,7 @@ using pbft::PreparedCertificate;
 using pbft::ViewChangePtr;
 
 // Slot 2 was decided for booking 11 in view 0 and for booking 12 in view `second_view`.
-struct TwoViews : Harbor {
+struct TwoViews : ClusterDir {
   explicit TwoViews(std::uint64_t second_view = 1) {
     first = reservation(kDesk, 11);
     second = reservation(kOtherDesk, 12);
@@ -64,8 +64,8 @@ std::set<EvidenceKind> kinds(const Report& report) {
 BOOST_AUTO_TEST_SUITE(accountability)
 
 BOOST_AUTO_TEST_CASE(without_transcripts_two_views_are_indeterminate) {
-  const TwoViews harbor;
-  const Report report = harbor.examine({2, 3});
+  const TwoViews cluster;
+  const Report report = cluster.examine({2, 3});
   BOOST_TEST(report.violated());
   BOOST_TEST(report.conflicts.size() == 1u);
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 11 12;");
@@ -76,10 +76,10 @@ BOOST_AUTO_TEST_CASE(without_transcripts_two_views_are_indeterminate) {
 
 // Replicas 0 and 1 committed in view 0, but left it as if they had prepared nothing. Replica 3 really prepared nothing.
 BOOST_AUTO_TEST_CASE(who_hides_a_commit_on_leaving_a_view_is_named) {
-  TwoViews harbor;
-  harbor.keep(3, harbor.new_view(
-                     1, {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}), harbor.view_change(3, 1, {})}));
-  const Report report = harbor.examine({2, 3});
+  TwoViews cluster;
+  cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
+                                       cluster.view_change(3, 1, {})}));
+  const Report report = cluster.examine({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((kinds(report) == std::set{EvidenceKind::hidden_prepared}));
   BOOST_TEST((report.accountability == Accountability::complete));
@@ -88,13 +88,13 @@ BOOST_AUTO_TEST_CASE(who_hides_a_commit_on_leaving_a_view_is_named) {
 
 // The decisions are three views apart, and the lie was told in a view between them.
 BOOST_AUTO_TEST_CASE(the_lie_may_be_in_a_view_between) {
-  TwoViews harbor(3);
-  const auto later = harbor.prepared(harbor.second, 1, {0, 3});
-  harbor.keep(2, harbor.new_view(
-                     1, {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}), harbor.view_change(3, 1, {})}));
-  harbor.keep(3, harbor.new_view(3, {harbor.view_change(0, 3, {later}), harbor.view_change(1, 3, {later}),
-                                     harbor.view_change(3, 3, {later})}));
-  Report report = harbor.examine({2, 3});
+  TwoViews cluster(3);
+  const auto later = cluster.prepared(cluster.second, 1, {0, 3});
+  cluster.keep(2, cluster.new_view(1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
+                                       cluster.view_change(3, 1, {})}));
+  cluster.keep(3, cluster.new_view(3, {cluster.view_change(0, 3, {later}), cluster.view_change(1, 3, {later}),
+                                       cluster.view_change(3, 3, {later})}));
+  Report report = cluster.examine({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((report.accountability == Accountability::complete));
   // Without the store that kept the lie, the later new-view shows nothing: carrying a later certificate is honest.
@@ -104,13 +104,13 @@ BOOST_AUTO_TEST_CASE(the_lie_may_be_in_a_view_between) {
 
 // Replica 2 honestly carries its prepared certificate. The new primary ignores it.
 BOOST_AUTO_TEST_CASE(a_new_view_that_drops_a_certificate_convicts_its_primary) {
-  TwoViews harbor;
-  const auto carried = harbor.prepared(harbor.first, 0, {1, 2});
-  harbor.keep(3, harbor.new_view(1,
-                                 {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {carried}),
-                                  harbor.view_change(2, 1, {carried})},
-                                 true));
-  const Report report = harbor.examine({2, 3});
+  TwoViews cluster;
+  const auto carried = cluster.prepared(cluster.first, 0, {1, 2});
+  cluster.keep(3, cluster.new_view(1,
+                                   {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {carried}),
+                                    cluster.view_change(2, 1, {carried})},
+                                   true));
+  const Report report = cluster.examine({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((kinds(report) == std::set{EvidenceKind::hidden_prepared, EvidenceKind::bad_new_view}));
   BOOST_TEST((report.accountability == Accountability::complete));
@@ -118,11 +118,11 @@ BOOST_AUTO_TEST_CASE(a_new_view_that_drops_a_certificate_convicts_its_primary) {
 
 // Two batches were prepared in one view, and one was decided there. The votes inside a view-change convict the liars.
 BOOST_AUTO_TEST_CASE(votes_inside_view_changes_convict) {
-  TwoViews harbor;
-  const auto other = harbor.prepared(harbor.second, 0, {1, 3});
-  harbor.keep(3, harbor.new_view(1, {harbor.view_change(0, 1, {other}), harbor.view_change(1, 1, {other}),
-                                     harbor.view_change(3, 1, {other})}));
-  const Report report = harbor.examine({2, 3});
+  TwoViews cluster;
+  const auto other = cluster.prepared(cluster.second, 0, {1, 3});
+  cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {other}), cluster.view_change(1, 1, {other}),
+                                       cluster.view_change(3, 1, {other})}));
+  const Report report = cluster.examine({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST((kinds(report) ==
               std::set{EvidenceKind::conflicting_prepare_commit, EvidenceKind::conflicting_pre_prepare_commit}));
@@ -131,13 +131,13 @@ BOOST_AUTO_TEST_CASE(votes_inside_view_changes_convict) {
 
 // An honest replica carries its certificate, is already past the slot, or never committed. None of these accuses it.
 BOOST_AUTO_TEST_CASE(honest_view_changes_accuse_nobody) {
-  TwoViews harbor(3);
-  const auto carried = harbor.prepared(harbor.first, 0, {1, 2});
-  harbor.keep(2, harbor.new_view(1, {harbor.view_change(0, 1, {carried}), harbor.view_change(1, 1, {carried}),
-                                     harbor.view_change(2, 1, {carried})}));
-  harbor.keep(3, harbor.new_view(2, {harbor.view_change(0, 2, {carried}), harbor.view_change(2, 2, {carried}),
-                                     harbor.view_change(3, 2, {})}));
-  const Report report = harbor.examine({2, 3});
+  TwoViews cluster(3);
+  const auto carried = cluster.prepared(cluster.first, 0, {1, 2});
+  cluster.keep(2, cluster.new_view(1, {cluster.view_change(0, 1, {carried}), cluster.view_change(1, 1, {carried}),
+                                       cluster.view_change(2, 1, {carried})}));
+  cluster.keep(3, cluster.new_view(2, {cluster.view_change(0, 2, {carried}), cluster.view_change(2, 2, {carried}),
+                                       cluster.view_change(3, 2, {})}));
+  const Report report = cluster.examine({2, 3});
   BOOST_TEST(report.accused.empty());
   BOOST_TEST(report.transcripts == 2u);
   BOOST_TEST((report.accountability == Accountability::indeterminate));
@@ -146,9 +146,9 @@ BOOST_AUTO_TEST_CASE(honest_view_changes_accuse_nobody) {
 
 // A store can claim anything; only signatures accuse.
 BOOST_AUTO_TEST_CASE(forged_transcripts_accuse_nobody) {
-  TwoViews harbor;
-  pbft::NewView forged =
-      harbor.new_view(1, {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}), harbor.view_change(3, 1, {})});
+  TwoViews cluster;
+  pbft::NewView forged = cluster.new_view(
+      1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}), cluster.view_change(3, 1, {})});
   pbft::NewView::Body body = forged.body;
   for (ViewChangePtr& view_change : body.view_changes) {
     pbft::ViewChange unsigned_one = *view_change;
@@ -158,18 +158,18 @@ BOOST_AUTO_TEST_CASE(forged_transcripts_accuse_nobody) {
   Bytes encoded = pbft::encode_body(body);
   SignedStatement header = forged.header;
   header.statement.digest = pbft::new_view_body_digest(encoded);
-  harbor.keep(3, {header, std::move(body), std::move(encoded)});
-  harbor.ledgers[2]->put(Table::transcripts, to_bytes("damaged"), to_bytes("no transcript"));
-  const Report report = harbor.examine({2, 3});
+  cluster.keep(3, {header, std::move(body), std::move(encoded)});
+  cluster.ledgers[2]->put(Table::transcripts, to_bytes("damaged"), to_bytes("no transcript"));
+  const Report report = cluster.examine({2, 3});
   BOOST_TEST(report.accused.empty());
   BOOST_TEST((report.accountability == Accountability::indeterminate));
 }
 
 // Two replicas are known to have lied long ago. That does not make them guilty of anything else.
 BOOST_AUTO_TEST_CASE(an_old_conviction_explains_no_new_conflict) {
-  TwoViews harbor;
-  for (const std::uint32_t liar : {0u, 2u}) harbor[1].keep_evidence(contradiction_of(harbor.keys, liar));
-  const Report report = harbor.examine();
+  TwoViews cluster;
+  for (const std::uint32_t liar : {0u, 2u}) cluster[1].keep_evidence(contradiction_of(cluster.keys, liar));
+  const Report report = cluster.examine();
   BOOST_TEST(report.violated());
   BOOST_TEST(names(report.accused) == "0 2 ");
   BOOST_REQUIRE(report.conflicts.size() == 1u);
@@ -192,11 +192,11 @@ class CountingChecker final : public SignatureChecker {
 
 // A liar's store has a new-view stuffed with statements that nobody signed. Comparing all pairs would take minutes.
 BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
-  TwoViews harbor;
+  TwoViews cluster;
   const auto asked = [&](const std::string& guilty) {
-    const CountingChecker checker(harbor.keys.roster);
-    const Group group{{harbor.keys.roster, decode_pbft_slot, {2, 4}}, SignedGroup{checker, harbor.keys.config}};
-    const Report report = audit::examine(group, harbor.exhibits(), [](auto, auto) {});
+    const CountingChecker checker(cluster.keys.roster);
+    const Group group{{cluster.keys.roster, decode_pbft_slot, {2, 4}}, SignedGroup{checker, cluster.keys.config}};
+    const Report report = audit::examine(group, cluster.exhibits(), [](auto, auto) {});
     BOOST_TEST(names(report.accused) == guilty);
     return checker.asked;
   };
@@ -205,71 +205,72 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   pbft::NewView::Body body;
   for (std::uint64_t i = 0; i < kStuffed; ++i) {
     const Digest digest = hash("stuffing", Writer().u64(i).bytes());
-    Statement s = harbor.keys.statement(StatementKind::pre_prepare, 2, digest, 1);
-    s.signer = harbor.keys.config.signatory(ReplicaId(static_cast<std::uint32_t>(i % kReplicas)));
+    Statement s = cluster.keys.statement(StatementKind::pre_prepare, 2, digest, 1);
+    s.signer = cluster.keys.config.signatory(ReplicaId(static_cast<std::uint32_t>(i % kReplicas)));
     body.pre_prepares.push_back({s, {}});
   }
   Bytes encoded = pbft::encode_body(body);
-  const Statement header = harbor.keys.statement(StatementKind::new_view, 0, pbft::new_view_body_digest(encoded), 9);
-  harbor.keep(1, {harbor.keys.signed_by(1, header), std::move(body), std::move(encoded)});
+  const Statement header = cluster.keys.statement(StatementKind::new_view, 0, pbft::new_view_body_digest(encoded), 9);
+  cluster.keep(1, {cluster.keys.signed_by(1, header), std::move(body), std::move(encoded)});
   BOOST_TEST(asked("1 ") <= before + 2 * kStuffed);  // only a liar signs such a new-view
 }
 
 BOOST_AUTO_TEST_CASE(an_unsigned_copy_hides_no_view_change) {
-  TwoViews harbor;
-  std::vector<ViewChangePtr> told = {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}),
-                                     harbor.view_change(3, 1, {})};
-  for (const std::uint32_t id : {0u, 3u}) harbor.keep(id, harbor.new_view(1, told));
+  TwoViews cluster;
+  std::vector<ViewChangePtr> told = {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
+                                     cluster.view_change(3, 1, {})};
+  for (const std::uint32_t id : {0u, 3u}) cluster.keep(id, cluster.new_view(1, told));
   for (ViewChangePtr& view_change : told) {
     auto copy = std::make_shared<pbft::ViewChange>(*view_change);
     copy->header.signature = {};
     view_change = copy;
   }
-  harbor.keep(0, harbor.new_view(4, told));
-  BOOST_TEST(names(harbor.examine().conflicts.at(0).guilty) == "0 1 ");
+  cluster.keep(0, cluster.new_view(4, told));
+  BOOST_TEST(names(cluster.examine().conflicts.at(0).guilty) == "0 1 ");
 }
 
 // Each proof holds the whole view-change.
 BOOST_AUTO_TEST_CASE(a_liar_cannot_multiply_the_proofs_against_itself) {
-  TwoViews harbor;
-  harbor.keep(0, harbor.new_view(100, {harbor.view_change(0, 100, {})}));
-  const std::size_t before = harbor.examine().evidence.size();
+  TwoViews cluster;
+  cluster.keep(0, cluster.new_view(100, {cluster.view_change(0, 100, {})}));
+  const std::size_t before = cluster.examine().evidence.size();
   for (std::uint64_t view = 2; view < 50; ++view) {
-    const Statement commit = harbor.keys.statement(StatementKind::commit, 2, kNullDigest, view);
-    const Bytes record = pbft::encode_archived(harbor.keys.certificate(commit, {0}), nullptr);
-    harbor[0].put(Table::transcripts, past_slot_key(SequenceNumber(2), record), record);
+    const Statement commit = cluster.keys.statement(StatementKind::commit, 2, kNullDigest, view);
+    const Bytes record = pbft::encode_archived(cluster.keys.certificate(commit, {0}), nullptr);
+    cluster[0].put(Table::transcripts, past_slot_key(SequenceNumber(2), record), record);
   }
-  BOOST_TEST(harbor.examine().evidence.size() == before);
+  BOOST_TEST(cluster.examine().evidence.size() == before);
 }
 
 // One half ends with its sale; the other half sells the same suite a slot later.
 BOOST_AUTO_TEST_CASE(beside_a_conflict_not_all_sales_are_known) {
-  Harbor harbor;
-  harbor[2].decide(2, harbor.reservation(kDesk, 11), {0, 1, 2});
-  harbor[3].decide(2, nullptr, {0, 1, 3});
-  harbor[3].decide(3, harbor.reservation(kOtherDesk, 12), {0, 1, 3});
-  BOOST_TEST(!harbor.examine().sales_are_known);
+  ClusterDir cluster;
+  cluster[2].decide(2, cluster.reservation(kDesk, 11), {0, 1, 2});
+  cluster[3].decide(2, nullptr, {0, 1, 3});
+  cluster[3].decide(3, cluster.reservation(kOtherDesk, 12), {0, 1, 3});
+  BOOST_TEST(!cluster.examine().sales_are_known);
 }
 
 BOOST_AUTO_TEST_CASE(other_new_views_of_its_primary_do_not_crowd_out_the_real_one) {
-  TwoViews harbor;
+  TwoViews cluster;
   for (std::uint64_t i = 0; i < 10; ++i) {
-    const pbft::NewView other = harbor.new_view(1, {harbor.view_change(1, 50 + i, {})});
-    harbor[1].put(Table::transcripts, Writer().ordered_u64(i).take(), pbft::encode_transcript(other));
+    const pbft::NewView other = cluster.new_view(1, {cluster.view_change(1, 50 + i, {})});
+    cluster[1].put(Table::transcripts, Writer().ordered_u64(i).take(), pbft::encode_transcript(other));
   }
-  harbor.keep(3, harbor.new_view(
-                     1, {harbor.view_change(0, 1, {}), harbor.view_change(1, 1, {}), harbor.view_change(3, 1, {})}));
-  BOOST_TEST(names(harbor.examine().conflicts.at(0).guilty) == "0 1 ");
+  cluster.keep(3, cluster.new_view(1, {cluster.view_change(0, 1, {}), cluster.view_change(1, 1, {}),
+                                       cluster.view_change(3, 1, {})}));
+  BOOST_TEST(names(cluster.examine().conflicts.at(0).guilty) == "0 1 ");
 }
 
 BOOST_AUTO_TEST_CASE(the_signers_of_two_stable_checkpoints_are_named) {
-  Harbor harbor;
+  ClusterDir cluster;
   for (const std::uint8_t id : {std::uint8_t{2}, std::uint8_t{3}}) {
     Writer out;
-    encode(out, harbor.keys.certificate(harbor.keys.statement(StatementKind::checkpoint, 8, Digest{{id}}), {0, 1, id}));
-    harbor[id].put(Table::journal, to_bytes("S"), out.take());
+    encode(out,
+           cluster.keys.certificate(cluster.keys.statement(StatementKind::checkpoint, 8, Digest{{id}}), {0, 1, id}));
+    cluster[id].put(Table::journal, to_bytes("S"), out.take());
   }
-  BOOST_TEST(names(harbor.examine().accused) == "0 1 ");
+  BOOST_TEST(names(cluster.examine().accused) == "0 1 ");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

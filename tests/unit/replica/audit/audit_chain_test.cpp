@@ -23,18 +23,18 @@ BatchPtr signed_batch(const Keys& keys, ClientId client, std::uint64_t number, c
                       std::uint32_t version = 0) {
   Request request = make_request(client, RequestNumber(number), encode_commands({command}, 0, KeyVersion(version)), {});
   request.signature = SigningKey::from_seed(seed).sign(request_statement(keys.cluster, request).encode());
-  return Harbor::batch(2, {std::make_shared<Request>(request)});
+  return ClusterDir::batch(2, {std::make_shared<Request>(request)});
 }
 
 // The place of replica 3 is vacant in the next configuration, and its store is no longer among the present ones.
 void change_without_3(ChangingGroup& group, const std::string& engine) {
-  Border border = group.border_to(engine);
-  border.next.replicas[ReplicaId(3)].key = {};
-  border.next.replicas[ReplicaId(3)].curve_key = {};
-  for (auto& [id, vote] : border.votes) vote = member_key(1, id).sign(border.statement(id).encode());
+  Reconfiguration reconfiguration = group.reconfiguration_to(engine);
+  reconfiguration.next.replicas[ReplicaId(3)].key = {};
+  reconfiguration.next.replicas[ReplicaId(3)].curve_key = {};
+  for (auto& [id, vote] : reconfiguration.votes) vote = member_key(1, id).sign(reconfiguration.statement(id).encode());
   group.up.erase(3);
   group.present.erase(3);
-  group.cross(border);
+  group.cross(reconfiguration);
 }
 
 Report examine_with(const ChangingGroup& group, const FormerStore& former) {
@@ -43,7 +43,7 @@ Report examine_with(const ChangingGroup& group, const FormerStore& former) {
   return examine(group.group(group.first), stores, [](auto, auto) {}, {former});
 }
 
-BOOST_AUTO_TEST_SUITE(audit_across_borders)
+BOOST_AUTO_TEST_SUITE(audit_across_reconfigurations)
 
 BOOST_AUTO_TEST_CASE(any_two_engines_replay_as_one_history_from_the_first_roster) {
   for (const char* before : kEngines) {
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(any_two_engines_replay_as_one_history_from_the_first_roster
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_border_with_another_state_than_the_slots_lead_to_is_a_violation) {
+BOOST_AUTO_TEST_CASE(a_reconfiguration_with_another_state_than_the_slots_lead_to_is_a_violation) {
   for (const std::string engine : kEngines) {
     ChangingGroup group(engine);
     group.decide(group.sale(kDesk, 11));
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(old_keys_certify_nothing_in_the_next_configuration) {
   ChangingGroup group("pbft");
   group.change_to("pbft");
   group.decide(group.sale(kDesk, 11));
-  Era with_old_keys = group.chain.latest();
+  ChainEntry with_old_keys = group.chain.latest();
   with_old_keys.configuration.number = 1;
   group[3].put(Table::archive, sequence_key(group.last),
                archived_in(with_old_keys, group.last, group.sale(kOtherDesk, 12)));
@@ -109,13 +109,13 @@ BOOST_AUTO_TEST_CASE(old_keys_certify_nothing_in_the_next_configuration) {
 BOOST_AUTO_TEST_CASE(a_store_cannot_extend_the_chain_by_its_own_word) {
   for (const bool is_break : {false, true}) {
     ChangingGroup group("pbft");
-    Border forged = group.border_to("raft");
+    Reconfiguration forged = group.reconfiguration_to("raft");
     forged.is_break = is_break;
     forged.votes[2] = forged.votes[1];
-    ChangingGroup::write(group[3], border_record(forged));
+    ChangingGroup::write(group[3], reconfiguration_record(forged));
     group.decide(group.sale(kDesk, 11));
     const Report report = group.examine();
-    BOOST_TEST(report.chain->borders().empty());
+    BOOST_TEST(report.chain->reconfigurations().empty());
     BOOST_TEST(report.verdict == Verdict::indeterminate);
     BOOST_REQUIRE(report.damage.size() == 1u);
     BOOST_TEST(report.damage[0].replica.value == 3u);
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_store_cannot_extend_the_chain_by_its_own_word) {
 BOOST_AUTO_TEST_CASE(the_replay_crosses_a_break_that_the_reader_trusts) {
   ChangingGroup group("pbft");
   group.decide_up_to(4);
-  Border restore = group.border_to("pbft");
+  Reconfiguration restore = group.reconfiguration_to("pbft");
   restore.is_break = true;
   group.cross(restore);
   group.decide(group.sale(kDesk, 11));
@@ -282,13 +282,13 @@ BOOST_AUTO_TEST_CASE(a_vacant_member_is_not_missed) {
 }
 
 // Replica 3 sells the suite to another booking, misses the end, goes on, and at last takes over the group's state.
-BOOST_AUTO_TEST_CASE(raft_logs_that_differed_stay_violated_but_only_before_the_border) {
+BOOST_AUTO_TEST_CASE(raft_logs_that_differed_stay_violated_but_only_before_the_reconfiguration) {
   for (const char* after : kEngines) {
     ChangingGroup group("raft");
     group.up.erase(3);
     group.decide(group.sale(kDesk, 11));
     group.change_to(after);
-    const Era& old = group.first.latest();
+    const ChainEntry& old = group.first.latest();
     for (const std::uint64_t n : {2, 3, 4}) group.execute(3, old, SequenceNumber(n), group.sale(kOtherDesk, 10 + n));
     const Bytes abandoned = archived_in(old, SequenceNumber(5), group.sale(kOtherDesk, 15));
     group[3].put(Table::transcripts, past_slot_key(SequenceNumber(5), abandoned), abandoned);

@@ -14,7 +14,7 @@ struct RaftGroup {
   RaftGroup() {
     for (std::uint32_t id = 0; id < 3; ++id) ledgers.push_back(std::make_unique<Ledger>(keys, id));
     for (std::uint32_t id = 0; id < 3; ++id) {
-      commit(id, 1, Harbor::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
+      commit(id, 1, ClusterDir::batch(1, {keys.request(kOperator, 1, booking::Open{"V", "C", 2, {}})}));
     }
   }
   // Commits the batch in replica `id`'s log, regardless of the other logs.
@@ -35,7 +35,7 @@ struct RaftGroup {
     RequestPtr one = keys.request(kDesk, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8841});
     RequestPtr other = keys.request(kOtherDesk, 1, booking::Reserve{{"V", "C-1", std::nullopt}, 8849});
     if (reversed) std::swap(one, other);
-    return Harbor::batch(2, {one, other});
+    return ClusterDir::batch(2, {one, other});
   }
 
   Keys keys;

@@ -15,15 +15,15 @@ namespace {
 
 // A group at a stable checkpoint. The rig's checkpoint interval is 2, so that is slot 2.
 struct Stage {
-  Stage() : chain(chain_of("pbft")), group(chain, harbor.keys.roster.clients()) {
-    harbor.decide(2, harbor.reservation(kDesk, 11));
-    for (std::uint32_t id = 0; id < kReplicas; ++id) keep_checkpoint(harbor[id], 2);
+  Stage() : chain(chain_of("pbft")), group(chain, cluster.keys.roster.clients()) {
+    cluster.decide(2, cluster.reservation(kDesk, 11));
+    for (std::uint32_t id = 0; id < kReplicas; ++id) keep_checkpoint(cluster[id], 2);
   }
   Chain chain_of(const std::string& engine) const {
     Configuration first = configuration_of(1, engine);
-    first.protocol.checkpoint_interval = harbor.keys.config.checkpoint_interval;
-    for (auto& [id, member] : first.replicas) member.key = *harbor.keys.roster.key_of({SignerRole::replica, id.value});
-    return {harbor.keys.cluster, first};
+    first.protocol.checkpoint_interval = cluster.keys.config.checkpoint_interval;
+    for (auto& [id, member] : first.replicas) member.key = *cluster.keys.roster.key_of({SignerRole::replica, id.value});
+    return {cluster.keys.cluster, first};
   }
   // Stores the leaves, the root and the certificate, as a replica does.
   void keep_checkpoint(Ledger& ledger, std::uint64_t sequence) {
@@ -32,18 +32,19 @@ struct Stage {
     ledger.keep_root(sequence, ledger.application.root());
     ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(sequence).take());
     Writer stable;
-    encode(stable, harbor.keys.certificate(
-                       harbor.keys.statement(StatementKind::checkpoint, sequence, ledger.application.root()), kQuorum));
+    encode(stable,
+           cluster.keys.certificate(
+               cluster.keys.statement(StatementKind::checkpoint, sequence, ledger.application.root()), kQuorum));
     ledger.put(Table::journal, to_bytes("S"), stable.take());
   }
   CheckpointFile file() {
-    auto read = read_checkpoint(harbor[0].store, chain);
+    auto read = read_checkpoint(cluster[0].store, chain);
     BOOST_REQUIRE_MESSAGE(read.has_value(), (read ? "" : read.error().message));
     return *read;
   }
   std::string refusal(const CheckpointFile& file) const { return refusal_of(file, chain).value_or(""); }
 
-  Harbor harbor;
+  ClusterDir cluster;
   Chain chain;
   Group group;
 };
@@ -126,7 +127,7 @@ BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
 
 BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
   Stage stage;
-  Ledger& ledger = stage.harbor[0];
+  Ledger& ledger = stage.cluster[0];
   ledger.put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
   const auto read = read_checkpoint(ledger.store, stage.chain);
   BOOST_REQUIRE(!read.has_value());
@@ -138,13 +139,13 @@ BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
   Stage stage;
   const CheckpointFile file = stage.file();
   MemoryDisk disk;
-  const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3)};
+  const StoreIdentity ours{stage.cluster.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
   BOOST_REQUIRE(fill(store, file, stage.chain).has_value());
   BOOST_TEST(check_content(disk).value().sound());
   Store again = Store::open(disk, ours).value();
   BOOST_TEST(!again.was_empty());
-  BOOST_TEST((seat_of(again).value() == Seat{ours.cluster, false, SequenceNumber(0)}));
+  BOOST_TEST((seat_of(again).value() == MembershipRecord{ours.cluster, false, SequenceNumber(0)}));
   BOOST_TEST(!again.last_key(Table::journal).value().has_value());
   const StoreReport report = read_store(stage.group, again);
   BOOST_TEST(report.problems.empty());
@@ -171,7 +172,7 @@ BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
   Stage stage;
   const CheckpointFile file = stage.file();
   MemoryDisk disk;
-  const StoreIdentity ours{stage.harbor.keys.cluster, ReplicaId(3)};
+  const StoreIdentity ours{stage.cluster.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
   disk.fail_commit(1);
   BOOST_TEST(!fill(store, file, stage.chain).has_value());
@@ -182,19 +183,19 @@ BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
 
 BOOST_AUTO_TEST_CASE(a_report_names_what_does_not_fit_together) {
   Stage stage;
-  BOOST_TEST(read_store(stage.group, stage.harbor[0].store).problems.empty());
-  BOOST_TEST(read_store(stage.group, stage.harbor[0].store).last_slot->value == 2u);
+  BOOST_TEST(read_store(stage.group, stage.cluster[0].store).problems.empty());
+  BOOST_TEST(read_store(stage.group, stage.cluster[0].store).last_slot->value == 2u);
   const auto first_problem = [&](std::size_t id) {
-    const auto problems = read_store(stage.group, stage.harbor[id].store).problems;
+    const auto problems = read_store(stage.group, stage.cluster[id].store).problems;
     return problems.empty() ? std::string() : problems.front();
   };
-  stage.harbor[0].put(Table::leaves, stored_leaf_key(as_bytes("zz")), to_bytes("more"));
+  stage.cluster[0].put(Table::leaves, stored_leaf_key(as_bytes("zz")), to_bytes("more"));
   BOOST_TEST(mentions(first_problem(0), "do not hash to its root"), first_problem(0));
-  stage.harbor[1].put(Table::archive, sequence_key(SequenceNumber(3)), to_bytes("junk"));
+  stage.cluster[1].put(Table::archive, sequence_key(SequenceNumber(3)), to_bytes("junk"));
   BOOST_TEST(mentions(first_problem(1), "does not decode"), first_problem(1));
-  stage.harbor[2].decide(3, nullptr, {0, 1});
+  stage.cluster[2].decide(3, nullptr, {0, 1});
   BOOST_TEST(mentions(first_problem(2), "the certificate of slot 3 does not hold"), first_problem(2));
-  stage.harbor[3].put(Table::journal, to_bytes("S"), to_bytes("junk"));
+  stage.cluster[3].put(Table::journal, to_bytes("S"), to_bytes("junk"));
   BOOST_TEST(mentions(first_problem(3), "certificate does not decode"), first_problem(3));
 }
 

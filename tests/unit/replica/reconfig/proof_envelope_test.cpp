@@ -1,10 +1,10 @@
 // Receipts, evidence and checkpoints from a later configuration, for a reader who trusts an earlier one.
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/checkpoint_file.hpp"
-#include "sdk/verify/proofs.hpp"
-#include "replica/audit/store_report.hpp"
 #include "pbft/journal_records.hpp"
+#include "replica/audit/checkpoint_file.hpp"
+#include "replica/audit/store_report.hpp"
+#include "sdk/verify/proofs.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::carried_proof_test {
@@ -13,21 +13,22 @@ namespace {
 using namespace testing;
 
 // Raft decides slots 1 and 2, PBFT slots 3 to 5, and PBFT with other keys the rest.
-struct ThreeEras : ChangingGroup {
-  ThreeEras() : ChangingGroup("raft") {
+struct ThreeChainEntries : ChangingGroup {
+  ThreeChainEntries() : ChangingGroup("raft") {
     decide(sale(kDesk, 11));
     change_to("pbft");
     decide_up_to(5);
     change_to("pbft");
   }
-  const Era& era(std::size_t number) const { return chain.eras()[number - 1]; }
+  const ChainEntry& chain_entry(std::size_t number) const { return chain.entries()[number - 1]; }
 };
 
-Bytes receipt_in(const Era& era, std::uint64_t slot) {
+Bytes receipt_in(const ChainEntry& chain_entry, std::uint64_t slot) {
   const Bytes body = encode_commands({to_bytes("reserve")});
   const std::vector<Bytes> results = {to_bytes("yours")};
   const MerkleTree tree({result_leaf(kDesk, RequestNumber(3), request_body_digest(body), results)});
-  const Certificate replies = certified_in(era, StatementKind::reply, SequenceNumber(slot), tree.root(), {0, 2});
+  const Certificate replies =
+      certified_in(chain_entry, StatementKind::reply, SequenceNumber(slot), tree.root(), {0, 2});
   return encode(Receipt{kDesk, RequestNumber(3), body, results, tree.path(0), replies});
 }
 
@@ -43,11 +44,11 @@ bool convicts(const Bytes& file, Chain trusted) {
   return opened && judge(*opened, trusted, {});
 }
 
-Border break_at(ChangingGroup& group) {
-  Border border = group.border_to("pbft");
-  border.is_break = true;
-  border.votes.clear();
-  return border;
+Reconfiguration break_at(ChangingGroup& group) {
+  Reconfiguration reconfiguration = group.reconfiguration_to("pbft");
+  reconfiguration.is_break = true;
+  reconfiguration.votes.clear();
+  return reconfiguration;
 }
 
 std::string refusal(const CheckpointFile& file, const Chain& trusted) {
@@ -57,16 +58,18 @@ std::string refusal(const CheckpointFile& file, const Chain& trusted) {
 BOOST_AUTO_TEST_SUITE(carried_proofs)
 
 BOOST_AUTO_TEST_CASE(a_receipt_holds_for_an_older_and_a_newer_reader) {
-  const ThreeEras group;
-  const Bytes file = with_borders(group.chain, group.era(2), receipt_in(group.era(2), 4));
-  for (const Era& known : group.chain.eras()) BOOST_TEST(refusal_of_receipt(file, group.chain.up_to(known)) == "");
+  const ThreeChainEntries group;
+  const Bytes file = with_reconfigurations(group.chain, group.chain_entry(2), receipt_in(group.chain_entry(2), 4));
+  for (const ChainEntry& known : group.chain.entries())
+    BOOST_TEST(refusal_of_receipt(file, group.chain.up_to(known)) == "");
 }
 
 BOOST_AUTO_TEST_CASE(a_receipt_counts_only_in_its_own_configuration) {
-  const ThreeEras group;
+  const ThreeChainEntries group;
   const auto refusal = [&](std::size_t carried, std::size_t signers, std::uint64_t slot) {
-    return refusal_of_receipt(with_borders(group.chain, group.era(carried), receipt_in(group.era(signers), slot)),
-                              group.chain);
+    return refusal_of_receipt(
+        with_reconfigurations(group.chain, group.chain_entry(carried), receipt_in(group.chain_entry(signers), slot)),
+        group.chain);
   };
   BOOST_TEST(refusal(2, 2, 5) == "");
   BOOST_TEST(refusal(2, 2, 6) == "configuration 2 signed it, but slot 6 belongs to configuration 3");
@@ -75,10 +78,11 @@ BOOST_AUTO_TEST_CASE(a_receipt_counts_only_in_its_own_configuration) {
   BOOST_TEST(refusal(1, 1, 1) == "configuration 1 signs no replies: its engine is raft");
 }
 
-BOOST_AUTO_TEST_CASE(evidence_counts_only_with_its_own_borders) {
-  const ThreeEras group;
+BOOST_AUTO_TEST_CASE(evidence_counts_only_with_its_own_reconfigurations) {
+  const ThreeChainEntries group;
   const auto file = [&](std::size_t carried, std::size_t signer) {
-    return with_borders(group.chain, group.era(carried), pbft::encode(contradiction_in(group.era(signer), 1)));
+    return with_reconfigurations(group.chain, group.chain_entry(carried),
+                                 pbft::encode(contradiction_in(group.chain_entry(signer), 1)));
   };
   BOOST_TEST((convicts(file(2, 2), group.first) && convicts(file(2, 2), group.chain)));
   BOOST_TEST(!convicts(file(3, 2), group.chain));
@@ -86,9 +90,10 @@ BOOST_AUTO_TEST_CASE(evidence_counts_only_with_its_own_borders) {
 }
 
 BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
-  const ThreeEras group;
-  const Bytes receipt = with_borders(group.chain, group.era(2), receipt_in(group.era(2), 4));
-  const Bytes evidence = with_borders(group.chain, group.era(2), pbft::encode(contradiction_in(group.era(2), 1)));
+  const ThreeChainEntries group;
+  const Bytes receipt = with_reconfigurations(group.chain, group.chain_entry(2), receipt_in(group.chain_entry(2), 4));
+  const Bytes evidence =
+      with_reconfigurations(group.chain, group.chain_entry(2), pbft::encode(contradiction_in(group.chain_entry(2), 1)));
   const auto flipped = [](Bytes bytes, std::size_t i) {
     bytes[i] ^= 1;
     return bytes;
@@ -101,40 +106,40 @@ BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
 BOOST_AUTO_TEST_CASE(only_the_readers_own_chain_confirms_a_break) {
   ChangingGroup group("pbft");
   group.cross(break_at(group));
-  const Bytes file = with_borders(group.chain, group.chain.latest(), receipt_in(group.chain.latest(), 2));
+  const Bytes file = with_reconfigurations(group.chain, group.chain.latest(), receipt_in(group.chain.latest(), 2));
   BOOST_TEST(refusal_of_receipt(file, group.chain) == "");
   BOOST_TEST(refusal_of_receipt(file, group.first) != "");
 }
 
-BOOST_AUTO_TEST_CASE(a_border_certifies_the_checkpoint_at_its_slot) {
+BOOST_AUTO_TEST_CASE(a_reconfiguration_certifies_the_checkpoint_at_its_slot) {
   ChangingGroup group("raft");
   group.change_to("pbft");
   CheckpointFile file = read_checkpoint(group[1].store, group.first).value();
-  BOOST_TEST((file.format() == 2 && file.border() != nullptr && file.engine == "raft"));
+  BOOST_TEST((file.format() == 2 && file.reconfiguration() != nullptr && file.engine == "raft"));
   BOOST_TEST(refusal(file, group.first) == "");
   BOOST_TEST(read_store(group.group(group.first), group[1].store).checkpoint_is_certified);
   file.slot = to_bytes("invented");
-  BOOST_TEST(refusal(file, group.first) == "it carries a last slot that its border does not vouch for");
+  BOOST_TEST(refusal(file, group.first) == "it carries a last slot that its reconfiguration does not vouch for");
   file.slot.clear();
   file.root.bytes[0] ^= 1;
   BOOST_TEST(refusal(file, group.first) == "configuration 2 began with another state");
-  file.borders[0].root = file.root;
+  file.reconfigurations[0].root = file.root;
   BOOST_TEST(refusal(file, group.first) == "its configuration 2 lacks a valid end certificate of configuration 1");
 }
 
 BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
-  ThreeEras group;
+  ThreeChainEntries group;
   group.decide_up_to(8);
   const Certificate stable =
-      certified_in(group.era(3), StatementKind::checkpoint, group.last, group[0].application.root());
+      certified_in(group.chain_entry(3), StatementKind::checkpoint, group.last, group[0].application.root());
   ChangingGroup::write(group[0], pbft::stable_record(stable));
   const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   BOOST_TEST(refusal(file, group.first) == "");
   MemoryDisk disk;
   Store store = Store::open(disk, {group.keys.cluster, ReplicaId(7)}).value();
   BOOST_REQUIRE(fill(store, file, group.first));
-  BOOST_TEST((seat_of(store).value() == Seat{group.era(3).name, false, SequenceNumber(0)}));
-  BOOST_TEST(borders_of(store).value().size() == 2u);
+  BOOST_TEST((seat_of(store).value() == MembershipRecord{group.chain_entry(3).name, false, SequenceNumber(0)}));
+  BOOST_TEST(reconfigurations_of(store).value().size() == 2u);
   BOOST_TEST(read_store(group.group(group.first), store).problems.empty());
 }
 
@@ -151,19 +156,19 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_a_restore_gave_up_is_refused) {
 BOOST_AUTO_TEST_CASE(nothing_is_believed_of_a_break_that_another_has_replaced) {
   ChangingGroup group("pbft");
   Chain restored = group.first;
-  Border real = break_at(group);
+  Reconfiguration real = break_at(group);
   BOOST_REQUIRE(restored.add(real, Chain::Breaks::trusted));
   group.change_to("pbft");
   CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   real.votes.clear();
-  file.borders = {real};
-  file.borders[0].next.protocol.operators_needed = 64;
+  file.reconfigurations = {real};
+  file.reconfigurations[0].next.protocol.operators_needed = 64;
   BOOST_TEST(refusal(file, restored) == "");
   forget_unproven_break(file, restored);
-  BOOST_TEST((file.border()->name() == real.name()));
+  BOOST_TEST((file.reconfiguration()->name() == real.name()));
 }
 
-BOOST_AUTO_TEST_CASE(a_border_that_the_readers_chain_refutes_is_refused) {
+BOOST_AUTO_TEST_CASE(a_reconfiguration_that_the_readers_chain_refutes_is_refused) {
   for (const std::uint64_t real_end : {1, 3}) {
     ChangingGroup real("pbft"), forged("pbft");
     real.decide_up_to(real_end);
@@ -177,8 +182,8 @@ BOOST_AUTO_TEST_CASE(a_border_that_the_readers_chain_refutes_is_refused) {
 
 BOOST_AUTO_TEST_CASE(a_restore_needs_the_operators_of_the_checkpoint) {
   ChangingGroup group("pbft");
-  Border restore = break_at(group);
-  group.change_to("pbft");  // the restore takes the place of this border
+  Reconfiguration restore = break_at(group);
+  group.change_to("pbft");  // the restore takes the place of this reconfiguration
   const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
   const auto accepts = [&](ClientId named, ClientId signer) {
     restore.votes = {
