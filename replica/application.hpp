@@ -20,13 +20,6 @@ namespace breakwater {
 // once, and a booking that is soon removed is never encoded.
 inline constexpr std::size_t kLeavesAtOnce = 4096;
 
-// The group settings that the replicated state depends on.
-struct GroupRules {
-  std::uint64_t checkpoint_interval = 1;  // K, slots
-  ServiceRules service = {};
-  std::uint32_t version = kOldestRules;  // until a configuration is entered
-};
-
 // Applies decided slots, exactly once per (client, number). Deterministic. One thread; `machine` and `roster` must
 // outlive it.
 class Application {

@@ -67,7 +67,7 @@ void occupy_standard_descriptors() {
 void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option(
          "--dir", options.dir,
-         "the cluster's directory (default: $BREAKWATER_DIR, then ./" + resolve_cluster_dir("", "", ".").string() + ")")
+         "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
@@ -110,7 +110,7 @@ void add_commands(Subcommand app, GlobalOptions& options) {
 std::filesystem::path GlobalOptions::cluster() const {
   const char* const variable = std::getenv(kDirVariable);
   std::filesystem::path path =
-      std::filesystem::absolute(resolve_cluster_dir(dir, variable == nullptr ? "" : variable, ".")).lexically_normal();
+      std::filesystem::absolute(resolve_cluster_dir(dir, variable == nullptr ? "" : variable)).lexically_normal();
   const std::filesystem::path file = path / "cluster.toml";
   std::error_code unreadable;
   if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;

@@ -41,7 +41,7 @@ class Run {
     out.faults = world_.faults();
     if (const std::size_t slots = oracles_->decided_twice().size(); slots > 0) out.faults["slot-decided-twice"] = slots;
     if (const std::size_t reconfigurations = world_.history().reconfigurations().size(); reconfigurations > 0)
-      out.faults["border"] = reconfigurations;
+      out.faults["reconfig"] = reconfigurations;
     out.commands = world_.calls();
     out.slots = oracles_->slots();
     out.simulated_ms = world_.now_ms();

@@ -58,4 +58,11 @@ std::span<const Setting> all_settings();
 // Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.
 std::optional<std::string> fault_in(const ProtocolSettings& settings, std::string_view engine);
 
+// The group settings that the replicated state depends on.
+struct GroupRules {
+  std::uint64_t checkpoint_interval = 1;  // K, slots
+  ServiceRules service = {};
+  std::uint32_t version = kOldestRules;  // until a configuration is entered
+};
+
 }  // namespace breakwater

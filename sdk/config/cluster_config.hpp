@@ -9,7 +9,6 @@
 #include "app/node/program.hpp"
 #include "crypto/keys.hpp"
 #include "net/transport/transport.hpp"
-#include "replica/application.hpp"
 #include "replica/reconfig/chain.hpp"
 #include "replica/reconfig/engine_kind.hpp"
 

@@ -15,7 +15,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "app/node/os/process_table.hpp"
 #include "store/lmdb/sparse_file.hpp"
 #include "store/repair.hpp"
 

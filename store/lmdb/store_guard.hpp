@@ -11,6 +11,9 @@
 
 namespace breakwater {
 
+// The process name of the child that checks a store. The child has the replica's command line, but it is not a replica.
+inline constexpr const char* kStoreCheckName = "bw-store-check";
+
 struct GuardVerdict {
   FileCheck check;
   bool exists = false;  // the store's file exists

@@ -52,18 +52,15 @@ BOOST_AUTO_TEST_CASE(stop_leaves_nothing) {
   rig.stop();  // succeeds although there is nothing to stop
 }
 
-// In a checkout, ./cluster holds source files, so the default cluster has another name. `stop` must know that too.
-BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_cluster_of_a_checkout) {
-  const TemporaryDirectory checkout;
-  std::filesystem::create_directory(checkout.path() / "cluster");
-  write_file(checkout.path() / "sdk/config/cluster_dir.hpp", "");
+BOOST_AUTO_TEST_CASE(stop_finds_a_replica_in_the_default_cluster_directory) {
+  const TemporaryDirectory here;
   const auto begin = [&](Words words) {
-    words.insert(words.begin(), {"env", "-u", "BREAKWATER_DIR", "-C", checkout.path().string(), BREAKWATER_PROGRAM});
+    words.insert(words.begin(), {"env", "-u", "BREAKWATER_DIR", "-C", here.path().string(), BREAKWATER_PROGRAM});
     return Process(words);
   };
   BOOST_REQUIRE(begin({"init", "--desks", "1"}).finish().exit_code == 0);
   Process replica = begin({"replica", "--id", "01"});
-  BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(checkout.path() / "local-cluster/replica-1/pid"); }));
+  BOOST_REQUIRE(wait_until([&] { return std::filesystem::exists(here.path() / "cluster/replica-1/pid"); }));
   BOOST_REQUIRE(begin({"stop"}).finish().exit_code == 0);
   BOOST_TEST(replica.finish().exit_code == 0);
 }

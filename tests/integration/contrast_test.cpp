@@ -26,7 +26,7 @@ const Json& row(const Json& rows, const std::string& fault) {
 
 // The audit must report the same verdict, sales and accused replicas. Returns its report.
 Json expect_same_audit(const Json& told) {
-  const std::string cluster = told["cluster"];
+  const std::string cluster = told["dir"];
   const Finished audit = Process({BREAKWATER_PROGRAM, "audit", "--dir", cluster, "--json"}).finish();
   BOOST_TEST(audit.exit_code == (told["safe"] == true ? 0 : 1), audit);
   const Json report = audit.json();
@@ -51,7 +51,7 @@ bool is_sold_twice(const Json& told, const std::string& suite) {
 // One cluster ran both engines, so its audit must report what both did.
 void expect_a_change_that_ends_the_double_sales(const Json& changed) {
   const Json &raft = changed["raft"], &pbft = changed["pbft"];
-  BOOST_TEST(raft["cluster"] == pbft["cluster"]);
+  BOOST_TEST(raft["dir"] == pbft["dir"]);
   BOOST_TEST((raft["n"] == 3 && pbft["n"] == 4));
   BOOST_TEST((raft["safe"] == false && !raft["double_sold"].empty() && raft["accused"].empty()), raft["detail"]);
   BOOST_TEST((pbft["safe"] == true && pbft["live"] == true && pbft["double_sold"].empty()), pbft.dump());

@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
     options.profile = Profile::changes;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_clean(seed, options, faults);
   }
-  BOOST_TEST(faults["border"] > 80u);
+  BOOST_TEST(faults["reconfig"] > 80u);
   for (const char* name : {"newcomer", "switched-off", "disk-wiped", "client-change", "leaked-keys", "false-end-vote",
                            "false-chain", "lie-to-learner", "void-slot-offered"}) {
     BOOST_TEST(faults[name] > 0u, name << " never took effect");
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_reconfiguration) {
   FaultCounts faults;
   std::uint64_t worlds = 0;
   for (std::uint64_t seed = 1; seed <= kSchedules; seed += kStride, ++worlds) expect_clean(seed, options, faults);
-  BOOST_TEST(faults["border"] == worlds);
+  BOOST_TEST(faults["reconfig"] == worlds);
   BOOST_TEST(faults["crash-at-commit"] > worlds / 2);
 }
 

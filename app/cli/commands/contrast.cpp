@@ -74,7 +74,7 @@ Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
           {"accused", std::move(accused)},
           {"proofs", r->proofs},
           {"slots", r->slots ? Json({{"from", r->slots->from.value}, {"to", r->slots->to.value}}) : Json(nullptr)},
-          {"cluster", kept ? Json(r->cluster.string()) : Json(nullptr)},
+          {"dir", kept ? Json(r->cluster.string()) : Json(nullptr)},
           {"as_expected", r->as_expected},
           {"detail", r->detail}};
 }

@@ -59,7 +59,7 @@ void add_init_command(Subcommand app, const GlobalOptions& options) {
     const ClusterConfig made = init_cluster(options.cluster(), *a);
     const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
     if (options.json) {
-      print_json({{"cluster", options.cluster().string()}, {"replicas", replicas}, {"desks", desks}});
+      print_json({{"dir", options.cluster().string()}, {"replicas", replicas}, {"desks", desks}});
     } else {
       std::cout << "made " << options.cluster().string() << ": " << made.engine << ", " << replicas
                 << " replicas, operator and " << desks << " desks\n";

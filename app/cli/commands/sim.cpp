@@ -79,7 +79,7 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   const auto profile = sim::profile_named(a.profile);
   if (!profile)
     throw UserError("--profile " + a.profile +
-                    ": choose mixed, calm, brutal, colluders, twins, costly, changes or reconfiguration");
+                    ": choose mixed, calm, brutal, colluders, twins, costly, changes or reconfig");
   sim::PlanOptions options;
   options.profile = *profile;
   options.commands = a.commands;
@@ -97,7 +97,7 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   }
   if (*profile == sim::Profile::reconfig && (raft || !a.byzantine.empty() || options.replicas != 4)) {
     throw UserError(
-        "--profile reconfiguration has four PBFT replicas and its own liar; leave out --engine, --replicas and "
+        "--profile reconfig has four PBFT replicas and its own liar; leave out --engine, --replicas and "
         "--byzantine");
   }
   for (const std::string& item : a.byzantine) add_liar(options, item);
@@ -223,7 +223,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
                      "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
   const Option seeds = command.add_option("--seeds", a->seeds, "A..B").show_default();
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
-  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly, changes, reconfiguration")
+  command.add_option("--profile", a->profile, "mixed, calm, brutal, colluders, twins, costly, changes, reconfig")
       .show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   command.add_option("--jobs", a->jobs, "processes; 0: one per processor").show_default();

@@ -95,7 +95,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
     return kUnknown;
   }
   if (options.json) {
-    print_json({{"ready", true}, {"started", started.count()}, {"cluster", cluster.dir.string()}});
+    print_json({{"ready", true}, {"started", started.count()}, {"dir", cluster.dir.string()}});
   } else {
     std::cout << "ready" << std::endl;
   }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "app/node/default_dir.hpp"
+#include "store/lmdb/store_guard.hpp"
 
 namespace breakwater {
 
@@ -49,7 +50,7 @@ fs::path cluster_of(const fs::path& process, const std::vector<std::string>& wor
   const std::string variable = option(words_in(process / "environ"), kDirVariable).value_or("");
   std::error_code unreadable;  // the process belongs to another user, or has exited
   const fs::path home = fs::read_symlink(process / "cwd", unreadable);
-  return fs::weakly_canonical(home / resolve_cluster_dir(option(words, "--dir").value_or(""), variable, home),
+  return fs::weakly_canonical(home / resolve_cluster_dir(option(words, "--dir").value_or(""), variable),
                               unreadable);
 }
 

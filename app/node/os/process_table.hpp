@@ -8,10 +8,6 @@
 
 namespace breakwater {
 
-// The name of the short-lived child that checks a replica's store (store/lmdb/store_guard.hpp). The child has the
-// replica's command line, but it is not a replica.
-inline constexpr const char* kStoreCheckName = "bw-store-check";
-
 inline constexpr std::uint32_t kUnnamedLearner = 100;  // the id of `replica --learn` without --id
 
 // Returns the process that runs replica `id` of `cluster`, unless it was killed. Finds it by its command line and

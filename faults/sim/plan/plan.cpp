@@ -377,7 +377,7 @@ std::optional<Profile> profile_named(std::string_view name) {
   if (name == "twins") return Profile::twins;
   if (name == "costly") return Profile::costly;
   if (name == "changes") return Profile::changes;
-  if (name == "border") return Profile::reconfig;
+  if (name == "reconfig") return Profile::reconfig;
   return std::nullopt;
 }
 

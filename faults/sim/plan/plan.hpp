@@ -46,7 +46,7 @@ struct Plan {
 // - reconfiguration: a member of four is exchanged. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later
 // seeds repeat them with
 //   other delays.
-enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfiguration };
+enum class Profile { mixed, calm, brutal, colluders, twins, costly, changes, reconfig };
 std::optional<Profile> profile_named(std::string_view name);
 
 struct PlanOptions {
