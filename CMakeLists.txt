@@ -1,150 +1,156 @@
 cmake_minimum_required(VERSION 3.25)
 project(breakwater VERSION 0.1.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 23)
-set(CMAKE_CXX_STANDARD_REQUIRED ON)
-set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)  # the target all_verify_interface_header_sets compiles each header alone
-find_program(CCACHE ccache)
-if(CCACHE)  # With relative paths, a second checkout and the build of the mutants find their objects in the cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
-endif()
-add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)  # or assertions would name the checkout, and miss the cache
-# Line numbers are enough for a backtrace, and save a quarter of the time. The preset `debug` has the variables, too.
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
-add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor
-                    -Woverloaded-virtual)
-# The presets `release` and `mutants` compile the files of a folder in groups (a unity build), so that headers are read
-# once for each group. Two files of one folder must therefore not define the same name, even in unnamed namespaces.
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
-if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-subobject-linkage)  # it mistakes the grouped files for headers
-endif()
-option(BREAKWATER_WERROR "Warnings are errors" ON)
-if(BREAKWATER_WERROR)
-  add_compile_options(-Werror)
-endif()
-
+option(BUILD_TESTING "Build the tests and the micro-benchmarks; needs Boost.Test and Google Benchmark" ON)
+option(BREAKWATER_LIBPQ "Let `changes --to` write to PostgreSQL, if libpq is there" ON)
+option(BREAKWATER_WERROR "Warnings are errors" OFF)
 option(BREAKWATER_FUZZERS "Build the libFuzzer programs: clang only, preset fuzz" OFF)
+list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts/cmake)
+include(compiler)
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
-pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
-find_package(FlatBuffers REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(tomlplusplus REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(nlohmann_json REQUIRED)
-find_package(Threads REQUIRED)
-find_package(benchmark REQUIRED)
-find_package(Boost 1.74 REQUIRED COMPONENTS unit_test_framework)
+foreach(package LMDB fmt CLI11 tomlplusplus spdlog nlohmann_json Threads)
+  find_package(${package} REQUIRED)
+endforeach()
+find_package(FlatBuffers NAMES FlatBuffers flatbuffers REQUIRED)
+find_package(Boost 1.74 CONFIG REQUIRED)
 find_program(FLATC flatc REQUIRED)
+find_path(DYGRAPHS dygraph.min.js REQUIRED
+          PATHS /usr/share/javascript/dygraphs ${PROJECT_SOURCE_DIR}/build/tools/node_modules/dygraphs/dist)
+if(BREAKWATER_LIBPQ)
+  pkg_check_modules(PQ IMPORTED_TARGET libpq)
+endif()
+if(TARGET PkgConfig::PQ)
+  set(has_libpq 1)
+  set(libpq PkgConfig::PQ)
+else()
+  set(has_libpq 0)
+  message(STATUS "Building without libpq: `changes --to` can write to SQLite, but not to PostgreSQL")
+endif()
 
-# One library per folder. What it links is what it may include (docs/architecture.md); tests/structure checks the includes.
-function(breakwater_library folder)
-  string(REPLACE "/" "_" name ${folder})
-  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
-  add_library(bw_${name} STATIC ${sources})
-  file(GLOB headers CONFIGURE_DEPENDS ${folder}/*.hpp)
-  target_sources(bw_${name} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR} FILES ${headers})
-  set(libraries ${libraries} bw_${name} PARENT_SCOPE)
-  target_include_directories(bw_${name} PUBLIC $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}>)
-  if(ARGN)
-    target_link_libraries(bw_${name} PUBLIC ${ARGN})
-  endif()
+# The three libraries. Each builds on the one before it, and is a list of parts (below).
+foreach(library verify client server)
+  add_library(breakwater_${library} STATIC)
+  add_library(breakwater::${library} ALIAS breakwater_${library})
+  set_target_properties(breakwater_${library} PROPERTIES EXPORT_NAME ${library} LINKER_LANGUAGE CXX)
+endforeach()
+file(GLOB public_headers CONFIGURE_DEPENDS sdk/include/breakwater/*.hpp)
+target_sources(breakwater_verify PUBLIC FILE_SET HEADERS BASE_DIRS sdk/include FILES ${public_headers})
+target_compile_features(breakwater_verify PUBLIC cxx_std_23)
+set(verify_needs PkgConfig::SODIUM fmt::fmt tomlplusplus::tomlplusplus Threads::Threads)
+set(client_needs PkgConfig::ZMQ)
+set(server_needs LMDB::lmdb PkgConfig::SQLITE ${libpq} spdlog::spdlog)
+target_link_libraries(breakwater_verify PRIVATE ${verify_needs})
+target_link_libraries(breakwater_client PUBLIC breakwater_verify PRIVATE ${client_needs})
+target_link_libraries(breakwater_server PUBLIC breakwater_client PRIVATE ${server_needs})
+# The linker keeps the first copy of an inline function. So the optimized parts must come before all other code.
+target_link_options(breakwater_server INTERFACE -Wl,--whole-archive $<TARGET_FILE:$<TARGET_NAME:breakwater_verify>>
+                    $<TARGET_FILE:$<TARGET_NAME:breakwater_client>> $<TARGET_FILE:$<TARGET_NAME:breakwater_server>>
+                    -Wl,--no-whole-archive)
+
+# What our own code compiles with. tests/structure/layering.py checks which folder may include what.
+set(generated ${PROJECT_BINARY_DIR}/generated)
+add_library(bw_internal INTERFACE)
+target_include_directories(bw_internal INTERFACE ${PROJECT_SOURCE_DIR} sdk/include)
+target_include_directories(bw_internal SYSTEM INTERFACE ${generated})
+target_link_libraries(bw_internal INTERFACE ${verify_needs} ${client_needs} ${server_needs} CLI11::CLI11 Boost::headers
+                      nlohmann_json::nlohmann_json)
+
+# A part is compiled as one unit. It has the files of the given folders, without subfolders.
+function(breakwater_part library name optimization)
+  list(TRANSFORM ARGN APPEND /*.cpp OUTPUT_VARIABLE patterns)
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+  list(TRANSFORM ARGN APPEND /*.hpp OUTPUT_VARIABLE patterns)
+  file(GLOB headers CONFIGURE_DEPENDS ${patterns})
+  list(FILTER sources EXCLUDE REGEX "/main.cpp$")
+  add_library(bw_${name} OBJECT ${sources})
+  target_sources(bw_${name} PUBLIC FILE_SET HEADERS FILES ${headers})
+  target_link_libraries(bw_${name} PUBLIC bw_internal)
+  target_compile_options(bw_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:${optimization}>)
+  target_sources(breakwater_${library} PRIVATE $<TARGET_OBJECTS:bw_${name}>)
 endfunction()
 
-breakwater_library(replication)
-breakwater_library(crypto bw_replication PkgConfig::SODIUM)
-breakwater_library(chain bw_replication bw_crypto)
-breakwater_library(booking bw_replication bw_crypto)
-breakwater_library(pbft bw_replication bw_crypto)
-breakwater_library(raft bw_replication bw_crypto)
-breakwater_library(store bw_replication bw_crypto PkgConfig::LMDB)
-breakwater_library(replica bw_chain bw_store bw_crypto bw_replication)
-breakwater_library(adversary bw_pbft bw_raft bw_replica)
-breakwater_library(events bw_replica bw_booking bw_pbft bw_raft nlohmann_json::nlohmann_json)
-breakwater_library(net bw_chain bw_pbft bw_raft bw_crypto bw_replication PkgConfig::ZMQ)
-breakwater_library(audit bw_replica bw_store bw_booking bw_pbft bw_raft bw_crypto)
-breakwater_library(node bw_audit bw_events bw_net bw_store bw_replica bw_adversary bw_booking bw_pbft bw_raft spdlog::spdlog Threads::Threads
-                   tomlplusplus::tomlplusplus)
-breakwater_library(client bw_net bw_crypto bw_replication)
-breakwater_library(sim bw_replica bw_adversary bw_audit bw_booking bw_pbft bw_raft bw_store)
-breakwater_library(bench bw_sim)
-breakwater_library(cluster bw_audit bw_client bw_node)
-breakwater_library(bench/live bw_bench bw_cluster)
-breakwater_library(feed bw_cluster PkgConfig::SQLITE PkgConfig::PQ)
-breakwater_library(gateway bw_feed Boost::headers)
-breakwater_library(cli bw_bench_live bw_gateway CLI11::CLI11 nlohmann_json::nlohmann_json)
-
-# Smaller groups for the engines, so that a change there is quick to try.
-set_target_properties(bw_pbft bw_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
-# The codecs use the same names for different schemas, and CLI11 and Beast stay behind their walls.
-file(GLOB alone CONFIGURE_DEPENDS net/codec_*.cpp app/cli/parser/command_line.cpp app/gateway/http/server.cpp app/events/event.cpp)
+# Code that only parses, prints or waits is optimized less, because that compiles much faster. It comes last.
+breakwater_part(verify core -O2 core core/admission crypto)
+breakwater_part(verify reconfig -O2 replica/reconfig)
+breakwater_part(verify booking -O2 booking)
+breakwater_part(verify pbft -O2 pbft pbft/evidence pbft/liveness)
+breakwater_part(verify raft -O2 raft)
+breakwater_part(verify config -O1 sdk/config sdk/verify)
+breakwater_part(client codec -O2 net/codec)
+breakwater_part(client net -O2 net net/transport)
+breakwater_part(client client -O2 sdk/client)
+breakwater_part(server store -O2 store store/lmdb)
+breakwater_part(server replica -O2 replica replica/membership replica/transfer)
+breakwater_part(server node -O2 app/node app/node/engines app/node/monitoring app/node/os app/node/startup)
+breakwater_part(server sim -O2 faults/sim faults/sim/cluster faults/sim/crypto faults/sim/oracles faults/sim/plan)
+breakwater_part(server audit -O2 replica/audit replica/audit/models)
+breakwater_part(server bench -O2 bench bench/live)
+breakwater_part(server http -O2 app/gateway/http)
+breakwater_part(server adversary -O1 faults/adversary faults/adversary/pbft)
+breakwater_part(server raft_adversary -O1 faults/adversary/raft)
+breakwater_part(server attacks -O1 bench/live/attacks)
+breakwater_part(server events -O1 app/events)
+breakwater_part(server feed -O1 app/feed)
+breakwater_part(server gateway -O1 app/gateway app/gateway/api app/gateway/dashboard)
+breakwater_part(server admin -O0 app/admin app/admin/backup app/admin/health app/admin/process app/admin/reconfig
+                app/admin/stores)
+breakwater_part(server report -O0 bench/report)
+breakwater_part(server cli -O0 app/cli app/cli/commands app/cli/output)
+breakwater_part(server parser -O0 app/cli/parser)
+target_compile_definitions(bw_feed PRIVATE BREAKWATER_HAS_LIBPQ=${has_libpq})
+# The codecs use the same names for different schemas.
+file(GLOB alone CONFIGURE_DEPENDS net/codec/*.cpp)
 set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-
-# Code that only parses, prints or tests is optimized less, because that compiles much faster.
-target_compile_options(bw_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-target_compile_options(bw_gateway PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-target_compile_options(bw_feed PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
-set_source_files_properties(app/gateway/http/server.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O2>)  # it serves the reads
-set_source_files_properties(app/cli/parser/command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)
-# The linker keeps the first copy of an inline function. So the optimized libraries must come before all other code.
-function(breakwater_link_all program)
-  list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
-  target_link_options(${program} PRIVATE -Wl,--whole-archive ${files} -Wl,--no-whole-archive)
-  target_link_libraries(${program} PRIVATE bw_cli)
-endfunction()
 
 # The wire schema. Generated headers are included as "net/codec/schema/<name>_generated.h".
 file(GLOB schemas CONFIGURE_DEPENDS net/codec/schema/*.fbs)
-set(generated_dir ${CMAKE_BINARY_DIR}/generated)
-set(generated)
 foreach(schema ${schemas})
   get_filename_component(stem ${schema} NAME_WE)
-  set(header ${generated_dir}/net/codec/schema/${stem}_generated.h)
-  add_custom_command(OUTPUT ${header} COMMAND ${FLATC} --cpp --scoped-enums -o ${generated_dir}/net/codec/schema ${schema}
+  set(header ${generated}/net/codec/schema/${stem}_generated.h)
+  add_custom_command(OUTPUT ${header} COMMAND ${FLATC} --cpp --scoped-enums -o ${generated}/net/codec/schema ${schema}
                      DEPENDS ${schemas} VERBATIM)
-  list(APPEND generated ${header})
+  target_sources(bw_codec PRIVATE ${header})
 endforeach()
-target_sources(bw_net PRIVATE ${generated})
-target_include_directories(bw_net SYSTEM PRIVATE ${generated_dir})
 
-# The board's files become part of the program.
-find_path(DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs REQUIRED)
-file(GLOB board CONFIGURE_DEPENDS board/* gateway/*.html gateway/*.json)
-list(APPEND board ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
-add_custom_command(OUTPUT ${generated_dir}/board_files.cpp
-                   COMMAND ${CMAKE_COMMAND} "-DFILES=${board}" -DOUT=${generated_dir}/board_files.cpp
-                           -P ${CMAKE_SOURCE_DIR}/app/gateway/embed.cmake
-                   DEPENDS ${board} app/gateway/embed.cmake VERBATIM)
-target_sources(bw_gateway PRIVATE ${generated_dir}/board_files.cpp)
-set_source_files_properties(${generated_dir}/board_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
+# The dashboard's files become part of the program.
+file(GLOB web CONFIGURE_DEPENDS app/gateway/web/* app/gateway/api/*.json)
+list(APPEND web ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
+add_custom_command(OUTPUT ${generated}/web.cpp
+                   COMMAND ${CMAKE_COMMAND} "-DFILES=${web}" -DOUT=${generated}/web.cpp
+                           -P ${PROJECT_SOURCE_DIR}/scripts/cmake/embed.cmake
+                   DEPENDS ${web} scripts/cmake/embed.cmake VERBATIM)
+target_sources(bw_gateway PRIVATE ${generated}/web.cpp)
+set_source_files_properties(${generated}/web.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
                             COMPILE_OPTIONS -Wno-overlength-strings)
 
-add_executable(breakwater app/cli/main.cpp)
-breakwater_link_all(breakwater)
-
-# Measurements by hand: docs/performance.md.
-file(GLOB micro CONFIGURE_DEPENDS bench/micro/*.cpp)
-add_executable(bench_micro ${micro})
-target_link_libraries(bench_micro PRIVATE bw_bench bw_net benchmark::benchmark_main)
+add_custom_target(bw_version BYPRODUCTS ${generated}/version.cpp VERBATIM
+                  COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DSOURCE=${PROJECT_SOURCE_DIR}
+                          -DOUT=${generated}/version.cpp -P ${PROJECT_SOURCE_DIR}/scripts/cmake/version.cmake)
+target_sources(breakwater_verify PRIVATE ${generated}/version.cpp)
+set_source_files_properties(${generated}/version.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # A tenth less CPU per command than glibc's allocator. Sanitizers bring their own.
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   find_library(JEMALLOC jemalloc REQUIRED)
-  foreach(program breakwater bench_micro)
-    target_link_libraries(${program} PRIVATE -Wl,--no-as-needed ${JEMALLOC} -Wl,--as-needed)
-  endforeach()
+  set(allocator -Wl,--no-as-needed ${JEMALLOC} -Wl,--as-needed)
 endif()
-add_executable(bench_smoke bench/smoke/main.cpp)
-target_link_libraries(bench_smoke PRIVATE bw_bench)
 
-enable_testing()
-add_subdirectory(tests)
+add_executable(breakwater app/cli/main.cpp)
+target_link_libraries(breakwater PRIVATE bw_internal breakwater::server ${allocator})
+
+if(BUILD_TESTING)
+  find_package(benchmark REQUIRED)
+  file(GLOB micro CONFIGURE_DEPENDS bench/micro/*.cpp)
+  add_executable(bench_micro ${micro})
+  target_link_libraries(bench_micro PRIVATE bw_internal breakwater::server benchmark::benchmark_main ${allocator})
+  add_executable(bench_smoke bench/smoke/main.cpp)
+  target_link_libraries(bench_smoke PRIVATE bw_internal breakwater::server)
+  enable_testing()
+  add_subdirectory(tests)
+endif()
 include(scripts/packaging/library.cmake)
 include(scripts/packaging/package.cmake)

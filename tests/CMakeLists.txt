@@ -1,3 +1,6 @@
+find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+
 # One program for each suite: tests/<suite>/*.cpp. Suites run side by side and leave no process behind.
 # TEST: the name of the test, if it differs from the suite's. ARGUMENTS: for the program.
 # OPTIMIZED: for a suite that spends much time in its own code.
@@ -10,8 +13,7 @@ function(breakwater_suite name)
   add_executable(test_${name} ${sources})
   target_compile_definitions(test_${name} PRIVATE BOOST_TEST_DYN_LINK
     BREAKWATER_SOURCE_DIR="${CMAKE_SOURCE_DIR}" BREAKWATER_PROGRAM="$<TARGET_FILE:breakwater>")
-  target_link_libraries(test_${name} PRIVATE Boost::unit_test_framework)
-  breakwater_link_all(test_${name})
+  target_link_libraries(test_${name} PRIVATE bw_internal breakwater::server Boost::unit_test_framework)
   set_source_files_properties(${name}/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   if(NOT suite_OPTIMIZED)
     target_compile_options(test_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0>)
@@ -20,12 +22,12 @@ function(breakwater_suite name)
 endfunction()
 
 breakwater_suite(unit)
+file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS unit/*_test.cpp)  # its subfolders mirror the product
+target_sources(test_unit PRIVATE ${unit_tests})
 breakwater_suite(paper)
 breakwater_suite(scenarios)
 breakwater_suite(sim OPTIMIZED)
-if(JEMALLOC)  # it measures what the program's own code costs
-  target_link_libraries(test_sim PRIVATE -Wl,--no-as-needed ${JEMALLOC} -Wl,--as-needed)
-endif()
+target_link_libraries(test_sim PRIVATE ${allocator})  # it measures what the program's own code costs
 breakwater_suite(hazards)
 breakwater_suite(disk)
 breakwater_suite(codec)
@@ -35,7 +37,6 @@ breakwater_suite(damage)
 target_sources(test_damage PRIVATE integration/cluster_rig.cpp integration/process.cpp)
 add_dependencies(test_damage breakwater)
 breakwater_suite(mutants TEST mutants_clean)  # without a mutant, each directed scenario passes
-target_include_directories(test_codec SYSTEM PRIVATE ${CMAKE_BINARY_DIR}/generated)
 add_dependencies(test_integration breakwater)
 set_tests_properties(integration integration_liars PROPERTIES TIMEOUT 1200)
 
@@ -43,21 +44,22 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME structure COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/structure/structure_test.py)
 
 # Changes of running groups, through the command line alone.
-add_executable(next_program group/next_program.cpp)
-breakwater_link_all(next_program)
-add_test(NAME group COMMAND Python3::Interpreter -B -m unittest discover -v -p *_test.py
-         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/group)
-set_tests_properties(group PROPERTIES TIMEOUT 900 ENVIRONMENT
+add_executable(next_program reconfig/next_program.cpp)
+target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
+add_test(NAME reconfig COMMAND Python3::Interpreter -B -m unittest discover -v -p *_test.py
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/reconfig)
+set_tests_properties(reconfig PROPERTIES TIMEOUT 900 ENVIRONMENT
   "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_NEXT_PROGRAM=$<TARGET_FILE:next_program>")
 
-# What is fuzzed. Three files come as sources, not with their libraries: a fuzzing build stays small.
+# What is fuzzed. It links only the parts that it needs, so that a fuzzing build stays small.
 file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)
 add_library(bw_fuzz STATIC ${fuzz_targets} codec/fuzz/seeds.cpp codec/samples.cpp codec/raft_samples.cpp
-            codec/transfer_samples.cpp ${CMAKE_SOURCE_DIR}/bench/live/trace_file.cpp ${CMAKE_SOURCE_DIR}/sdk/config/cluster_config.cpp)
+            codec/transfer_samples.cpp ${CMAKE_SOURCE_DIR}/bench/live/trace_file.cpp
+            $<TARGET_OBJECTS:bw_audit> $<TARGET_OBJECTS:bw_replica> $<TARGET_OBJECTS:bw_store>)
 if(NOT BREAKWATER_FUZZERS)
   target_compile_options(bw_fuzz PRIVATE -O0)
 endif()
-target_link_libraries(bw_fuzz PUBLIC bw_audit bw_replica bw_pbft bw_booking bw_net tomlplusplus::tomlplusplus)
+target_link_libraries(bw_fuzz PUBLIC bw_internal breakwater::client)
 add_executable(test_corpus codec/fuzz/corpus_main.cpp)
 target_link_libraries(test_corpus PRIVATE bw_fuzz)
 target_compile_definitions(test_corpus PRIVATE BREAKWATER_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/codec/corpus")
@@ -94,19 +96,19 @@ if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME package COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/packaging/package_test.py
                                 ${CMAKE_BINARY_DIR} ${CMAKE_CPACK_COMMAND})
   set_tests_properties(package PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
-  add_library(bw_bad_host MODULE watch/bad_host.cpp)
+  add_library(bw_bad_host MODULE observability/bad_host.cpp)
   target_link_libraries(bw_bad_host PRIVATE ${CMAKE_DL_LIBS})
-  foreach(part board doctor gateway host)
-    add_test(NAME watch_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/watch)
-    set_tests_properties(watch_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
+  foreach(part dashboard doctor gateway host)
+    add_test(NAME observability_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/observability)
+    set_tests_properties(observability_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
       "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BAD_HOST=$<TARGET_FILE:bw_bad_host>")
   endforeach()
   foreach(part api feed libraries)
-    add_test(NAME doors_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/doors)
-    set_tests_properties(doors_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
-      "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BUILD=${CMAKE_BINARY_DIR}")
+    add_test(NAME api_${part} COMMAND Python3::Interpreter -B -m unittest -v ${part}_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/api)
+    set_tests_properties(api_${part} PROPERTIES TIMEOUT 900 ENVIRONMENT
+      "BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater>;BREAKWATER_BUILD=${CMAKE_BINARY_DIR};BREAKWATER_HAS_LIBPQ=${has_libpq}")
   endforeach()
   add_test(NAME torture COMMAND ${CMAKE_SOURCE_DIR}/scripts/torture --minutes 0.2 --seed 1)
   set_tests_properties(torture PROPERTIES TIMEOUT 600)

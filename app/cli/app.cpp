@@ -1,6 +1,7 @@
 #include "app/cli/app.hpp"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cmath>
@@ -12,7 +13,7 @@
 #include "app/node/default_dir.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/os/scheduling.hpp"
-#include "app/node/version.hpp"
+#include "breakwater/version.hpp"
 #include "core/printable.hpp"
 #include "crypto/keys.hpp"
 #include "sdk/config/cluster_config.hpp"
@@ -71,9 +72,8 @@ void add_commands(Subcommand app, GlobalOptions& options) {
       .not_empty("must name a directory");
   app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s, "how long to wait for the group, in seconds").range(0.001, 1e6);
-  app.has_version(std::string("breakwater ") + kVersion + " (rules up to " +
-                  std::to_string(options.program.latest_rules) + ", store format " + std::to_string(kStoreFormat) +
-                  ")");
+  app.has_version(fmt::format("breakwater {} (commit {}, rules up to {}, store format {})", version(), source_commit(),
+ options.program.latest_rules, kStoreFormat));
   add_init_command(app, options);
   add_start_command(app, options);
   add_stop_command(app, options);

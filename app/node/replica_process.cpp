@@ -13,7 +13,7 @@
 #include "app/node/os/scheduling.hpp"
 #include "app/node/os/stop_signals.hpp"
 #include "app/node/startup/first_start.hpp"
-#include "app/node/version.hpp"
+#include "breakwater/version.hpp"
 #include "sdk/config/key_files.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/layout.hpp"
@@ -81,7 +81,7 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
                                            tcp_endpoint(self->host, self->client_port)
                                      : "not listening";
   log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
-           kVersion, in.options.id.value, host.latest().engine, host.latest().replicas.size(),
+           version(), in.options.id.value, host.latest().engine, host.latest().replicas.size(),
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
            replica.status().view.value, replica.executed().value);
   if (in.strategy) {

@@ -10,7 +10,7 @@
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/bench_attack_output.hpp"
 #include "app/cli/output/bench_output.hpp"
-#include "app/node/version.hpp"
+#include "breakwater/version.hpp"
 #include "bench/live/attacks/attacker.hpp"
 #include "bench/live/run_plan.hpp"
 #include "bench/report/report.hpp"
@@ -170,7 +170,7 @@ int bench_command(const GlobalOptions& options, const BenchArguments& a) {
   const bool is_empty = results.empty() && (!attacks || attacks->results.empty());
   if (!a.report.empty() && !is_empty) {
     const std::string made =
-        "breakwater " + std::string(kVersion) + " bench, " + today() + (ended.empty() ? "" : "; ended early: " + ended);
+        "breakwater " + std::string(version()) + " bench, " + today() + (ended.empty() ? "" : "; ended early: " + ended);
     write_report(report, a.report, bench::report_page(calibration, results, attacks, made));
   }
   if (options.json) {

@@ -10,7 +10,7 @@
 #include "app/admin/stores/proof_file.hpp"
 #include "app/cli/commands/commands.hpp"
 #include "app/cli/output/status_output.hpp"
-#include "app/node/version.hpp"
+#include "breakwater/version.hpp"
 
 namespace breakwater::cli {
 
@@ -102,7 +102,7 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
                                        {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
                                        {"log", end_of_log(home / "log")}};
   }
-  const Json report = {{"version", kVersion},
+  const Json report = {{"version", version()},
                        {"time_s", std::time(nullptr)},
                        {"machine", std::string(machine.sysname) + " " + machine.release + " " + machine.machine},
                        {"diagnosis", diagnosis_json(health_check, diagnosis)},

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "app/cli/parser/command_tree.hpp"
-#include "app/node/version.hpp"
+#include "breakwater/version.hpp"
 
 namespace breakwater::cli {
 
@@ -64,7 +64,7 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   const CommandNode& subject = command == nullptr ? root : *command;
   const std::string title = root.name + (command == nullptr ? "" : "-" + command->name);
   const std::string path = root.name + (command == nullptr ? "" : " " + command->name);
-  std::string out = ".TH " + in_capitals(title) + " 1 \"\" \"breakwater " + kVersion + "\"\n.ad l\n.nh\n.SH NAME\n" +
+  std::string out = ".TH " + in_capitals(title) + " 1 \"\" \"breakwater " + version() + "\"\n.ad l\n.nh\n.SH NAME\n" +
                     roff(title) + " \\- " + roff(subject.help) + "\n.SH SYNOPSIS\n" + synopsis(path, subject);
   if (!subject.options.empty()) out += ".SH OPTIONS\n" + options_in_roff(subject);
   if (command != nullptr) {

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "app/node/version.hpp"
+#include "breakwater/version.hpp"
 
 namespace breakwater {
 
@@ -59,7 +59,7 @@ StatusReport make_status_report(const ReportSources& sources, bool with_state_di
   report.replica = sources.self;
   report.engine = sources.host.latest().engine;
   report.configuration = sources.host.latest().number;
-  report.version = kVersion;
+  report.version = version();
   report.open = sources.replica.open_slot();
   report.role = std::move(status.role);
   report.view = status.view;

@@ -1,4 +1,4 @@
-# Writes the source file OUT, which defines board_files() with the contents of FILES.
+# Writes the source file OUT, which defines dashboard_files() with the contents of FILES.
 set(rows)
 foreach(file ${FILES})
   get_filename_component(name ${file} NAME)
@@ -7,4 +7,4 @@ foreach(file ${FILES})
   string(APPEND rows "      {\"${name}\", \"${text}\"},\n")
 endforeach()
 file(WRITE ${OUT} "#include \"app/gateway/dashboard/page.hpp\"\n
-std::map<std::string_view, std::string_view> breakwater::gateway::board_files() {\n  return {\n${rows}  };\n}\n")
+std::map<std::string_view, std::string_view> breakwater::gateway::dashboard_files() {\n  return {\n${rows}  };\n}\n")
