@@ -5,6 +5,7 @@ channels:
   - nodefaults
 dependencies:
   - gxx=14.4.0
+  - binutils=2.46.1
   - sysroot_linux-64=2.34
   - cmake=4.4.4
   - ninja=1.13.2
