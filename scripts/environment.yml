@@ -1,32 +1,32 @@
 # The compiler, tools and libraries for a machine without Debian's packages (x86-64 Linux, glibc 2.34 or later).
 # scripts/setup installs them in build/conda, and does so again when this file changes.
+# Write each package as NAME==VERSION: the script reads only such lines.
 channels:
   - conda-forge
-  - nodefaults
 dependencies:
-  - gxx=14.4.0
-  - binutils=2.46.1
-  - sysroot_linux-64=2.34
-  - cmake=4.4.4
-  - ninja=1.13.2
-  - ccache=4.14
-  - pkg-config=0.29.2
-  - git=2.56.0
-  - python=3.12.15
-  - pip=26.2.1
-  - nodejs=26.10.0  # npm installs dygraphs, which conda-forge lacks
-  - benchmark=1.9.5
-  - cli11=2.7.2
-  - cppzmq=4.11.0
-  - flatbuffers=25.12.19
-  - fmt=12.1.0  # the version that spdlog is built with
-  - jemalloc=5.3.0
-  - libboost-devel=1.91.0
-  - libpq=18.6
-  - libsodium=1.0.22
-  - libsqlite=3.54.1
-  - lmdb=0.9.35  # 1.0 has another file format, which Breakwater cannot read
-  - nlohmann_json=3.12.0
-  - spdlog=1.17.0
-  - tomlplusplus=3.3.0
-  - zeromq=4.3.5
+  - gxx==14.4.0
+  - binutils==2.46.1
+  - sysroot_linux-64==2.34
+  - cmake==4.4.4
+  - ninja==1.13.2
+  - ccache==4.14
+  - pkg-config==0.29.2
+  - git==2.56.0
+  - python==3.12.15
+  - pip==26.2.1
+  - nodejs==26.10.0  # npm installs dygraphs, which conda-forge lacks
+  - benchmark==1.9.5
+  - cli11==2.7.2
+  - cppzmq==4.11.0
+  - flatbuffers==25.12.19
+  - fmt==12.1.0  # the version that spdlog is built with
+  - jemalloc==5.3.0
+  - libboost-devel==1.91.0
+  - libpq==18.6
+  - libsodium==1.0.22
+  - libsqlite==3.54.1
+  - lmdb==0.9.35  # 1.0 has another file format, which Breakwater cannot read
+  - nlohmann_json==3.12.0
+  - spdlog==1.17.0
+  - tomlplusplus==3.3.0
+  - zeromq==4.3.5
