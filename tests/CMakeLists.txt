@@ -117,7 +117,7 @@ endif()
 # Instructions per command, against the committed figure: one compiler and one set of flags has one.
 if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   add_test(NAME instructions COMMAND Python3::Interpreter -B ${CMAKE_SOURCE_DIR}/scripts/bench-smoke)
-  set_tests_properties(instructions PROPERTIES TIMEOUT 600)
+  set_tests_properties(instructions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
 endif()
 
 # Every mutant, in a build of its own (docs/testing.md). Once is enough: other presets do not repeat it.
